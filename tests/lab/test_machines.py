@@ -59,6 +59,16 @@ def test_a_power_cut_keeps_written_files_and_a_wipe_deletes_them(
     assert json.loads(running.lab("machines", "list"))[1]["host_key"] != machines[1]["host_key"]
 
 
+@pytest.mark.usefixtures("machines")
+def test_a_machine_stays_reachable_while_other_machines_come_and_go(running: Checkout) -> None:
+    running.lab("machines", "exec", "m1", "true")
+    running.lab("run", "ip", "link", "add", "lowest", "address", "02:00:00:00:00:01", "master", "br0", "type", "veth")
+    remembered = running.lab("machines", "exec", "m1", "ip neighbour show 10.77.0.1").split()[4]
+    running.lab("run", "ip", "link", "delete", "lowest")
+    assert remembered in running.lab("run", "ip", "link", "show", "br0")
+    running.lab("machines", "exec", "m1", "true")
+
+
 def test_each_set_of_machines_has_its_own_network(running: Checkout, machines: list[dict[str, Any]]) -> None:
     others = [json.loads(running.lab("machines", "up", "1", "--set", name)) for name in ("other", "third")]
     assert [one["address"] for other in others for one in other] == ["10.77.1.21", "10.77.2.21"]
