@@ -47,8 +47,6 @@ boot() {
   alive "$1" && return
   attach "$1"
   mapfile -t cgroups < <(cgroup_roots | sed "s|\$|/$name/$set-$1|")
-  # After a power cut, the network interface of the machine can remain for a moment.
-  inside ip link delete "vb-$set-$1" 2>/dev/null || true
   detached "$here/$1/console.log" nsenter --net="${network_namespace:?}" --mount="${mount_namespace:?}" -- \
     "$lab_directory/machine/boot" "$set-$1" "$1" "$here/$1/root" "${cgroups[@]}"
 }
