@@ -10,7 +10,7 @@ import secrets
 import sys
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any, TypeVar
 
@@ -40,6 +40,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.lock import signature
 from etcd_cluster.operations.state.backups import Backup
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.names import spelled
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import Origin
 
@@ -82,6 +83,7 @@ async def _look(asked: Arguments, desired: Desired, hosts: Hosts) -> tuple[Desir
     """The desired state with the members that get the snapshot, and what needs an agreement, or else the result."""
     seen = await observe(desired, hosts)
     names = {*(target.name for target in desired.members), *(name for host in seen.hosts for name in host.peers)}
+    asked = replace(asked, lost=tuple(spelled(name, names) for name in asked.lost))
     if unknown := set(asked.lost) - names:
         raise InvalidInputError(
             f"--lost: {desired.cluster} has no member {', '.join(sorted(unknown))}. Its members are "

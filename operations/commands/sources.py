@@ -17,6 +17,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.backups import AHEAD, SHORT, Backup
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.names import spelled
 from etcd_cluster.operations.state.observed import Observation
 
 LATEST = "latest"
@@ -47,8 +48,9 @@ async def choose(asked: str, desired: Desired, seen: Observation, hosts: Hosts) 
     asked = asked.strip()
     if not asked:  # for example, a variable of a script is not set
         raise InvalidInputError("--from is empty. Write --from latest for the newest backup")
-    if asked.lower() in {target.name for target in desired.members}:
-        return await _from_member(asked.lower(), desired, seen, hosts)
+    names = [target.name for target in desired.members]
+    if (member := spelled(asked, names)) in names:
+        return await _from_member(member, desired, seen, hosts)
     if ID.fullmatch(asked.lower()):  # also if a file has this name: its path is ./NAME
         return _from_store(asked.lower(), await _backups(desired, seen, hosts), desired, seen.clock)
     return _from_file(_file(asked))

@@ -122,6 +122,17 @@ def test_names_of_lost_members_are_checked() -> None:
         answered("--lost", " M1 ")
 
 
+def test_a_member_with_capital_letters_can_be_lost_and_can_be_the_source(monkeypatch: pytest.MonkeyPatch) -> None:
+    seen, desired = confirmed()
+    desired = desired.model_copy(update={"members": (desired.members[0].model_copy(update={"name": "DB1"}),)})
+    seen = Observation(hosts=(seen.hosts[0].model_copy(update={"name": "DB1"}),))
+    monkeypatch.setattr(restore, "observe", lambda *_: asyncio.sleep(0, seen))
+    with pytest.raises(RefusalError, match="the hosts of DB1 answer, so they are not lost"):
+        restore.answer(arguments.read(["restore", "--stack", "prod", "--lost", "DB1"]), desired)
+    monkeypatch.setattr(restore.sources, "_from_member", lambda name, *_: asyncio.sleep(0, name))
+    assert asyncio.run(restore.sources.choose("DB1", desired, seen, None)) == "DB1"
+
+
 def test_the_option_for_lost_hosts_has_all_their_names() -> None:
     seen, desired = confirmed()
     away = tuple(Unreachable(name=name, reason="off") for name in ("m2", "m3"))
