@@ -76,6 +76,7 @@ bench: venv ## measure the dev stack, existing hosts, rollouts, a restore, and c
 	$(BIN)/python -m bench
 	$(BIN)/python -m bench.hosts
 	$(BIN)/python -m bench.roll
+	$(BIN)/python -m bench.large
 	$(BIN)/python -m bench.restore
 	$(BIN)/python -m bench.members
 	$(BIN)/python -m bench.machines

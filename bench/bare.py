@@ -1,4 +1,4 @@
-"""The lower limit for the time of a new cluster: shell commands upload and start the same release on all machines.
+"""Lower limits for the time of `pulumi up`: shell commands upload and start the same release, or restart members.
 
 There are no certificates, no users, and no checks before or after.
 """
@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from bench.command import timed
 from etcd_cluster.remote import artifacts
 from tests.engine.conftest import VERSION, Machines
 from tests.engine.stack import PROJECT
@@ -40,6 +41,11 @@ def bootstrap(machines: Machines) -> float:
     _everywhere(start, machines)
     _everywhere(wait, machines)
     return time.monotonic() - began
+
+
+def restart(machines: Machines) -> float:
+    """The seconds of a loop that restarts one member of a running cluster at a time."""
+    return timed(lambda: [machines.run(one["name"], "systemctl restart etcd") for one in machines.machines])
 
 
 def _everywhere(act: Callable[[dict[str, Any]], None], machines: Machines) -> None:

@@ -3,9 +3,11 @@
 import argparse
 import sys
 import tempfile
+import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
+from statistics import median
 from typing import TYPE_CHECKING, TypeVar
 
 from bench.keep import keep
@@ -15,6 +17,7 @@ from tests.engine.stack import PROJECT, Stack
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance
 
+SIZES = (3, 5, 7, 9)
 Figures = TypeVar("Figures", bound="DataclassInstance")
 
 
@@ -39,6 +42,23 @@ def command(
     print_table(figures)
     keep(figures, arguments.output)
     return 0
+
+
+def timed(work: Callable[[], object]) -> float:
+    """The seconds that the work takes."""
+    began = time.monotonic()
+    work()
+    return time.monotonic() - began
+
+
+def spread(values: Sequence[float], shown: Callable[[float], str]) -> str:
+    """The median, the smallest and the largest value."""
+    return f"{shown(median(values))} ({shown(min(values))} to {shown(max(values))})"
+
+
+def sized(machines: Machines, name: str) -> dict[str, object]:
+    """The configuration of a cluster on all these machines, however many they are."""
+    return machines.config(name, allow=["many_members"] if len(machines.machines) > 7 else [])
 
 
 @contextmanager

@@ -14,14 +14,11 @@ from rich.console import Console
 from rich.table import Table
 
 from bench.bare import bootstrap
-from bench.command import command, stack_on
+from bench.command import SIZES, command, sized, stack_on, timed
 from tests.engine.conftest import Machines, made
 from tests.engine.stack import Stack
 
-SIZES = (3, 5, 7, 9)
-GOALS = (
-    "goals: 3 members in 7 s, 9 members in 1.5 times that, no changes in 3 s, 4 commands per member before the rollout"
-)
+GOALS = "goals: at most 2.5 times the shell script, 4 commands per member before the rollout"
 COMMANDS = "Starting session"  # sshd logs this at LogLevel VERBOSE for each command and each use of SFTP
 CONNECTIONS = "Accepted publickey"
 
@@ -62,10 +59,9 @@ def count_logged(machines: Machines, what: str, until: float | None = None) -> i
 
 def measure(size: int) -> Figures:
     """Measures a new cluster of this size, and removes it."""
-    allowed = {"allow": ["many_members"]} if size > 7 else {}
     with made("bare", size) as machines:
         bare = bootstrap(machines)
-    with made("bench", size) as machines, stack_on(machines, "hosts", machines.config("bench", **allowed)) as stack:
+    with made("bench", size) as machines, stack_on(machines, "hosts", sized(machines, "bench"), Stack.forget) as stack:
         # Lines from before the run, and lines from counting, do not count.
         connections, commands = count_logged(machines, CONNECTIONS), count_logged(machines, COMMANDS)
         seconds, rollout = time_up(stack)
@@ -82,9 +78,7 @@ def measure(size: int) -> Figures:
 
 def no_op(stack: Stack) -> float:
     """The seconds of a `pulumi up` without changes."""
-    began = time.monotonic()
-    stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
-    return time.monotonic() - began
+    return timed(lambda: stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes"))
 
 
 def print_table(figures: Sequence[Figures]) -> None:
@@ -93,6 +87,7 @@ def print_table(figures: Sequence[Figures]) -> None:
         "members",
         "seconds",
         "seconds of a shell script",
+        "times the script",
         "seconds without changes",
         "SSH connections",
         "commands before the rollout",
@@ -100,7 +95,8 @@ def print_table(figures: Sequence[Figures]) -> None:
     )
     for one in figures:
         counts = (str(one.connections), str(one.commands_before_rollout), str(one.commands))
-        table.add_row(str(one.members), *(f"{took:.1f}" for took in (one.seconds, one.bare, one.no_op)), *counts)
+        times = (one.seconds, one.bare, one.seconds / one.bare, one.no_op)
+        table.add_row(str(one.members), *(f"{took:.1f}" for took in times), *counts)
     console = Console()
     console.print(table)
     console.print(GOALS)

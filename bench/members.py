@@ -14,7 +14,7 @@ from rich.console import Console
 from rich.table import Table
 
 from bench import writes
-from bench.command import command, stack_on
+from bench.command import command, stack_on, timed
 from bench.writes import Figures
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, fresh, listed, named, set_members
@@ -26,9 +26,7 @@ AWAY = 20.0  # seconds; longer than etcd lets any request wait
 def up(stack: Stack, machines: Machines, members: dict[str, dict[str, Any]]) -> float:
     """Sets the members in the configuration, and returns the seconds of `pulumi up`."""
     set_members(stack, machines, members)
-    began = time.monotonic()
-    stack.up()
-    return time.monotonic() - began
+    return timed(stack.up)
 
 
 def lose_leader(machines: Machines) -> float:

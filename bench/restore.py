@@ -18,8 +18,7 @@ from dataclasses import dataclass, replace
 from rich.console import Console
 from rich.table import Table
 
-from bench.command import command, stack_on
-from bench.roll import spread
+from bench.command import command, spread, stack_on
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.stack import PROJECT, Stack
 from tests.engine.test_backups import STORE, USER
@@ -90,12 +89,16 @@ def restore(stack: Stack, members: Machines, backup: str) -> float:
     return seconds
 
 
+def write_values(members: Machines, count: int) -> None:
+    """Writes so many values of 1 MB."""
+    for first in range(0, count, AT_ONCE):
+        members.run("m1", FILL.format(first=first, last=first + AT_ONCE - 1))
+
+
 def fill(members: Machines) -> str:
     """Writes the database, makes a backup of it, and returns the ID of the backup."""
-    name = members.machines[0]["name"]
-    for first in range(0, VALUES, AT_ONCE):
-        members.run(name, FILL.format(first=first, last=first + AT_ONCE - 1))
-    return str(json.loads(members.run(name, "/opt/etcd/backup/bin/backup now"))["id"])
+    write_values(members, VALUES)
+    return str(json.loads(members.run("m1", "/opt/etcd/backup/bin/backup now"))["id"])
 
 
 def forget(stack: Stack) -> None:

@@ -1,0 +1,90 @@
+"""python -m bench.large [--output FILE]: changes a cluster that is far away, has 50 clients, or has 2 GB of data.
+
+Each `pulumi up` is compared with a loop of `systemctl restart` just before it, with the same data and the same delay.
+The benchmark creates container machines for this, and needs 25 GB of disk space.
+"""
+
+import subprocess
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from typing import Any
+
+from rich.console import Console
+from rich.table import Table
+
+from bench.bare import restart
+from bench.command import command, stack_on, timed
+from bench.restore import write_values
+from bench.roll import roll
+from tests.engine.conftest import Machines, lab, made
+from tests.engine.stack import PROJECT, Stack
+from tests.engine.test_ladder import LAST, release
+
+CLIENTS, MEGABYTES = 50, 2000
+GOAL = "goal: at most 2 times the loop"
+
+
+@dataclass(frozen=True)
+class Figures:
+    """One change."""
+
+    what: str
+    loop: float  # seconds
+    up: float
+
+
+@contextmanager
+def far_away(machines: Machines) -> Iterator[None]:
+    """In this context, SSH to the machines has a round trip of 20 ms."""
+    argv = ["./lab/run", "python", "-m", "bench.delay", *(one["address"] for one in machines.machines)]
+    with subprocess.Popen(argv, cwd=PROJECT, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as delay:
+        began = delay.stdout and delay.stdout.readline()
+        assert began, "nftables cannot redirect connections on this machine"  # noqa: S101  then there are no figures
+        yield
+
+
+def changes(stack: Stack, three: Machines, four: Machines) -> Iterator[Figures]:
+    """Measures one change after the other."""
+
+    def up(config: dict[str, Any]) -> float:
+        stack.configure(config)
+        return timed(stack.up)
+
+    def compared(what: str, change: Callable[[], float]) -> Figures:
+        return Figures(what, loop=round(restart(three), 1), up=round(change(), 1))
+
+    yield compared("a setting", lambda: roll(stack))
+    with far_away(three):
+        yield compared("a setting, 20 ms to the hosts", lambda: roll(stack))
+    clients = [f"client-{number}" for number in range(CLIENTS)]
+    yield compared(f"add {CLIENTS} clients", lambda: up({"certificates": {"clients": clients}}))
+    yield compared(f"a setting, {CLIENTS} clients", lambda: roll(stack))
+    up({"certificates": {}})
+    write_values(three, MEGABYTES)
+    yield compared("a setting, 2 GB", lambda: roll(stack))
+    yield compared("the next minor version, 2 GB", lambda: up({"release": release(LAST)}))
+    yield compared("add a member, 2 GB", lambda: up({"members": four.config("")["members"], "allow": ["even_size"]}))
+
+
+def figures() -> list[Figures]:
+    """Creates the machines and the stack, and measures all changes."""
+    lab("release", LAST)
+    with made("large", 4) as four:
+        three = replace(four, machines=four.machines[:3])
+        with stack_on(three, "large", three.config("large", settings={"quota": "4GiB"}), Stack.forget) as stack:
+            stack.up()
+            return list(changes(stack, three, four))
+
+
+def print_table(measured: Sequence[Figures]) -> None:
+    """Prints the figures as a table."""
+    table = Table("change", "pulumi up", "the loop", "times the loop")
+    for one in measured:
+        table.add_row(one.what, f"{one.up:.1f} s", f"{one.loop:.1f} s", f"{one.up / one.loop:.1f}")
+    Console().print(table, GOAL)
+
+
+if __name__ == "__main__":
+    sys.exit(command("large", __doc__, figures, print_table))
