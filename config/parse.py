@@ -102,6 +102,7 @@ def _spec(configuration: Configuration, files: Files) -> ClusterSpec:
         promotion=configuration.promotion,
         probe=configuration.probe,
         backup=backup_spec(configuration.backup, files) if configuration.backup else None,
+        defrag=configuration.defrag,
         metrics_textfile=configuration.metrics_textfile,
     )
 

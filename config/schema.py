@@ -126,6 +126,11 @@ class Configuration(Strict):
         description="Regular backups of the cluster into a store. If you remove this key, the next `pulumi up` removes "
         "its timers and files from the hosts. The backups in the store stay.",
     )
+    defrag: bool = Field(
+        default=True,
+        description="If `true`, the hosts defragment their members when that is worth it, one member at a time "
+        "([maintenance.md](maintenance.md)). A change restarts no member.",
+    )
     restored_cluster: str | None = Field(
         default=None,
         pattern="^[0-9a-f]{1,16}$",

@@ -143,6 +143,7 @@ class ClusterSpec:
     probe: bool
     backup: BackupSpec | None = None
     metrics_textfile: str | None = None  # a directory on the hosts
+    defrag: bool = True
     profile: Profile | None = None
 
     @property

@@ -31,3 +31,10 @@ def pack(files: Mapping[str, File]) -> str:
             raise ValueError(f"{name} has a line that looks like the header of another file")
         parts.append(f"==> {name} {file.mode}\n{file.content}")
     return "".join(parts)
+
+
+def pack_public(texts: Mapping[str, str]) -> str:
+    """The same for files without secrets. Files that begin with `#!` are executable."""
+    return pack(
+        {name: File(content=text, mode="0755" if text.startswith("#!") else "0644") for name, text in texts.items()}
+    )

@@ -7,7 +7,7 @@ import pulumi
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.members import backup, textfile
+from etcd_cluster.components.members import backup, timers
 from etcd_cluster.components.members.credentials import Credentials
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.pki.certificates import Issuers
@@ -15,7 +15,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import files, paths
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.remote import commands
-from etcd_cluster.remote.bundle import File, pack
+from etcd_cluster.remote.bundle import pack_public
 from etcd_cluster.remote.commands import Script
 from etcd_cluster.remote.host import Host
 
@@ -85,9 +85,9 @@ def installation(
     release = spec.release
     return Script(
         text=commands.text(
-            *("prepare.sh", "time.sh", "release.sh", backups.script, "textfile.sh", "store.sh"),
-            COMMON=_common(plain),
-            TEXTFILE=textfile.bundle(spec, member),
+            *("prepare.sh", "time.sh", "release.sh", backups.script, "timers.sh", "store.sh"),
+            COMMON=pack_public({name: text for name, text in plain.items() if name != files.CONFIG}),
+            **timers.bundles(spec, member),
             **backups.variables,
         ),
         arguments=[
@@ -100,20 +100,9 @@ def installation(
             "".join(f"{sha256}  {binary}\n" for binary, sha256 in sorted(release.checksums.items())).rstrip("\n"),
             *backups.arguments,
             str(paths.SETTINGS / files.digest(plain)),
-            pack({files.CONFIG: File(content=plain[files.CONFIG])}),
+            pack_public({files.CONFIG: plain[files.CONFIG]}),
             str(paths.CREDENTIALS),
         ],
         # The URL may have a token. On standard input it is in no argument, and it is encrypted in the state.
         stdin=pulumi.Output.concat("" if uploaded else str(release.url), "\n", backups.stdin, credentials),
-    )
-
-
-def _common(plain: Mapping[str, str]) -> str:
-    """The bundle of the files that are the same on every host."""
-    return pack(
-        {
-            file: File(content=content, mode="0755" if content.startswith("#!") else "0644")
-            for file, content in plain.items()
-            if file != files.CONFIG
-        }
     )

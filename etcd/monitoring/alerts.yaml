@@ -47,8 +47,8 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} reports the alarm {{ $labels.type }}"
           description: >-
-            NOSPACE: the database has reached its quota, and the cluster accepts no writes. CORRUPT: the data of the
-            members differ.
+            NOSPACE: the database has reached its quota, and the cluster accepts no writes. Run 'etcd-cluster
+            free-space'. CORRUPT: the data of the members differ.
           runbook: docs/alerts.md#etcdalarm
       - alert: EtcdDatabaseAlmostFull
         expr: >-
@@ -60,7 +60,7 @@ groups:
           summary: "The database of {{ $labels.instance }} of {{ $labels.cluster }} is almost full"
           description: >-
             The database uses {{ $value | humanizePercentage }} of its quota. At 100 %, the cluster accepts no
-            writes.
+            writes. Run 'etcd-cluster free-space'.
           runbook: docs/alerts.md#etcddatabasealmostfull
       - alert: EtcdMemberDown
         expr: >-
@@ -96,7 +96,7 @@ groups:
           summary: "The database of {{ $labels.instance }} of {{ $labels.cluster }} is large"
           description: >-
             The database uses {{ $value | humanizePercentage }} of its quota. At 100 %, the cluster accepts no
-            writes.
+            writes. Run 'etcd-cluster free-space'.
           runbook: docs/alerts.md#etcddatabaselarge
       - alert: EtcdSlowDisk
         expr: >-

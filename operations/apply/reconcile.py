@@ -16,7 +16,7 @@ from etcd_cluster.operations.errors import (
 )
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal
+from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
 from etcd_cluster.operations.plan.summary import described, in_words, waiting
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -42,14 +42,19 @@ async def converge(desired: Desired, hosts: Hosts) -> str:
     return outcome(seen, desired, paused)
 
 
-async def follow(planner: Planner, desired: Desired, hosts: Hosts) -> Observation:
-    """The last observation, when the plan is empty; an OperationError has the reason if a step cannot be done."""
+async def follow(planner: Planner, desired: Desired, hosts: Hosts, done: list[Step] | None = None) -> Observation:
+    """The last observation, when the plan is empty; an OperationError has the reason if a step cannot be done.
+
+    Each finished step is added to `done`.
+    """
     interrupts = Interrupts(hosts, desired.limits.whole)
     with interrupts.handled():
-        return await _follow(planner, desired, hosts, interrupts)
+        return await _follow(planner, desired, hosts, interrupts, [] if done is None else done)
 
 
-async def _follow(planner: Planner, desired: Desired, hosts: Hosts, interrupts: Interrupts) -> Observation:
+async def _follow(
+    planner: Planner, desired: Desired, hosts: Hosts, interrupts: Interrupts, done: list[Step]
+) -> Observation:
     surprises, started, seen = 0, False, None
     known = {member.peer_url for member in desired.voters}
     with interrupts.is_down():
@@ -69,8 +74,7 @@ async def _follow(planner: Planner, desired: Desired, hosts: Hosts, interrupts: 
         if not steps or isinstance(steps[0], Pause):
             return seen
         if not turn:
-            say(described(seen, desired))
-            say(f"plan: {in_words(steps, len(desired.members))}")
+            _announce(steps, seen, desired)
         interrupts.between_steps()
         with interrupts.is_down():
             if await hosts.hold(seen.reached):
@@ -80,6 +84,7 @@ async def _follow(planner: Planner, desired: Desired, hosts: Hosts, interrupts: 
         started = True
         try:
             seen = await act(steps[0], seen, desired, hosts)
+            done.append(steps[0])
         except (UnreachableError, ScriptError, ChangedError) as error:
             surprises += 1
             if surprises > SURPRISES or not _changed(error):
@@ -87,6 +92,11 @@ async def _follow(planner: Planner, desired: Desired, hosts: Hosts, interrupts: 
             say(f"{error.cause if isinstance(error, ChangedError) else error}; checking the cluster again")
             seen = await _again(desired, hosts)  # never repeat a step without a new observation: it may be done
     raise NotHealthyError(f"{desired.cluster}: {ENDLESS}")
+
+
+def _announce(steps: Plan, seen: Observation, desired: Desired) -> None:
+    say(described(seen, desired))
+    say(f"plan: {in_words(steps, len(desired.members))}")
 
 
 async def _again(desired: Desired, hosts: Hosts) -> Observation:

@@ -3,7 +3,7 @@
 import secrets
 
 from etcd_cluster.etcd.render import initial
-from etcd_cluster.operations.apply import downgrade, membership, restore
+from etcd_cluster.operations.apply import downgrade, maintenance, membership, restore
 from etcd_cluster.operations.apply.firewall import values
 from etcd_cluster.operations.apply.identity import record
 from etcd_cluster.operations.apply.roll import roll, switch
@@ -37,6 +37,8 @@ async def act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) -> 
     """The observation after the step, if one was made; an OperationError has the reason if the step cannot be done."""
     if isinstance(step, restore.RestoreStep):
         return await restore.act(step, seen, desired, hosts)
+    if isinstance(step, maintenance.MaintenanceStep):
+        return await maintenance.act(step, seen, desired, hosts)
     return await _act(step, seen, desired, hosts)
 
 

@@ -50,12 +50,19 @@ FOR_PEOPLE = {  # what it does, and the arguments of an example
         "replace the data of the cluster by a backup or a snapshot; shows what will be lost, and asks first",
         f"--from latest {STACK}",
     ),
+    "defrag": ("defragment one member at a time, and show the sizes of the databases before and after", STACK),
+    "free-space": (
+        "repair a full database: save a snapshot, compact, defragment and disarm the alarm; shows what fills it",
+        STACK,
+    ),
+    "reboot": ("reboot one host at a time, and wait until all members are healthy after each", f"m1 m3 {STACK}"),
 }
+MAINTENANCE = ("defrag", "free-space", "reboot")
 BACKUPS = ("backups", "backup", "drill")
 LAST = "last-backup"  # `pulumi destroy` runs it first
 FOR_PULUMI = ("join", "leave", "shutdown", "vacate", "guard")  # `pulumi up` runs them; each takes a member
 RESTORE = "restore"
-CHANGES = {"converge", "join", "leave", "shutdown", RESTORE}  # commands that hold the stack's lock
+CHANGES = {"converge", "join", "leave", "shutdown", RESTORE, *MAINTENANCE}  # commands that hold the stack's lock
 SECOND_STACK = {"compare": "with", "promote": "from"}  # commands for two stacks, with the option for the second one
 LINES = 100
 
@@ -76,6 +83,8 @@ class Arguments:
     backup: str = ""  # the ID of a backup; empty: the newest one
     source: str = ""  # of a restore
     lost: tuple[str, ...] = ()  # members whose hosts are lost for good
+    members: tuple[str, ...] = ()  # none: all
+    dry_run: bool = False
     yes: bool = False
     again: bool = False
     watch: bool = False
@@ -110,6 +119,8 @@ def read(argv: list[str] | None = None) -> Arguments:
         backup=getattr(given, "backup", ""),
         source=getattr(given, "source", ""),
         lost=tuple(sorted({*getattr(given, "lost", "").lower().replace(",", " ").split()})),
+        members=tuple(name for word in getattr(given, "members", ()) for name in word.strip(",").split(",")),
+        dry_run=getattr(given, "dry_run", False),
         yes=getattr(given, "yes", False),
         watch=getattr(given, "watch", False),
         html=getattr(given, "html", None) or "",
@@ -139,9 +150,8 @@ def _parser(program: str) -> argparse.ArgumentParser:
     added[LAST].add_argument("--required", action="store_true", help="fail if no member answers")
     added["join"].add_argument("--machine", default="", help="identity of the member's machine")
     _add_restore(added[RESTORE])
-    views = added["status"].add_mutually_exclusive_group()
-    views.add_argument("--watch", action="store_true", help="keep the table up to date until Ctrl-C")
-    views.add_argument("--html", metavar="FILE", help="also write the status into this file, as a page for a browser")
+    _add_maintenance(added)
+    _add_views(added["status"])
     for name in ("logs", "report"):
         added[name].add_argument("--lines", type=int, default=LINES, help=f"lines of each journal ({LINES})")
     for name, option in SECOND_STACK.items():
@@ -155,6 +165,21 @@ def _parser(program: str) -> argparse.ArgumentParser:
         command.add_argument(option, dest="stack", required=name in {*SECOND_STACK, RESTORE}, help=whose)
         command.add_argument("--json", action="store_true", help="print JSON")
     return parser
+
+
+def _add_views(command: argparse.ArgumentParser) -> None:
+    views = command.add_mutually_exclusive_group()
+    views.add_argument("--watch", action="store_true", help="keep the table up to date until Ctrl-C")
+    views.add_argument("--html", metavar="FILE", help="also write the status into this file, as a page for a browser")
+
+
+def _add_maintenance(added: dict[str, argparse.ArgumentParser]) -> None:
+    for name in MAINTENANCE:
+        added[name].add_argument("--dry-run", action="store_true", help="only print the steps")
+    for name in ("defrag", "reboot"):
+        added[name].add_argument("members", nargs="*", metavar="MEMBER", help="names of members; if not set, all")
+    few = "also with one or two members, which have no quorum during a reboot"
+    added["reboot"].add_argument("--yes", action="store_true", help=few)
 
 
 def _add_restore(command: argparse.ArgumentParser) -> None:

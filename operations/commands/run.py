@@ -3,12 +3,14 @@
 import asyncio
 import json
 from collections.abc import Collection
+from dataclasses import replace
 
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.commands.arguments import (
     BACKUPS,
     CHANGES,
     LAST,
+    MAINTENANCE,
     RESTORE,
     SECOND_STACK,
     Answer,
@@ -31,6 +33,7 @@ from etcd_cluster.operations.stack.no_cluster import forget
 from etcd_cluster.operations.stack.previous_output import remembered
 from etcd_cluster.operations.stack.refreshed import refreshed
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.names import spelled
 
 VERBS = {"join": join, "leave": leave, "shutdown": shutdown, "vacate": uninstall}
 ONE_LOOK = {
@@ -42,6 +45,7 @@ ONE_LOOK = {
     "logs",
     "report",
     *BACKUPS,
+    *MAINTENANCE,
 }  # commands that do not wait for a host to boot
 
 
@@ -65,19 +69,23 @@ async def _run(asked: Arguments, desired: Desired) -> Answer:
             case verb if verb in VERBS:
                 await VERBS[verb](asked.member or "", desired, hosts)
                 return Answer("{}")
-            case verb if verb in BACKUPS:
-                from etcd_cluster.operations.commands import backups  # noqa: PLC0415  slow to import
-
-                return await backups.answer(asked, desired, hosts)
             case verb if verb == LAST:
                 from etcd_cluster.operations.commands.last_backup import last_backup  # noqa: PLC0415  slow to import
 
                 await last_backup(desired, hosts, required=asked.required)
                 return Answer("{}")
             case _:
-                from etcd_cluster.operations.commands.show import answer  # noqa: PLC0415  slow to import
+                return await _for_people(asked, desired, hosts)
 
-                return await answer(asked, desired, hosts)
+
+async def _for_people(asked: Arguments, desired: Desired, hosts: Connections) -> Answer:
+    from etcd_cluster.operations.commands import backups, maintenance, show  # noqa: PLC0415  slow to import
+
+    if asked.command in BACKUPS:
+        return await backups.answer(asked, desired, hosts)
+    if asked.command in MAINTENANCE:
+        return await maintenance.answer(asked, desired, hosts)
+    return await show.answer(asked, desired, hosts)
 
 
 def _turn(asked: Arguments, desired: Desired) -> float:
@@ -97,24 +105,30 @@ async def _check_unchanged(stack: str, desired: Desired, hosts: Connections) -> 
         )
 
 
-def _desired(asked: Arguments, wanted: str) -> Desired:
-    """The desired state; OperationError if there is none, or if it is not valid."""
+def _understood(asked: Arguments, wanted: str) -> tuple[Arguments, Desired]:
+    """The arguments with the configured spelling of names, and the desired state; OperationError if one is wrong."""
     if asked.stack:
         desired = export.read(asked.stack)
     else:
         known = {"known_cluster": remembered("cluster_id"), "last_machine": remembered("host_identity")}
         desired = export.understood(wanted).model_copy(update=known)
+    member = None if asked.member is None else _member(asked.member, desired)
+    return replace(asked, member=member, members=tuple(sorted({_member(n, desired) for n in asked.members}))), desired
+
+
+def _member(typed: str, desired: Desired) -> str:
     names = sorted(target.name for target in desired.members)
-    if asked.member is not None and asked.member not in names:
+    if (name := spelled(typed, names)) not in names:
         raise InvalidInputError(
-            f"{asked.member} is not a member of {desired.cluster}. Use one of these names: {', '.join(names) or 'none'}"
+            f"{typed} is not a member of {desired.cluster}. Use one of these names: {', '.join(names) or 'none'}"
         )
-    return desired
+    return name
 
 
 def found(asked: Arguments, wanted: str) -> dict[str, Told]:
     """The output of `preflight` for each member that passes without waiting for any host. Reports all warnings once."""
-    told = passed(_desired(asked, wanted), asked.member or "", again=asked.again)
+    asked, desired = _understood(asked, wanted)
+    told = passed(desired, asked.member or "", again=asked.again)
     for one in list(told.values())[:1]:  # each has the findings of all hosts
         _report(one.text, told)
     return told
@@ -137,7 +151,7 @@ def run(asked: Arguments, wanted: str) -> Answer:
         from etcd_cluster.operations.commands import compare, promote  # noqa: PLC0415  slow to import
 
         return {"compare": compare.answer, "promote": promote.answer}[asked.command](asked)
-    desired = _desired(asked, wanted)
+    asked, desired = _understood(asked, wanted)
     if asked.command == "preflight":
         findings = preflight(desired, asked.member, again=asked.again)
         _report(findings, [asked.member] if asked.member else [target.name for target in desired.members])
@@ -147,6 +161,6 @@ def run(asked: Arguments, wanted: str) -> Answer:
 
         known = refreshed(asked.command, desired, "")
         return alone(desired.stack, asked.command, 0, lambda: restore.answer(asked, known))
-    if asked.command in CHANGES:
+    if asked.command in CHANGES and not asked.dry_run:
         return alone(desired.stack, asked.command, _turn(asked, desired), lambda: asyncio.run(_run(asked, desired)))
     return asyncio.run(_run(asked, desired))

@@ -2,6 +2,7 @@
 
 import json
 
+from etcd_cluster.operations.apply.reconcile import Planner
 from etcd_cluster.operations.commands import page
 from etcd_cluster.operations.commands.arguments import Answer, Arguments
 from etcd_cluster.operations.commands.report import report
@@ -34,7 +35,7 @@ async def answer(asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
                 0 if current.as_desired else NOT_AS_DESIRED,
             )
         case "plan":
-            return await _plan(asked, desired, hosts)
+            return await planned(plan, asked, desired, hosts)
         case "observe":
             return Answer((await observe(desired, hosts)).model_dump_json(indent=2))
         case "report":
@@ -44,9 +45,10 @@ async def answer(asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
             return Answer(json.dumps(lines.splitlines(), indent=2) if asked.json else lines.rstrip())
 
 
-async def _plan(asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
+async def planned(planner: Planner, asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
+    """The state of the cluster, and the steps or the refusal of this planner."""
     seen = await observe(desired, hosts)
-    steps = plan(seen, desired)
+    steps = planner(seen, desired)
     code = RefusalError.exit_code if isinstance(steps, Refusal) else 0
     if asked.json:
         return Answer(printed(steps), code)

@@ -12,6 +12,7 @@ from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.summary import NOTHING, condition, voting
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state import space
 from etcd_cluster.operations.state.alarms import raised
 from etcd_cluster.operations.state.authorities import Renewal
 from etcd_cluster.operations.state.backups import Backups
@@ -55,6 +56,7 @@ class Status(Strict):
     members: tuple[Condition, ...]
     clients: Mapping[str, datetime] = Field(default={})  # when the certificate of each client expires
     rejected: tuple[str, ...] = ()  # clients that cannot connect because of a certificate
+    warnings: tuple[str, ...] = ()  # about the size of the database
     renewal: Renewal | None = Field(default=None, exclude_if=lambda known: known is None)  # of the authorities
     backups: Backups | None = Field(default=None, exclude_if=lambda known: known is None)
 
@@ -98,6 +100,7 @@ def judged(seen: Observation, inspections: dict[str, Inspection], desired: Desir
         preview=preview(seen, desired),
         members=members,
         clients=desired.clients,
+        warnings=space.warnings(seen, desired),
         renewal=desired.renewal,
         backups=seen.backups,
     )

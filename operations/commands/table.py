@@ -44,7 +44,7 @@ def drawn(
     for row in rows:
         grid.add_row(*row)
     output = io.StringIO()
-    console = Console(file=output, width=width or WIDTH, highlight=False, markup=False)
+    console = Console(file=output, width=width or WIDTH, highlight=False, markup=False, emoji=False)
     console.print(title, soft_wrap=True)
     if rows:
         console.print(grid)
@@ -80,6 +80,7 @@ def notes(status: Status) -> list[str]:
     for run in sorted({one.held for one in status.members} - {""}):
         lines.append(f"{', '.join(one.name for one in status.members if one.held == run)}: locked by {run}")
     lines += [f"this client cannot connect: {client}" for client in status.rejected]
+    lines += [f"warning: {warning}" for warning in status.warnings]
     if status.clients:
         ends = ", ".join(f"{name} {end.date().isoformat()}" for name, end in sorted(status.clients.items()))
         lines.append(

@@ -11,9 +11,10 @@ import yaml
 from etcd_cluster.etcd.firewall import in_place, members_in
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state import backups
-from etcd_cluster.operations.state.observed import Entry, Host, Identity, Initial, Status, Unit, Unreachable
+from etcd_cluster.operations.state.observed import Entry, Host, Identity, Initial, Status, Unreachable
 from etcd_cluster.operations.state.restores import Restore
 from etcd_cluster.operations.state.served import Served
+from etcd_cluster.operations.state.service import Unit
 
 try:
     from yaml import CSafeLoader as Loader
@@ -68,6 +69,9 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         disk_size=int(size) if size.isdigit() else 0,
         disk_free=int(free) if free.isdigit() else 0,
         snapshot_room=int(values["snapshot_room"]) if values["snapshot_room"] else None,
+        boot=values["boot"],
+        defragmenting=bool(values["defragmenting"]),
+        defrag_problem=values["defrag_problem"][:LINE],
         backups=backups.read(values["backups"]),
         restore=Restore.read(values["prepared"], values["begun"], beside=bool(values["beside"])),
     )
@@ -124,6 +128,7 @@ def _status(text: str) -> Status | None:
         applied=status.get("raftAppliedIndex", 0),
         version=status["version"],
         db_size=status.get("dbSize", 0),
+        db_used=status.get("dbSizeInUse", 0),
         learner=status.get("isLearner", False),
         storage=status.get("storageVersion", ""),
         downgrade=_downgrade(status.get("downgradeInfo") or {}),

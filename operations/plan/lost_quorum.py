@@ -1,7 +1,7 @@
 """The command that helps if a majority of the members is lost for good. Pure."""
 
+from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.refusals import RECOVERY, listed
-from etcd_cluster.operations.plan.restore import command
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
@@ -31,5 +31,5 @@ def advice(seen: Observation, desired: Desired) -> str:
     return (
         f"First try to bring {majority} back: this loses nothing. If that is impossible, the cluster can continue "
         f"{data}.{keep} This command shows what will be lost, and asks before it changes anything:\n  "
-        f"{command(desired, f'--from {source} {lost}')}"
+        f"{command_line(f'restore --from {source} {lost}', desired.stack)}"
     )

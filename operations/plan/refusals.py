@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 
+from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.health import HealthIssue
 
@@ -164,16 +165,16 @@ def unreachable_host(unreachable_text: str, advice: str) -> Refusal:
     )
 
 
-def alarms(raised: Iterable[str]) -> Refusal:
+def alarms(raised: Iterable[str], stack: str) -> Refusal:
     """NOSPACE or CORRUPT."""
-    return refusal(
-        f"etcd reports an alarm: {'; '.join(raised)}.",
-        "NOSPACE: the database has reached its quota. Raise settings.quota, or compact old revisions",
-        "(/opt/etcd/check/compact on one member, or 'etcdctl compaction REVISION' if this script does not exist yet)",
-        "and then run /opt/etcd/check/defrag on every member. Then run the command again.",
-        "CORRUPT: the data of the members differ. 'etcdctl endpoint hashkv --cluster' shows which member differs.",
+    reported = "; ".join(raised)
+    fixes = {
+        "CORRUPT": "The data of the members differ. 'etcdctl endpoint hashkv --cluster' shows which member differs. "
         "Stop etcd on its host, run 'etcdctl alarm disarm', then raise `rebuild` of that member.",
-    )
+        "NOSPACE": "The database has reached its quota, and accepts no writes. Raise settings.quota, or make the "
+        f"database smaller:\n  {command_line('free-space', stack)}",
+    }
+    return refusal(f"etcd reports an alarm: {reported}.", *(fix for alarm, fix in fixes.items() if alarm in reported))
 
 
 def no_quorum(healthy: int, of: int, issues: Iterable[HealthIssue], advice: str) -> Refusal:

@@ -6,7 +6,7 @@ refuses to change a cluster whose restore has begun.
 
 from collections.abc import Collection, Iterable
 
-from etcd_cluster.operations.invocation import COMMAND
+from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.firewall import restored
 from etcd_cluster.operations.plan.refusals import listed, refusal
 from etcd_cluster.operations.plan.restore_steps import (
@@ -108,7 +108,7 @@ def refuse_restoring(seen: Observation, desired: Desired) -> Refusal | None:
     if begun := [host.name for host in seen.hosts if host.restore and host.restore.begun]:
         return refusal(
             f"the restore of {desired.cluster} is not finished on {listed(begun)}, so nothing else is changed.",
-            f"Finish it: {command(desired)}",
+            f"Finish it: {command_line('restore', desired.stack)}",
         )
     return None
 
@@ -155,11 +155,6 @@ def _has_part(host: Host, token: str) -> bool:
     return token in {host.restore and host.restore.token, host.identity and host.identity.token}
 
 
-def command(desired: Desired, options: str = "") -> str:
-    """The command line of a restore, as a person types it."""
-    return f"{COMMAND} restore {options}--stack {desired.stack.rpartition('/')[2]}"
-
-
 def _unreachable(seen: Observation, lost: Iterable[str] = ()) -> Refusal:
     """Two of three hosts with the old data are a quorum of the old cluster when they return."""
     return refusal(
@@ -175,7 +170,7 @@ def _former_members(names: Iterable[str], desired: Desired) -> Refusal:
         f"the cluster has members that are unreachable, or not in the configuration any more: {listed(names)}.",
         "With their data, they can become a second cluster that accepts writes.",
         "Switch these hosts off until they are reinstalled, then name them:",
-        f"{command(desired)} --lost {','.join(sorted(names))}",
+        f"{command_line('restore', desired.stack)} --lost {','.join(sorted(names))}",
     )
 
 

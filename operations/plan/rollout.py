@@ -88,9 +88,8 @@ def _unfit(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if no step can repair the cluster, after all members that can start were started."""
     if seen.unreachable:
         return refusals.unreachable_host(seen.unreachable_text, advice(seen, desired))
-    errors = [(host.name, error) for host in seen.hosts for error in alarms.complaints(host, desired)]
-    if raised := [f"{name}: {error.strip()}" for name, error in errors if alarms.WORD in error]:
-        return refusals.alarms(raised)
+    if raised := alarms.lasting(seen, desired):
+        return refusals.alarms(raised, desired.stack)
     changed = [target.name for target in desired.members if stale(seen[target.name], target)]
     size = len(desired.members)
     alone = size == 1 and not (seen.entries is None and any(host.status for host in seen.hosts))
@@ -169,16 +168,16 @@ def _roll(seen: Observation, order: list[DesiredMember], unhealthy: set[str]) ->
     for target in order:
         host = seen[target.name]
         again = _again(host, target)
-        new_leader = _new_leader(seen, target.name, unhealthy)
-        if again and host.leads and new_leader:
-            steps.append(MoveLeader(members=(target.name, new_leader)))
+        successor = new_leader(seen, target.name, unhealthy)
+        if again and host.leads and successor:
+            steps.append(MoveLeader(members=(target.name, successor)))
         reason = "unhealthy" if target.name in unhealthy else ""
         first = first_of_minor(seen, target) if target is order[0] else ""
         steps.append(Roll(members=(target.name,), reason=reason, restarted=again, first_of_minor=first))
     return tuple(steps)
 
 
-def _new_leader(seen: Observation, name: str, unhealthy: set[str]) -> str | None:
+def new_leader(seen: Observation, name: str, unhealthy: set[str]) -> str | None:
     """The first healthy other member that is not behind. Hosts are not read at the same instant."""
     others = {h.name: h.status for h in seen.hosts if h.status and h.name != name and h.name not in unhealthy}
     newest = max((status.applied for status in others.values()), default=0)

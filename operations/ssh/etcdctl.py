@@ -11,6 +11,7 @@ from etcd_cluster.operations.state.desired import Strict
 
 PATIENCE = 15.0  # seconds; etcd rejects changes of the member list until its peers have been connected for 5 seconds
 PAUSE = 1.0
+TEST_KEY = "/etcd-cluster/test"
 NOT_NOW = ("unhealthy cluster", "not enough started members", "in sync with leader")
 
 
@@ -59,6 +60,12 @@ async def downgrade(through: str, endpoint: str, words: str, hosts: Hosts) -> No
 async def disarm(through: str, endpoint: str, hosts: Hosts) -> None:
     """Disarms all alarms."""
     await hosts.run(through, _script(endpoint, "alarm disarm"))
+
+
+async def try_write(through: str, endpoint: str, hosts: Hosts) -> None:
+    """Writes a key of this program, and deletes it."""
+    for words in (f"put {TEST_KEY} test", f"del {TEST_KEY}"):
+        await hosts.run(through, _script(endpoint, words))
 
 
 async def _retry(through: str, script: Script, hosts: Hosts, seconds: float) -> None:

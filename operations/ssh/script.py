@@ -10,6 +10,7 @@ from etcd_cluster.etcd import paths
 FOLDER = Path(__file__).parent / "scripts"
 LOCK = "/run/etcd-operations.lock"  # on a host: locked while a script changes the host
 HELD = "/run/etcd-operations.held"  # on a host: locked for a whole run; the file has the signature of the run
+MAINTENANCE = "/run/etcd-maintenance.lock"  # on a host: locked during a backup, a drill or a defragmentation
 PLACES = {
     "ROOT": str(paths.ROOT),
     "UNIT": str(paths.UNIT),
@@ -20,6 +21,7 @@ PLACES = {
     "HOSTS": str(paths.HOSTS),
     "LOCK": LOCK,
     "HELD": HELD,
+    "MAINTENANCE": MAINTENANCE,
     "RUN": "",
 }
 BEGUN = "etcd-cluster: begun\n"  # the first line on both outputs: anything before it is from the login or sudo

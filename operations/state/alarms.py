@@ -18,11 +18,24 @@ def complaints(host: Host, desired: Desired) -> tuple[str, ...]:
     return tuple(error for error in status.errors if not _ended(error, status, desired)) if status else ()
 
 
+def of_cluster(seen: Observation) -> tuple[str, ...]:
+    """All alarms that any member reports."""
+    return tuple(sorted({alarm for host in seen.hosts if host.status for alarm in raised(host.status)}))
+
+
+def lasting(seen: Observation, desired: Desired) -> list[str]:
+    """The alarms whose causes have not ended, each with the name of the member that reports it."""
+    return [f"{host.name}: {one.strip()}" for host in seen.hosts for one in complaints(host, desired) if WORD in one]
+
+
 def over(seen: Observation, desired: Desired) -> tuple[str, ...]:
     """The alarms to disarm, if the causes of all alarms have ended; none otherwise."""
-    if any(WORD in error for host in seen.hosts for error in complaints(host, desired)):
-        return ()
-    return tuple(sorted({alarm for host in seen.hosts if host.status for alarm in raised(host.status)}))
+    return () if lasting(seen, desired) else of_cluster(seen)
+
+
+def without_quota(desired: Desired) -> Desired:
+    """A desired state in which a member with a full database is healthy: it still reads, votes and leads."""
+    return desired.model_copy(update={"preflight": desired.preflight.model_copy(update={"quota": 1 << 63})})
 
 
 def _ended(error: str, status: Status, desired: Desired) -> bool:

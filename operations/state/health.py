@@ -106,7 +106,8 @@ def _reason(host: Host, seen: Observation, desired: Desired, target: DesiredMemb
     if words := _former_data(host, seen) or _wrong_certificate(host) or damage(host, seen):
         return words
     if host.status is None:
-        return f"etcd does not answer clients ({host.unit}{'; ' + host.complaint if host.complaint else ''})"
+        why = "it defragments its database: wait until that ends" if host.defragmenting else host.complaint
+        return f"etcd does not answer clients ({host.unit}{'; ' + why if why else ''})"
     if errors := complaints(host, desired):
         return f"etcd reports {'; '.join(errors)}"
     if host.status.leader == "0" or host.entries is None:

@@ -9,30 +9,12 @@ from etcd_cluster.operations.state.backups import Backups, HostBackups, judged
 from etcd_cluster.operations.state.desired import Strict
 from etcd_cluster.operations.state.restores import Origin, Restore
 from etcd_cluster.operations.state.served import Served
+from etcd_cluster.operations.state.service import Unit
 
 
 def minor(version: str) -> str:
     """The minor version, such as 3.6 for 3.6.16; empty if the version is empty."""
     return ".".join(version.split(".")[:2])
-
-
-class Unit(Strict):
-    """The etcd unit as systemd reports it."""
-
-    load: str = "not-found"
-    active: str = "inactive"
-    sub: str = "dead"
-    result: str = "success"
-    restarts: int = 0
-
-    @property
-    def started(self) -> bool:
-        """Whether systemd keeps etcd running; also true while systemd waits before a restart after a crash."""
-        return self.active in {"active", "activating", "reloading"}
-
-    def __str__(self) -> str:
-        """In one line."""
-        return f"unit {self.active}/{self.sub}, result {self.result}, {self.restarts} restarts"
 
 
 class Initial(Strict):
@@ -74,6 +56,7 @@ class Status(Strict):
     applied: int
     version: str
     db_size: int
+    db_used: int = 0  # bytes that a defragmentation keeps
     learner: bool
     storage: str = ""  # the version of its data; reported by 3.6 and later
     downgrade: str = ""  # the target of an enabled downgrade; reported by 3.6 and later
@@ -111,6 +94,9 @@ class Host(Strict):
     disk_size: int  # bytes of the file system that holds the data
     disk_free: int
     snapshot_room: int | None = None  # free bytes for snapshots, which may be on another disk
+    boot: str = ""  # an ID that changes with every boot
+    defragmenting: bool = False
+    defrag_problem: str = ""  # why the timer did not defragment the member, although that was worth it
     # None: the host makes no backups. No plan depends on them.
     backups: HostBackups | None = Field(default=None, exclude_if=lambda known: known is None)
     restore: Restore | None = Field(default=None, exclude_if=lambda known: known is None)

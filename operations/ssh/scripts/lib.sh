@@ -30,6 +30,12 @@ lock() { # fails if this run lost its lock to another run, for example while the
     stop_with 75 "this run has lost its lock to $(<"$HELD"). Run the command again"
 }
 
+lock_maintenance() { # it does not wait for long, because the cluster may change meanwhile
+  private "$MAINTENANCE"
+  exec 7>>"$MAINTENANCE"
+  flock -w 1 7 || stop_with 65 "a backup or a drill has begun on this host"
+}
+
 put() { # FILE < content
   local fresh="$1.new"
   cat >"$fresh"
@@ -95,6 +101,11 @@ as_tools() { # certificate options for etcdctl, and an environment that does not
   unset "${!ETCDCTL_@}" {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
   # shellcheck disable=SC2034  # used by scripts that run etcdctl
   AS_TOOLS=(--cacert="$ROOT/ssl/client-ca.crt" --cert="$ROOT/ssl/tools.crt" --key="$ROOT/ssl/tools.key")
+}
+
+here() { # ARGUMENTS: runs etcdctl for the member ENDPOINT
+  as_tools
+  "$ROOT/current/bin/etcdctl" --endpoints="$ENDPOINT" --dial-timeout=5s "${AS_TOOLS[@]}" "$@"
 }
 
 hosts_block() { # TEXT: replaces the etcd-cluster block in HOSTS; other lines stay

@@ -33,6 +33,7 @@ ask_member() {
   local name settings
   scratch=$(mktemp -d "$TMPDIR/etcd-operations.XXXXXX")
   trap 'rm -rf "$scratch"' EXIT
+  if compgen -G "$ROOT/data/member/snap/db.tmp.*" >/dev/null; then report defragmenting yes; fi
   as_tools
   ask status endpoint status &
   ask members member list &
@@ -127,6 +128,8 @@ report proved "$proved"$'\n'"$proved_release"
 report running "$running"
 from_file restart "$ROOT/revisions/${running:-none}/restart"
 from_file identity "$ROOT/identity.json"
+from_file boot /proc/sys/kernel/random/boot_id
+from_file defrag_problem "$ROOT/defrag/problem"
 from_file initial "$ROOT/initial.yml"
 from_file prepared "$ROOT/restore/prepared.json"
 from_file begun "$ROOT/restore/begun.json"

@@ -12,9 +12,7 @@ needed=$((SIZE + (SIZE >> 3)))
 ((free > needed)) ||
   stop_with 66 "a snapshot needs $((needed >> 20)) MiB in $ROOT/snapshots, but only $((free >> 20)) MiB are free. \
 Free up space, for example delete old snapshots, then run the command again"
-as_tools
-"$ROOT/current/bin/etcdctl" --endpoints="$ENDPOINT" --dial-timeout=5s --command-timeout="${SECONDS_EACH}s" "${AS_TOOLS[@]}" \
-  snapshot save "$file.new" >/dev/null
+here --command-timeout="${SECONDS_EACH}s" snapshot save "$file.new" >/dev/null
 undamaged "$file.new" ||
   stop_with 66 "the checksum of the new snapshot is wrong. Check the disk and the memory of this host, then run the command again"
 "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null

@@ -26,6 +26,7 @@ remove_files() {
   [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/"* ]] || rm "$WRAPPER"
   rm -rf "$ROOT"/{current,proved,revisions,settings,releases,credentials}
   [[ ! -e "$ROOT/backup/bin/check" ]] || rm -rf "$ROOT/backup" # otherwise, it was not created by this program
+  [[ ! -e "$ROOT/defrag/.bundle" ]] || rm -rf "$ROOT/defrag"
   if [[ -e "$ROOT/textfile/write" ]]; then
     "$ROOT/textfile/write" remove || true # node_exporter would serve the last values for ever
     rm -rf "$ROOT/textfile"
@@ -66,7 +67,7 @@ is_of_another_member() { # the member on this host may have got a new name in th
 
 lock
 if is_of_another_stack || is_of_another_member; then exit 0; fi
-for file in "${UNIT%/*}"/etcd-{backup,drill,metrics}.{timer,service}; do remove_unit "$file"; done
+for file in "${UNIT%/*}"/etcd-{backup,defrag,drill,metrics}.{timer,service}; do remove_unit "$file"; done
 remove_unit "$UNIT"
 remove_unit "$FIREWALL_UNIT"
 rm -f "$AFTER_FLUSH"

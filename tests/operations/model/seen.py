@@ -7,7 +7,8 @@ from etcd_cluster.etcd.firewall import Networks, cluster_files
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state import observed
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Entry, Host, Observation, Status, Unit
+from etcd_cluster.operations.state.observed import Entry, Host, Observation, Status
+from etcd_cluster.operations.state.service import Unit
 from tests.operations.model import cluster as real
 from tests.operations.model.records import identity_of, initial_of, restore_of
 from tests.operations.model.revisions import MINOR, revised

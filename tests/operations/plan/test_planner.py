@@ -154,7 +154,7 @@ def test_an_alarm_is_refused_with_its_fix() -> None:
     status = seen["m2"].status
     assert status is not None
     raised = status.model_copy(update={"errors": ("memberID:2 alarm:NOSPACE ",)})
-    assert "/opt/etcd/check/defrag" in words(changed(seen, "m2", status=raised), wanted)
+    assert "free-space --stack s" in words(changed(seen, "m2", status=raised), wanted)
 
 
 def test_nothing_is_changed_without_quorum() -> None:

@@ -1,7 +1,7 @@
 from etcd_cluster.operations.commands.machine import Before, unhealthy
 from etcd_cluster.operations.plan.stop import can_stop, refuse_stop
 from etcd_cluster.operations.state.health import HealthIssue
-from etcd_cluster.operations.state.observed import Unit
+from etcd_cluster.operations.state.service import Unit
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.plan.test_leave import BARE, removed
 from tests.operations.plan.test_planner import changed

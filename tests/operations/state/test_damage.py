@@ -4,7 +4,8 @@ import pytest
 
 from etcd_cluster.operations.state.damage import damage
 from etcd_cluster.operations.state.health import health_issues
-from etcd_cluster.operations.state.observed import Observation, Unit
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.service import Unit
 from tests.operations.drawn import confirmed
 from tests.operations.plan.test_planner import changed
 

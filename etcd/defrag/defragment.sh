@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+# Shared by the timer and by the commands `defrag` and `free-space`. Needs ROOT, and a function `here` that runs etcdctl
+# for the member of this host.
+defragment() { # BYTES_IN_USE SECONDS: prints the reason if it fails
+  # etcd writes a second database beside the first one. Meanwhile, its log needs room for two more files.
+  local needed=$(($1 + ($1 >> 3) + (128 << 20))) free answer
+  free=$(df -B1 --output=avail "$ROOT/data/" | tail -n 1)
+  if ((free < needed)); then
+    echo "a defragmentation needs $((needed >> 20)) MiB in $ROOT/data, but only $((free >> 20)) MiB are free. Free up space"
+  elif answer=$(here --command-timeout="${2}s" defrag 2>&1); then
+    rm -f "$ROOT/defrag/problem"
+    return 0
+  elif [[ "$answer" == *"deadline exceeded"* ]]; then
+    echo "the defragmentation did not end within $2 s, and etcd may still continue it. Check the load of the disk"
+  else
+    echo "etcd reports: ${answer##*$'\n'}. Check the journal of the member"
+  fi
+  return 1
+}

@@ -1,0 +1,80 @@
+"""`defrag`, `free-space` and `reboot`: work on one member at a time, while the others serve the clients."""
+
+import json
+from collections.abc import Sequence
+from functools import partial
+
+from etcd_cluster.operations.apply.reconcile import follow
+from etcd_cluster.operations.commands import space_texts
+from etcd_cluster.operations.commands.arguments import Answer, Arguments
+from etcd_cluster.operations.commands.show import planned
+from etcd_cluster.operations.errors import OperationError, RefusalError, ScriptError, UnreachableError
+from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.usage import Usage, usage
+from etcd_cluster.operations.plan.maintenance import defragmenting, freeing, rebooting, remaining
+from etcd_cluster.operations.plan.maintenance_steps import Reboot
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.plan.stop import FEW
+from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.space import sizes
+
+PLANS = {"defrag": defragmenting, "free-space": freeing, "reboot": rebooting}
+
+
+async def answer(asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
+    """The output and exit code of one of these commands."""
+    names = asked.members or tuple(target.name for target in desired.members)
+    done: list[Step] = []
+    planner = partial(PLANS[asked.command], names=names, done=done)
+    if asked.command == "reboot" and len(desired.members) <= FEW and not asked.yes:
+        raise RefusalError(
+            f"{desired.cluster} has fewer than three members, so it has no quorum while a host reboots. To accept "
+            "this, add --yes"
+        )
+    if asked.dry_run:
+        return await planned(planner, asked, desired, hosts)
+    if asked.command == "reboot":
+        try:
+            await follow(planner, desired, hosts, done)
+        except OperationError as error:
+            error.args = (f"{error}{_not_rebooted(names, done, desired)}",)
+            raise
+        return _rebooted(asked, done, desired)
+    if len(desired.members) == 1:
+        say(f"{desired.cluster} has only one member, so all clients wait while it is defragmented")
+    before = sizes(await observe(desired, hosts))
+    seen = await follow(planner, desired, hosts, done)
+    result = space_texts.Result(desired, {name: before.get(name) for name in names}, seen)
+    if asked.command == "defrag":
+        return space_texts.defragmented(result, as_json=asked.json)
+    return space_texts.freed(result, await _usage(seen, desired, hosts), as_json=asked.json)
+
+
+async def _usage(seen: Observation, desired: Desired, hosts: Hosts) -> Usage | None:
+    """The keys, read from a follower. None after an error, which must not hide the result of the command."""
+    name = min(seen.hosts, key=lambda host: host.leads).name
+    say(f"reading which keys fill the database of {name}")
+    try:
+        return await usage(name, desired.member(name).loopback_client_url, hosts)
+    except (ScriptError, UnreachableError) as error:
+        say(f"the keys were not read: {error}")
+        return None
+
+
+def _rebooted(asked: Arguments, done: Sequence[Step], desired: Desired) -> Answer:
+    names = [step.members[0] for step in done if isinstance(step, Reboot)]
+    words = f"{desired.cluster}: all members are healthy after the reboot of {', '.join(names)}"
+    return Answer(json.dumps({"rebooted": names}, indent=2) if asked.json else words)
+
+
+def _not_rebooted(names: Sequence[str], done: Sequence[Step], desired: Desired) -> str:
+    """How to continue without a second reboot of the hosts that are done; empty if none or all are."""
+    left = remaining(Reboot, names, done)
+    if len(left) in {0, len(names)}:
+        return ""
+    again = command_line(f"reboot {' '.join(left)}", desired.stack)
+    return f"\nThe reboot of {', '.join(sorted({*names} - {*left}))} is done. To reboot only the other hosts: {again}"

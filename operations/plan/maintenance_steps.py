@@ -1,0 +1,33 @@
+"""The steps of `defrag`, `free-space` and `reboot`. Each step can run again after it was interrupted anywhere."""
+
+from etcd_cluster.operations.plan.steps import Step
+
+
+class SaveSnapshot(Step):
+    """Keeps a verified snapshot, which has the former values that a compaction removes."""
+
+    template = "save a snapshot"
+
+
+class Compact(Step):
+    """Removes the former values of all keys, and waits until every member has freed their space."""
+
+    template = "remove the former values of all keys (compaction)"
+
+
+class Defragment(Step):
+    """Defragments one member, and waits until all members are healthy."""
+
+    template = "defragment {names}"
+
+
+class TryWrite(Step):
+    """Writes a key of this program, and deletes it."""
+
+    template = "test a write"
+
+
+class Reboot(Step):
+    """Stops one member, reboots its host, and waits until all members are healthy."""
+
+    template = "reboot the host of {names}"

@@ -1,0 +1,5 @@
+# shellcheck shell=bash
+# Defragments the database of this member. Needs ENDPOINT, USED in bytes, SECONDS_EACH, and defragment.sh.
+lock
+lock_maintenance
+why=$(defragment "$USED" "$SECONDS_EACH") || stop_with 66 "$why, then run the command again"

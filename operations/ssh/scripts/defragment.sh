@@ -1,0 +1,1 @@
+../../../etcd/defrag/defragment.sh

@@ -1,0 +1,11 @@
+# shellcheck shell=bash
+# Stops the member, and reboots its host. It is one script, so that a killed run leaves no stopped member.
+lock
+lock_maintenance
+trap '' HUP PIPE
+systemctl enable --quiet --no-reload etcd.service
+systemctl stop etcd.service
+# The shutdown can end systemctl with a signal.
+if answer=$(systemctl reboot 2>&1) || (($? > 128)); then exit 0; fi
+systemctl start --no-block etcd.service
+stop_with 66 "the host does not reboot, so etcd was started again. systemctl reports: $answer"

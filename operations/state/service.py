@@ -1,0 +1,22 @@
+"""The state of etcd.service on a host."""
+
+from etcd_cluster.operations.state.desired import Strict
+
+
+class Unit(Strict):
+    """The etcd unit as systemd reports it."""
+
+    load: str = "not-found"
+    active: str = "inactive"
+    sub: str = "dead"
+    result: str = "success"
+    restarts: int = 0
+
+    @property
+    def started(self) -> bool:
+        """Whether systemd keeps etcd running; also true while systemd waits before a restart after a crash."""
+        return self.active in {"active", "activating", "reloading"}
+
+    def __str__(self) -> str:
+        """In one line."""
+        return f"unit {self.active}/{self.sub}, result {self.result}, {self.restarts} restarts"

@@ -1,0 +1,53 @@
+# TEXTFILE and DEFRAG: each is the bundle of a program and of the units that run it regularly. An empty bundle removes
+# them. Safe to run again.
+# shellcheck shell=bash
+units=/etc/systemd/system
+
+foreign() { # UNIT DIRECTORY: sets FOREIGN to a file with their name that this program did not create
+    for FOREIGN in "$units/$1".{service,timer}; do
+        if [ -e "$FOREIGN" ] && [[ "$(<"$FOREIGN")" != '# Put here by etcd-cluster'* ]]; then return 0; fi
+    done
+    FOREIGN=$2
+    [ -e "$2" ] && [ ! -e "$2/.bundle" ]
+}
+
+install_timer() { # UNIT DIRECTORY BUNDLE
+    local known=""
+    [ ! -e "$units/$1.service" ] || known=yes
+    staging "$2"
+    unpack <<<"$3"
+    : >"$STAGING/.bundle"
+    remove_program "$2"
+    mv -T "$STAGING" "$2"
+    mv -f "$2/$1".* "$units/"
+    [ -z "$known" ] || systemctl daemon-reload # systemd reads a new unit without it
+    systemctl enable --now --quiet --no-reload "$1.timer"
+    printf %s "$3" >"$2/.bundle" # the last change: it shows that all others are complete
+}
+
+remove_program() { # DIRECTORY
+    [ ! -e "$1/write" ] || "$1/write" remove # node_exporter would serve the last values for ever
+    rm -rf "$1"
+}
+
+remove_timer() { # UNIT DIRECTORY
+    systemctl disable --now --quiet "$1.timer" || true
+    systemctl stop "$1.service" || true
+    rm -f "$units/$1".{service,timer}
+    systemctl daemon-reload
+    remove_program "$2"
+}
+
+timer() { # UNIT DIRECTORY BUNDLE
+    if [ -z "$3" ]; then
+        [ ! -e "$2/.bundle" ] || remove_timer "$1" "$2"
+    elif foreign "$1" "$2"; then
+        fail "$FOREIGN exists, but this program did not create it: move it away, then run 'pulumi up' again"
+    elif [ ! -e "$units/$1.timer" ] || [ ! -e "$2" ] || [ "$(<"$2/.bundle")" != "$3" ]; then
+        install_timer "$@"
+    fi
+}
+
+# This timer is on by default, so a defragmentation that an administrator has set up, or a masked unit, is no error.
+foreign etcd-defrag /opt/etcd/defrag || timer etcd-defrag /opt/etcd/defrag "${DEFRAG%$'\n'}"
+timer etcd-metrics /opt/etcd/textfile "${TEXTFILE%$'\n'}"

@@ -1,0 +1,110 @@
+"""A full database, defragmentations and reboots on one cluster. No acknowledged write may be lost."""
+
+import json
+import re
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.engine.members import etcdctl, processes, voters
+from tests.engine.stack import Stack
+from tests.engine.test_status import run_operations
+from tests.engine.writes import writing
+
+NAMES = ("m1", "m2", "m3")
+MIB = 1 << 20
+PUT = "head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put /registry/secrets/large"
+ONCE = "env ETCD_DEFRAG_PATIENCE=0 /opt/etcd/defrag/run"
+
+
+@pytest.fixture(scope="module")
+def cluster(machines, tmp_path_factory):
+    stack = Stack("upkeep", tmp_path_factory.mktemp("upkeep"), machines.config("upkeep", settings={"quota": "24MiB"}))
+    stack.secret("ssh.private_key", machines.key)
+    stack.up()
+    for name in NAMES:  # otherwise, the time of day decides when members are defragmented
+        machines.run(name, "systemctl is-active etcd-defrag.timer && systemctl stop etcd-defrag.timer")
+    yield stack
+    stack.forget()
+
+
+def status(machines, name):
+    return etcdctl(machines, name, "endpoint status")[0]["Status"]
+
+
+def leader_last(machines):
+    return sorted(NAMES, key=lambda name: (one := status(machines, name))["leader"] == one["header"]["member_id"])
+
+
+def test_one_command_repairs_a_database_that_became_full_while_clients_wrote(cluster, machines):
+    before = processes(machines, *NAMES)
+    with writing(cluster):
+        assert "space exceeded" in machines.run("m1", f"for n in $(seq 40); do {PUT} 2>&1 || break; done")
+        assert "free-space --stack upkeep" in run_operations(cluster, "status").stdout
+        done = run_operations(cluster, "free-space")
+        assert done.returncode == 0, done.stderr
+    assert "upkeep accepts writes." in done.stdout
+    assert re.search(r"/registry/secrets/ +1 +976 KiB", done.stdout)
+    [(host, snapshot)] = re.findall(r"verified snapshot .* on the host of (m\d): (\S+)", done.stderr)
+    assert int(machines.run(host, f"stat -c %s {snapshot}")) > 20 * MIB
+    assert all(status(machines, name)["dbSize"] < 4 * MIB for name in NAMES)
+    assert processes(machines, *NAMES) == before
+
+
+def test_the_timer_waits_for_backups_runs_and_other_members_and_preview_says_why(cluster, machines):
+    assert machines.run("m1", ONCE) == "", "a small database is left alone"
+    # A compaction also writes all changes to the database, so that its size is exact.
+    fill = f"{PUT}$RANDOM && /opt/etcd/check/compact"
+    size = "etcdctl endpoint status -w fields | sed -n 's/^\"DBSize\" : //p' | sort -n | head -n 1"
+    machines.run(
+        "m1", f"for n in $(seq 14); do {PUT}-$n; done; while (($({size}) < 21000000)); do {fill} || exit; done"
+    )
+    machines.run(
+        "m1", "etcdctl del --prefix /registry/; for n in 1 2 3; do etcdctl put a b; /opt/etcd/check/compact; done"
+    )
+    follower, _, leader = leader_last(machines)
+    for name, command, why in (
+        (leader, ONCE, "the leader waits for the other members"),
+        (follower, f"flock /run/etcd-maintenance.lock {ONCE}", "a backup or a drill runs on this host"),
+        (follower, f"flock /run/etcd-operations.held {ONCE}", "this host is locked by"),
+        (follower, f"etcdctl put /etcd-cluster/defrag x; {ONCE}", "another member defragments its database"),
+    ):
+        done = machines.attempt(name, command)
+        assert (done.returncode, why in done.stdout) == (75, True), done
+    machines.run("m1", "etcdctl del /etcd-cluster/defrag")
+    printed = cluster.pulumi("preview", "--expect-no-changes")
+    assert f"{follower}: the last automatic defragmentation was not done: another member" in printed
+    assert "% of settings.quota" in printed
+
+
+def test_timers_that_start_together_defragment_one_member_at_a_time_and_the_leader_last(cluster, machines):
+    leader = leader_last(machines)[-1]
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda name: machines.run(name, "systemctl start etcd-defrag"), NAMES))
+    last = """journalctl --sync; journalctl -u etcd -o cat | grep -E '"(starting|finished) defragment"' | tail -n 2"""
+    events = sorted((json.loads(line)["ts"], name) for name in NAMES for line in machines.run(name, last).splitlines())
+    order = [name for _, name in events]
+    assert order[::2] == order[1::2]
+    assert order[-1] == leader != leader_last(machines)[-1]
+    assert all(status(machines, name)["dbSize"] < 4 * MIB for name in NAMES)
+    assert json.loads(run_operations(cluster, "status", "--json").stdout)["warnings"] == []
+    assert "kvs" not in etcdctl(machines, "m1", "get --prefix /etcd-cluster/")
+
+
+def test_a_member_continues_if_its_host_refuses_to_reboot(cluster, machines):
+    machines.run("m2", "systemctl mask --runtime reboot.target")
+    done = run_operations(cluster, "reboot", "M2")
+    assert done.returncode == 1
+    assert "the host does not reboot, so etcd was started again" in done.stderr
+    machines.run("m2", "systemctl unmask --runtime reboot.target; etcdctl --command-timeout=60s endpoint health")
+
+
+def test_all_hosts_reboot_while_clients_write(cluster, machines):
+    for name in NAMES:
+        machines.run(name, "touch /run/before")
+    with writing(cluster):
+        done = run_operations(cluster, "reboot", "--json")
+        assert done.returncode == 0, done.stderr
+    assert sorted(json.loads(done.stdout)["rebooted"]) == voters(machines) == [*NAMES]
+    for name in NAMES:
+        machines.run(name, "test ! -e /run/before && systemctl is-active etcd-defrag.timer etcd-firewall")

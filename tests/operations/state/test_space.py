@@ -1,0 +1,26 @@
+"""What `status` says about the size of the database."""
+
+import pytest
+
+from etcd_cluster.operations.commands.status import judged
+from etcd_cluster.operations.commands.table import table
+from etcd_cluster.operations.state.desired import Preflight
+from tests.operations.drawn import confirmed
+from tests.operations.plan.test_planner import changed
+from tests.operations.state.test_health import with_status
+
+
+@pytest.mark.parametrize(("size", "warned"), [((80 << 20) - 1, False), (80 << 20, True)])
+def test_a_database_gets_a_warning_from_80_percent_of_its_quota_on(size, warned):
+    seen, desired = confirmed()
+    desired = desired.model_copy(update={"preflight": Preflight(quota=100 << 20)})
+    status = judged(with_status(seen, "m2", db_size=size), {}, desired)
+    assert ("warning: the database of m2 has 80 MiB, which is 80 % of settings.quota" in table(status)) == warned
+    assert ("free-space --stack s" in table(status)) == warned
+    assert status.as_desired
+
+
+def test_a_member_that_defragments_is_not_taken_for_a_broken_one():
+    seen, desired = confirmed()
+    seen = changed(seen, "m2", status=None, entries=None, defragmenting=True)
+    assert "it defragments its database: wait until that ends" in table(judged(seen, {}, desired))
