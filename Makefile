@@ -7,13 +7,17 @@ SHELL := bash
 STACK ?= dev
 export STACK
 BIN := .venv/bin
+# Debian's Python is an optimised build. One from pyenv needs a quarter more CPU time for this program.
+PYTHON ?= $(shell /usr/bin/python3.11 -c 'import ensurepip' 2>/dev/null && echo /usr/bin/python3.11 || echo python3)
+# Otherwise, every worker of the tests, and every command that they start, compiles the program again.
+unexport PYTHONDONTWRITEBYTECODE
 SHELL_SOURCES = $(shell git ls-files --cached --others --exclude-standard | xargs grep -lE '^\#!.*(bash|/sh)$$|^\# shellcheck shell=' 2>/dev/null)
 
 help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
 
 .venv/.stamp: requirements-dev.txt
-	python3 -m venv .venv
+	test -x $(BIN)/pip || $(PYTHON) -m venv .venv
 	$(BIN)/pip install --quiet --require-hashes --requirement requirements-dev.txt
 	touch $@
 
