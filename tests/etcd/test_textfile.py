@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.components.members.textfile import bundle
+from etcd_cluster.components.members.timers import bundles
 from etcd_cluster.config.parse import parse
 from etcd_cluster.remote.commands import text
 from tests.components.stacks import RELEASE, existing
@@ -51,7 +51,7 @@ class Host:
 
     def install(self, **configuration: object) -> None:
         spec = parse(CONFIG | configuration)
-        script = text("textfile.sh", TEXTFILE=bundle(spec, spec.etcd_members[0])).replace("/opt/etcd/", f"{self.root}/")
+        script = text("textfile.sh", TEXTFILE=bundles(spec, spec.etcd_members[0])["TEXTFILE"]).replace("/opt/etcd/", f"{self.root}/")
         self.run("bash", "-c", script.replace("/etc/systemd/system", f"{self.path}/units"))
 
     def metrics(self) -> dict[str, float]:
