@@ -39,15 +39,19 @@ async def act(step: RestoreStep, seen: Observation, desired: Desired, hosts: Hos
         case ReplaceData():
             await side_by_side(hosts, step.members, lambda name: _replace(desired, seen[name]))
         case StartRestored():
-            start = Script("await_serving", {"METRICS": str(desired.metrics_port)}, parts=("start",))
             for name in step.members:
-                await hosts.run(name, start)
+                await hosts.run(name, start_and_wait(desired))
         case CheckRestored():
             return await _check(step, desired, hosts)
         case FinishRestore():
             opened = Script("finish_restore", values(restored(desired, closed=False)), parts=("firewall",))
             await side_by_side(hosts, step.members, lambda _: opened)
     return None
+
+
+def start_and_wait(desired: Desired) -> Script:
+    """The script that starts a member, and waits until it answers other members."""
+    return Script("await_serving", {"METRICS": str(desired.metrics_port)}, parts=("start",))
 
 
 def _prepare(step: PrepareRestore, desired: Desired, name: str) -> Script:

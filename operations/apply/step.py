@@ -54,7 +54,7 @@ async def _act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) ->
         case SwitchRevision() | RenewCertificates():
             return await _switch_all(step, seen, desired, hosts)
         case Start():
-            await side_by_side(hosts, step.members, lambda _: Script("start"))
+            await _start(step, seen, desired, hosts)
         case RecordMembers():
             return await _record(step, seen, desired, hosts)
         case WaitHealthy():
@@ -74,6 +74,18 @@ def _bootstrap(desired: Desired, name: str, token: str, firewall: dict[str, str]
     block = initial(desired.voters, desired.member(name), state="new", token=token)
     values = {"INITIAL": block, **desired.target(name).revision.variables, **firewall}
     return Script("bootstrap", values, parts=("firewall", "revision"))
+
+
+async def _start(step: Start, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    """Starts all members at the same time, but in a new cluster the one with the first peer URL before the others.
+
+    A member of a new cluster asks its peers in the order of their URLs until one answers, and waits a second for each
+    peer that does the same at that moment (`isMemberBootstrapped` in etcd).
+    """
+    names = sorted(step.members, key=lambda name: desired.member(name).peer_url)
+    if not any(host.touched for host in seen.hosts):
+        await hosts.run(names.pop(0), restore.start_and_wait(desired))
+    await side_by_side(hosts, names, lambda _: Script("start"))
 
 
 async def _record(step: RecordMembers, seen: Observation, desired: Desired, hosts: Hosts) -> Observation:

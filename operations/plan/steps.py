@@ -42,7 +42,7 @@ class SwitchRevision(Step):
 
 
 class Start(Step):
-    """Starts members at the same time, and does not wait until they are healthy."""
+    """Starts members, and does not wait until they are healthy."""
 
     template = "start {names}"
 

@@ -98,6 +98,8 @@ class World(Minors):
         if not machine.wanted:
             self.launch(name, machine)
 
+    _await_serving = _start
+
     def _stop(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         if "PEER_URL" in values:  # it is removed next
             assert len(self.voters()) > 2, "one of two members was stopped"
@@ -161,8 +163,6 @@ class World(Minors):
             "disk": "100 50",
             "status": self._status(name) if self.answers(name) else "",
             "members": self._members() if self.answers(name) else "",
-            "status_error": "",
-            "members_error": "",
         }
         return printed(output)
 

@@ -55,9 +55,6 @@ class Restorable(World):
         self.listed = {other: hexadecimal(other, token) for other in self.members}
         self._activate(machine, values)
 
-    def _await_serving(self, name: str, machine: Machine, values: dict[str, str]) -> None:
-        self._start(name, machine, values)
-
     def _finish_restore(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         assert self.begun.keys() < self.members or all(map(self.healthy, self.members)), "clients came in too early"
         machine.files = "\n".join(values[text] for text in TEXTS)
