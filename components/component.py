@@ -1,9 +1,13 @@
 """The base of all components."""
 
-from collections.abc import Sequence
+import sys
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from typing import Any
 
 import pulumi
+
+FRAMES = 7  # six of Pulumi's SDK, and the line that creates the resource
 
 
 class Component(pulumi.ComponentResource):
@@ -15,6 +19,20 @@ class Component(pulumi.ComponentResource):
     def child(self, **options: Any) -> pulumi.ResourceOptions:  # noqa: ANN401  what ResourceOptions takes
         """Resource options for a child of this component."""
         return pulumi.ResourceOptions(parent=self, **options)
+
+
+@contextmanager
+def short_stack_traces() -> Iterator[None]:
+    """In this context, Pulumi records the line that creates a resource, but not all callers of that line.
+
+    They would be a fifth of the state, which Pulumi writes twice for each resource that changes.
+    """
+    former = vars(sys).get("tracebacklimit")
+    sys.tracebacklimit = FRAMES
+    try:
+        yield
+    finally:
+        vars(sys)["tracebacklimit"] = former
 
 
 def in_turn(value: pulumi.Output[str], after: Sequence[pulumi.Resource]) -> pulumi.Output[str]:

@@ -17,6 +17,7 @@ from etcd_cluster.components import (
     recovery_sheet,
 )
 from etcd_cluster.components.cluster.cluster import Cluster
+from etcd_cluster.components.component import short_stack_traces
 from etcd_cluster.components.hosts.hosts import Hosts
 from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.members.member import MemberFiles
@@ -52,6 +53,7 @@ class EtcdCluster:
     monitoring: dict[str, Any]  # outputs for Prometheus, by name; empty unless members serve metrics on their addresses
     backup_password: pulumi.Output[str] | None  # of the restic repository; None without `backup`
 
+    @short_stack_traces()
     def __init__(self, **arguments: Any) -> None:  # noqa: ANN401  what a configuration can have
         _only_one()
         end_without_traceback()
