@@ -6,6 +6,8 @@ What it runs takes half a second of a CPU to import, so it is imported when some
 import gc
 import signal
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from types import TracebackType
 
 from etcd_cluster.operations.commands import arguments
@@ -45,12 +47,20 @@ def _crashed(kind: type[BaseException], error: BaseException, trace: TracebackTy
     say("".join(traceback.format_exception(kind, error, trace)), last=True)
 
 
+@contextmanager
+def _importing() -> Iterator[None]:
+    """Keeps garbage collections away from the imported modules: also the last one, which takes 0.1 s otherwise."""
+    gc.disable()
+    yield
+    gc.freeze()
+    gc.enable()
+
+
 def _answered(asked: Arguments, wanted: str) -> int:
     code, told = 0, _told(asked, wanted)
     if told is None:
-        from etcd_cluster.operations.commands.run import run  # noqa: PLC0415
-
-        gc.freeze()  # garbage collections ignore the imported modules: also the last one, which takes 0.1 s otherwise
+        with _importing():
+            from etcd_cluster.operations.commands.run import run  # noqa: PLC0415
         answer = run(asked, wanted)
         code, told = answer.code, Told("", answer.text)
     if told.words:
@@ -69,8 +79,8 @@ def _told(asked: Arguments, wanted: str) -> Told | None:
         return None
 
     def find() -> dict[str, Told]:
-        from etcd_cluster.operations.commands.run import found  # noqa: PLC0415
-
+        with _importing():
+            from etcd_cluster.operations.commands.run import found  # noqa: PLC0415
         return found(asked, wanted)
 
     question = " ".join([asked.command, *(["again"] if asked.again else [])])

@@ -57,9 +57,10 @@ sums() {
 
 # Makes STAGING the DESTINATION at one stroke: its files are on disk before it has its name, and its name before anybody
 # counts on it, for nothing uploads it a second time. Its sums tell later whether a file was changed.
-publish() {
-    sums >"$STAGING.sums"
-    mv "$STAGING.sums" "$STAGING/.sums"
+publish() { # DESTINATION [SUMS, if they are known]
+    local known
+    known=${2:-$(sums)}
+    printf '%s\n' "$known" >"$STAGING/.sums"
     sync -f "$STAGING"
     if [ -d "$1" ]; then rm -rf "$STAGING"; else mv -T "$STAGING" "$1"; fi
     sync "$PLACE"

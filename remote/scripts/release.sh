@@ -84,6 +84,6 @@ if [ ! -d "$destination" ]; then
         fail "the release that arrived is not the one whose checksums were given; nothing was changed"
     verify
     chmod 0755 "$STAGING"
-    publish "$destination"
+    publish "$destination" "$checksums"
 fi
 [ -z "$uploaded" ] || rm -rf "$uploaded"
