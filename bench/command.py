@@ -11,7 +11,7 @@ from statistics import median
 from typing import TYPE_CHECKING, TypeVar
 
 from bench.keep import keep
-from tests.engine.conftest import VERSION, Machines, lab
+from tests.engine.conftest import PULUMI_LOGS, VERSION, Machines, lab
 from tests.engine.stack import PROJECT, Stack
 
 if TYPE_CHECKING:
@@ -33,6 +33,8 @@ def command(
     parser.add_argument("--output", type=Path, default=place, help="file for the figures, as JSON")
     arguments = parser.parse_args()
     lab("up")
+    if PULUMI_LOGS.is_file():  # the tests turn these logs off, but users wait for them
+        PULUMI_LOGS.unlink()
     lab("release", VERSION)
     try:
         figures = measure()

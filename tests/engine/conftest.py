@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -16,6 +17,7 @@ from tests.engine.stack import PROJECT, Stack
 VERSION = "3.6.16"
 NEWER = "13"  # a second Debian release, besides the default
 MEMBERS = 3
+PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
 LONGEST = {f"test_{name}" for name in ("faults", "killed", "ladder", "member_faults", "members", "restore")}
 
 
@@ -86,6 +88,10 @@ def the_lab() -> None:
             pytest.fail("these tests need root")
         pytest.skip("these tests need root")
     lab("up")
+    # Pulumi needs a third of its CPU time for debug logs. It has no setting for them, but works without their folder.
+    shutil.rmtree(PULUMI_LOGS, ignore_errors=True)
+    PULUMI_LOGS.parent.mkdir(exist_ok=True)
+    PULUMI_LOGS.touch()
     lab("release", VERSION)
 
 
