@@ -44,7 +44,7 @@ class Cluster(Component):
     ) -> None:
         super().__init__("cluster", name, opts)
         targets = [members[member].target for member in sorted(members)]
-        look = Look(cluster, targets, probe=probe)
+        self._look = Look(cluster, targets, probe=probe)
         # CRITICAL: no identities of machines here. The next machine is created after the guard of this member, and this
         # guard waits until the member has joined. If the input had the identity of the next machine, the join would
         # wait for it: a deadlock.
@@ -62,13 +62,12 @@ class Cluster(Component):
         ]
         registered = pulumi.Output.all(*(membership.urn for membership in memberships))
         self.joining = registered.apply(lambda _: sorted(self._recreated))
-        self._rollout(name, cluster, targets, after=memberships, look=look)
+        self._rollout(name, cluster, targets, after=memberships)
         # Also known in a preview, unlike the output of the rollout. A Stash keeps its first value, so it is replaced if
         # `pulumi up` has accepted a restored cluster, which has another ID.
         unknown = ["input"] if pulumi.runtime.is_dry_run() else None
         kept = self.child(ignore_changes=unknown, replace_on_changes=["input"])
         self.known_cluster = pulumi.Stash(f"{name}-founded", input=self.cluster_id, opts=kept).output
-        self._look = look
         self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
 
     def preview(self, name: pulumi.Output[str]) -> None:
@@ -91,7 +90,23 @@ class Cluster(Component):
             delete=operation.operation("leave", host.name),
             triggers=[host.data_identity],
             remembers=True,  # the machine that the member joined from
-            opts=self.child(hooks=_joining_hook(f"{name}-entering", host.name, self._recreated), **options),
+            opts=self.child(hooks=self._hooks(name, host.name), **options),
+        )
+
+    def _hooks(self, name: str, member: str) -> pulumi.ResourceHookBinding:
+        """Notes that Pulumi creates or updates the membership. In a preview, commands have no output."""
+
+        def updated(_: pulumi.ResourceHookArgs) -> None:
+            self._look.changed = True
+
+        def created(given: pulumi.ResourceHookArgs) -> None:
+            self._recreated.add(member)
+            updated(given)
+
+        always = pulumi.ResourceHookOptions(on_dry_run=True)
+        return pulumi.ResourceHookBinding(
+            before_create=[pulumi.ResourceHook(f"{name}-entering", created, opts=always)],
+            before_update=[pulumi.ResourceHook(f"{name}-changing", updated)],
         )
 
     def _rollout(
@@ -101,7 +116,6 @@ class Cluster(Component):
         targets: list[dict[str, Any]],
         *,
         after: list[command.local.Command],
-        look: Look,
     ) -> None:
         converge = operation.operation("converge")
         # After an interrupted run, the state has the former input of the rollout, but the new input of the memberships.
@@ -116,7 +130,7 @@ class Cluster(Component):
             update=converge,
             remembers=True,  # the cluster that it bootstrapped: no other one is ever bootstrapped instead
             environment=mark(),
-            opts=pulumi.ResourceOptions.merge(self.child(depends_on=after), look.options()),
+            opts=pulumi.ResourceOptions.merge(self.child(depends_on=after), self._look.options()),
         )
         # A resource that is left out of a run has the inputs of an earlier run.
         self.applied = pulumi.Output.unsecret(
@@ -131,16 +145,6 @@ class Cluster(Component):
 def _without_renewal(cluster: dict[str, Any]) -> dict[str, Any]:
     """The input of the memberships: another phase of the renewal is no reason to run them."""
     return {key: value for key, value in cluster.items() if key != "renewal"}
-
-
-def _joining_hook(name: str, member: str, joining: set[str]) -> pulumi.ResourceHookBinding:
-    """Adds the member to `joining` before its membership is created. In a preview, commands have no output."""
-
-    def note(_: pulumi.ResourceHookArgs) -> None:
-        joining.add(member)
-
-    hook = pulumi.ResourceHook(name, note, opts=pulumi.ResourceHookOptions(on_dry_run=True))
-    return pulumi.ResourceHookBinding(before_create=[hook])
 
 
 def _waiting(cluster: str, names: list[str]) -> list[str]:

@@ -3,7 +3,6 @@
 import asyncio
 import time
 from collections.abc import Mapping, Sequence
-from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 import pulumi
@@ -22,16 +21,11 @@ class Look:
         self.probe = probe
         self._asked, self._targets = asked, targets
         self._seen: asyncio.Future[Seen | None] | None = None
-        if probe:
-            # The import of the SSH client and the planner takes long, so it runs in the background.
-            self._imported = asyncio.get_running_loop().run_in_executor(
-                None, import_module, "etcd_cluster.components.cluster.probe"
-            )
+        self.changed = False  # whether this run changes a membership, and so the input of the rollout
 
     async def seen(self) -> "Seen | None":
         """What the hosts report; None, after a warning, if they cannot be checked."""
-        await self._imported
-        from etcd_cluster.components.cluster.probe import look  # noqa: PLC0415
+        from etcd_cluster.components.cluster.probe import look  # noqa: PLC0415  slow to import
 
         if self._seen is None:
             members = [_marked(target) for target in self._targets]
@@ -68,6 +62,8 @@ class Look:
     async def _unless_as_configured(
         self, rollout: pulumi.ResourceTransformArgs
     ) -> pulumi.ResourceTransformResult | None:
+        if self.changed and not pulumi.runtime.is_dry_run():
+            return None  # the rollout runs anyway, and checks the hosts itself
         from etcd_cluster.components.cluster.probe import differs  # noqa: PLC0415
 
         seen = await self.seen()

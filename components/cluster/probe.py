@@ -14,10 +14,9 @@ from etcd_cluster.operations.plan.lost_quorum import advice
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.steps import Pause, Refusal
-from etcd_cluster.operations.plan.summary import described
+from etcd_cluster.operations.plan.summary import described, warnings
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.state import space
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
@@ -62,10 +61,8 @@ async def look(output: pulumi.Output[dict[str, Any]]) -> Seen | None:
             "the hosts, then run the command again"
         )
         return None
-    if (backups := seen.backups) and backups.warnings:  # never a reason to change or to refuse anything
-        pulumi.log.warn("\n".join([f"the backups of {desired.cluster} need attention:", *backups.warnings]))
-    if warnings := space.warnings(seen, desired):
-        pulumi.log.warn("\n".join(warnings))
+    for warning in warnings(seen, desired):
+        pulumi.log.warn(warning)
     return Seen(desired=desired, recreated=frozenset(recreated), observation=seen)
 
 

@@ -17,7 +17,7 @@ from etcd_cluster.operations.errors import (
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
-from etcd_cluster.operations.plan.summary import described, in_words, waiting
+from etcd_cluster.operations.plan.summary import described, in_words, waiting, warnings
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
@@ -33,9 +33,11 @@ EACH, MORE = 4, 8  # the most steps of a run: EACH for every member, leaving mem
 Planner = Callable[[Observation, Desired], Plan | Refusal]
 
 
-async def converge(desired: Desired, hosts: Hosts) -> str:
+async def converge(desired: Desired, hosts: Hosts, warn: Callable[[str], None] = say) -> str:
     """The IDs of the changed cluster as JSON; an OperationError has the reason if the cluster cannot be changed."""
     seen = await follow(plan, desired, hosts)
+    for warning in warnings(seen, desired):
+        warn(warning)
     paused = tuple(name for step in plan(seen, desired) if isinstance(step, Pause) for name in step.members)
     healthy = f"{desired.cluster}: all {len(desired.members)} members are healthy and match the configuration"
     say(waiting(desired, paused) if paused else healthy)

@@ -62,7 +62,7 @@ async def _run(asked: Arguments, desired: Desired) -> Answer:
                 if asked.stack:
                     await _check_unchanged(asked.stack, desired, hosts)
                 await warn_of_rejections(desired, hosts)
-                result = await converge(desired, hosts)
+                result = await converge(desired, hosts, warn)
                 return Answer(result if asked.stack else await with_former_clients(result, desired, hosts))
             case "guard":
                 return Answer(await guard(asked.member or "", desired, hosts))

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from etcd_cluster.operations.plan.refusals import listed
 from etcd_cluster.operations.plan.steps import Roll, Step
+from etcd_cluster.operations.state import space
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import narrowed, without
@@ -63,6 +64,13 @@ def described(seen: Observation, desired: Desired) -> str:
         *(issue.headline for issue in health_issues(seen, desired) if issue.member in learners),
     )
     return "; ".join([f"{desired.cluster}: {condition(seen, desired)}", *issues])
+
+
+def warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
+    """What needs attention, but is no reason to change or to refuse anything."""
+    late = seen.backups.warnings if seen.backups else ()
+    backups = ["\n".join([f"the backups of {desired.cluster} need attention:", *late])] if late else []
+    return (*backups, *space.warnings(seen, desired))
 
 
 def in_words(steps: tuple[Step | str, ...], size: int) -> str:

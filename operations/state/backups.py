@@ -137,6 +137,7 @@ def _of_hosts(known: Mapping[str, HostBackups], now: datetime) -> Iterator[str]:
     if unreadable := sorted(name for name, host in known.items() if not host.every):
         yield f"{', '.join(unreadable)}: {UNREADABLE}"
     attempts = {name: host.backup for name, host in sorted(known.items()) if host.backup}
+    attempts = {name: one for name, one in attempts.items() if one.ended != "skipped"}  # also before a member joins
     # A backup can be in the store although something else went wrong, such as the removal of old ones.
     problems = {(one.ended == "failed", one.reason) for one in attempts.values()} - {(False, "")}
     for failed, reason in sorted(problems):
