@@ -50,8 +50,8 @@ class Host:
         assert (done.returncode, done.stderr) == (0, "")
 
     def install(self, **configuration: object) -> None:
-        spec = parse(CONFIG | configuration)
-        script = text("textfile.sh", TEXTFILE=bundles(spec, spec.etcd_members[0])["TEXTFILE"]).replace("/opt/etcd/", f"{self.root}/")
+        spec = parse(CONFIG | {"defrag": False} | configuration)
+        script = text("timers.sh", **bundles(spec, spec.etcd_members[0])).replace("/opt/etcd/", f"{self.root}/")
         self.run("bash", "-c", script.replace("/etc/systemd/system", f"{self.path}/units"))
 
     def metrics(self) -> dict[str, float]:
