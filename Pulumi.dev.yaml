@@ -16,7 +16,8 @@ config:
     kernel: .cache/image/vmlinuz
     initrd: .cache/image/initrd.img
     # Without mitigations, and with the time read from the CPU, an emulated machine is several times as fast.
-    cmdline: root=/dev/vda rw console=ttyS0 mitigations=off tsc=reliable clocksource=tsc
+    # With random addresses, QEMU translates a program again at each start. None of this is for production.
+    cmdline: root=/dev/vda rw console=ttyS0 mitigations=off tsc=reliable clocksource=tsc norandmaps no5lvl
   etcd-cluster:machine:
     vcpus: 1
     memory: 1GiB
