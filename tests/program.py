@@ -1,6 +1,7 @@
 """Runs the real program with Pulumi's mocks, and records its resources with their inputs and dependencies."""
 
 import asyncio
+import gc
 import json
 import runpy
 import subprocess
@@ -122,6 +123,7 @@ async def _run(monitor: Monitor, config: dict[str, Any], program: str) -> None:
 
 
 if __name__ == "__main__":
+    gc.disable()  # this process ends after one run
     arguments, outputs, path = json.load(sys.stdin)
     seen = Monitor(outputs)
     asyncio.run(_run(seen, arguments, path))
