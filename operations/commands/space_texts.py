@@ -61,7 +61,7 @@ def freed(result: Result, usage: Usage | None, *, as_json: bool) -> Answer:
         return Answer(json.dumps(result.as_json | (_usage_json(usage) if usage else {}), indent=2), code)
     share = max(sizes(result.seen).values()) / result.desired.preflight.quota
     end = f"{result.desired.cluster} {'still accepts no' if full else 'accepts'} writes."
-    end += f" The current values of its keys need {share * 100:.0f} % of settings.quota."
+    end += f" Without former values, its database needs {int(share * 100)} % of settings.quota."
     advice = f" {MORE_ROOM}" if share >= LARGE else ""
     tables = [str(result), *([_usage_table(usage)] if usage and usage.shares else [])]
     return Answer("\n\n".join([*tables, end + advice]), code)

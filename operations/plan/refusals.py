@@ -170,9 +170,9 @@ def alarms(raised: Iterable[str], stack: str) -> Refusal:
     reported = "; ".join(raised)
     fixes = {
         "CORRUPT": "The data of the members differ. 'etcdctl endpoint hashkv --cluster' shows which member differs. "
-        "Stop etcd on its host, run 'etcdctl alarm disarm', then raise `rebuild` of that member.",
-        "NOSPACE": "The database has reached its quota, and accepts no writes. Raise settings.quota, or make the "
-        f"database smaller:\n  {command_line('free-space', stack)}",
+        "Stop etcd on its host, run 'etcdctl alarm disarm', then raise `rebuild` of that member and run 'pulumi up'.",
+        "NOSPACE": "The database has reached its quota, and accepts no writes. Raise settings.quota, and run the "
+        f"command again. Or make the database smaller:\n  {command_line('free-space', stack)}",
     }
     return refusal(f"etcd reports an alarm: {reported}.", *(fix for alarm, fix in fixes.items() if alarm in reported))
 

@@ -6,6 +6,7 @@ from contextlib import suppress
 
 import pytest
 
+from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.errors import NotHealthyError, RefusalError
 from tests.operations.apply.maintained import MIB, QUOTA, Maintained, maintained
 from tests.operations.world import KilledError
@@ -98,7 +99,13 @@ def test_the_alarm_stays_if_the_current_values_fill_the_quota():
     answer = place.command("free-space")
     assert (answer.code, place.alarm) == (3, "NOSPACE")
     assert ["/a/", "1", "92", "MiB"] in [line.split() for line in answer.text.splitlines()]
-    assert "still accepts no writes. The current values of its keys need 92 % of settings.quota. Raise" in answer.text
+    assert "no writes. Without former values, its database needs 92 % of settings.quota. Raise" in answer.text
+
+
+def test_a_rollout_ends_with_the_warning_about_a_large_database():
+    place, warned = maintained(), []
+    asyncio.run(converge(place.wanted, place, warned.append))
+    assert [warning.endswith(" free-space --stack s") for warning in warned] == [True]
 
 
 def test_the_only_unhealthy_member_is_rebooted_first():

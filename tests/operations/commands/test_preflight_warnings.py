@@ -21,7 +21,7 @@ def asked(member: str) -> Arguments:
 def reported(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     warnings: list[str] = []
     monkeypatch.setattr(run, "warn", warnings.append)
-    monkeypatch.setattr(run, "_desired", lambda *_: None)
+    monkeypatch.setattr(run, "_understood", lambda asked, _: (asked, None))
     return warnings
 
 
