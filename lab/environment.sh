@@ -41,8 +41,11 @@ set_environment() {
   # empty, every later command fails with "failed to load checkpoint: EOF".
   export PULUMI_STACK=${PULUMI_STACK:-$STACK} PULUMI_HOME=$state/pulumi
   export PULUMI_BACKEND_URL="file://$state/state?metadata=skip"
-  PULUMI_CONFIG_PASSPHRASE_FILE=$(passphrase)
-  PULUMI_OPTION_CONFIG_FILE=${PULUMI_OPTION_CONFIG_FILE:-$(configuration "$STACK")}
+  { # The first commands of a new lab can run at the same time, and each would create these files.
+    flock 8
+    PULUMI_CONFIG_PASSPHRASE_FILE=$(passphrase)
+    PULUMI_OPTION_CONFIG_FILE=${PULUMI_OPTION_CONFIG_FILE:-$(configuration "$STACK")}
+  } 8<"$state/pulumi"
   export PULUMI_CONFIG_PASSPHRASE_FILE PULUMI_OPTION_CONFIG_FILE PULUMI_SKIP_UPDATE_CHECK=true
   # With the default, 100, Pulumi collects garbage for an eighth of its CPU time.
   export GOGC=400
