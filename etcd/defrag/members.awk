@@ -1,9 +1,14 @@
-# Reads `etcdctl endpoint status --write-out=fields`, and prints a line for each member. Needs `quota` in bytes.
-{ value[$1] = $3 }
-$1 == "\"Endpoint\"" {
-  id = value["\"MemberID\""]; size = value["\"DBSize\""]; used = value["\"DBSizeInUse\""]
-  unused = (size - used) / size
-  worth = (unused >= 0.45 && size >= 100000000) || (unused > 0.1 && size > 0.8 * quota)
-  # Without the text in front, awk compares IDs as numbers, and rounds them.
-  print id, ("=" id == "=" value["\"Leader\""] ? "leader" : "follower"), (worth ? "yes" : "no"), size, used
+# Reads `etcdctl endpoint status --write-out=json`, and prints a line for each member. Needs `quota` in bytes.
+# etcdctl 3.5 prints the bytes in use only as JSON.
+function digits(name) { # as text: awk would round an ID
+  return match($i, "\"" name "\":[0-9]+") ? substr($i, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : ""
+}
+BEGIN { FS = "\"Endpoint\"" }
+{
+  for (i = 2; i <= NF; i++) {
+    id = digits("member_id"); size = digits("dbSize"); used = digits("dbSizeInUse")
+    unused = (size - used) / size
+    worth = (unused >= 0.45 && size + 0 >= 100000000) || (unused > 0.1 && size + 0 > 0.8 * quota)
+    print id, (id == digits("leader") ? "leader" : "follower"), (worth ? "yes" : "no"), size, used
+  }
 }

@@ -13,13 +13,15 @@ from tests.engine.writes import writing
 
 NAMES = ("m1", "m2", "m3")
 MIB = 1 << 20
-PUT = "head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put /registry/secrets/large"
+# 1 MB in small values. With large ones, the size of a database jumps, and differs between members.
+PUT = r"""{ echo; printf "put /registry/secrets/$n-%s $(printf %010000d)\n" {1..100}; echo; echo; } | etcdctl txn"""
+SETTINGS = {"quota": "24MiB", "heartbeat_interval": "400ms", "election_timeout": "4s"}  # load starts no election
 ONCE = "env ETCD_DEFRAG_PATIENCE=0 /opt/etcd/defrag/run"
 
 
 @pytest.fixture(scope="module")
 def cluster(machines, tmp_path_factory):
-    stack = Stack("upkeep", tmp_path_factory.mktemp("upkeep"), machines.config("upkeep", settings={"quota": "24MiB"}))
+    stack = Stack("upkeep", tmp_path_factory.mktemp("upkeep"), machines.config("upkeep", settings=SETTINGS))
     stack.secret("ssh.private_key", machines.key)
     stack.up()
     for name in NAMES:  # otherwise, the time of day decides when members are defragmented
@@ -39,29 +41,25 @@ def leader_last(machines):
 def test_one_command_repairs_a_database_that_became_full_while_clients_wrote(cluster, machines):
     before = processes(machines, *NAMES)
     with writing(cluster):
-        assert "space exceeded" in machines.run("m1", f"for n in $(seq 40); do {PUT} 2>&1 || break; done")
+        assert "space exceeded" in machines.run("m1", f"for _ in $(seq 40); do {PUT} 2>&1 || break; done")
         assert "free-space --stack upkeep" in run_operations(cluster, "status").stdout
         done = run_operations(cluster, "free-space")
         assert done.returncode == 0, done.stderr
     assert "upkeep accepts writes." in done.stdout
-    assert re.search(r"/registry/secrets/ +1 +976 KiB", done.stdout)
+    assert re.search(r"/registry/secrets/ +100 +978 KiB", done.stdout)
     [(host, snapshot)] = re.findall(r"verified snapshot .* on the host of (m\d): (\S+)", done.stderr)
     assert int(machines.run(host, f"stat -c %s {snapshot}")) > 20 * MIB
-    assert all(status(machines, name)["dbSize"] < 4 * MIB for name in NAMES)
+    assert all(status(machines, name)["dbSize"] < 6 * MIB for name in NAMES)
     assert processes(machines, *NAMES) == before
 
 
 def test_the_timer_waits_for_backups_runs_and_other_members_and_preview_says_why(cluster, machines):
     assert machines.run("m1", ONCE) == "", "a small database is left alone"
     # A compaction also writes all changes to the database, so that its size is exact.
-    fill = f"{PUT}$RANDOM && /opt/etcd/check/compact"
-    size = "etcdctl endpoint status -w fields | sed -n 's/^\"DBSize\" : //p' | sort -n | head -n 1"
-    machines.run(
-        "m1", f"for n in $(seq 14); do {PUT}-$n; done; while (($({size}) < 21000000)); do {fill} || exit; done"
-    )
-    machines.run(
-        "m1", "etcdctl del --prefix /registry/; for n in 1 2 3; do etcdctl put a b; /opt/etcd/check/compact; done"
-    )
+    compact, size = "/opt/etcd/check/compact", "etcdctl endpoint status -w fields | sed -n 's/^.DBSize. : //p'"
+    large = f"((n > 12)) && {compact} && (($({size} | sort -n | head -n 1) > 20500000))"
+    machines.run("m1", f"for n in $(seq 25); do {PUT}; if {large}; then break; fi; done")
+    machines.run("m1", f"etcdctl del --prefix /registry/; for _ in 1 2 3; do etcdctl put a b; {compact}; done")
     follower, _, leader = leader_last(machines)
     for name, command, why in (
         (leader, ONCE, "the leader waits for the other members"),
@@ -86,7 +84,7 @@ def test_timers_that_start_together_defragment_one_member_at_a_time_and_the_lead
     order = [name for _, name in events]
     assert order[::2] == order[1::2]
     assert order[-1] == leader != leader_last(machines)[-1]
-    assert all(status(machines, name)["dbSize"] < 4 * MIB for name in NAMES)
+    assert all(status(machines, name)["dbSize"] < 6 * MIB for name in NAMES)
     assert json.loads(run_operations(cluster, "status", "--json").stdout)["warnings"] == []
     assert "kvs" not in etcdctl(machines, "m1", "get --prefix /etcd-cluster/")
 
