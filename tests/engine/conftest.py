@@ -18,7 +18,7 @@ VERSION = "3.6.16"
 NEWER = "13"  # a second Debian release, besides the default
 MEMBERS = 3
 PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
-LONGEST = {f"test_{name}" for name in ("faults", "killed", "ladder", "member_faults", "members", "restore")}
+LONGEST = {f"test_{name}" for name in ("authorities", "backups", "faults", "killed", "ladder", "members", "restore")}
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

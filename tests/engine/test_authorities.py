@@ -67,7 +67,8 @@ def test_both_authorities_are_replaced_and_a_client_that_needs_the_former_one_is
             # m1 then refuses clients of generation 1 until the next run.
             kill_up_at(stack, "without the former authority")
             output = stack.up()
-            assert "these clients need them: " in output
+            writer = machines.machines[0]["address"].rpartition(".")[0] + ".1"
+            assert f"these clients need them: {writer}" in output
             assert trusted(machines) == {("g1+g2", "g1+g2")}
             old = former.finish()
             assert without_certificate_faults(old.everyone), old

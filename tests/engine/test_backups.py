@@ -15,6 +15,7 @@ import yaml
 
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.stack import PROJECT, Stack
+from tests.engine.test_restore import lose_and_restore_everything
 from tests.engine.test_status import run_operations
 
 MEMBERS, STORE = ("m1", "m2", "m3"), "m4"
@@ -27,7 +28,7 @@ install -m 0600 -o keeper /root/keeper.pub /home/keeper/.ssh/authorized_keys
 # `systemctl start` would wait until systemd repeats a run that failed before the cluster existed.
 RUN_TIMER = "systemctl restart etcd-backup; while systemctl is-active --quiet etcd-backup; do sleep 0.2; done"
 UNITS = "/etc/systemd/system"
-PLACES = f"/opt/etcd/backup* {UNITS}/etcd-[bd]* {UNITS}/timers.target.wants/etcd-*"
+PLACES = f"/opt/etcd/backup* {UNITS}/{{,timers.target.wants/}}etcd-{{backup,drill}}*"
 
 
 @pytest.fixture(scope="module")
@@ -136,11 +137,8 @@ def test_the_commands_make_list_and_test_a_backup(stack: Stack, machines: Machin
     assert (newest["id"], newest["drill"]["ended"]) == (made_now["id"], "passed")
 
 
-def test_the_newest_backup_is_restored(stack: Stack, machines: Machines) -> None:
-    machines.run("m1", "etcdctl put later write")
-    restored = run_operations(stack, "restore", "--yes")
-    assert restored.returncode == 0, restored.stderr
-    assert not machines.run("m2", "etcdctl get later")
+def test_the_newest_backup_is_restored(stack: Stack, machines: Machines, tmp_path) -> None:
+    lose_and_restore_everything(stack, machines, tmp_path)
 
 
 def test_an_interrupted_backup_leaves_nothing_on_the_host(stack: Stack, machines: Machines) -> None:
