@@ -90,3 +90,7 @@ def test_a_host_with_an_invalid_report_is_named_and_is_no_error(printed: str) ->
 
 def test_keys_of_a_later_version_are_no_error() -> None:
     assert read('{"every": 60, "backup": null, "drill": null, "new": 1}') == HostBackups(every=60)
+
+
+def test_a_member_that_has_not_joined_yet_causes_no_warning() -> None:
+    assert warnings(host(ended="skipped", reason="'pulumi up' has not finished")) == ()
