@@ -142,6 +142,7 @@ def test_the_newest_backup_is_restored(stack: Stack, machines: Machines, tmp_pat
 
 
 def test_an_interrupted_backup_leaves_nothing_on_the_host(stack: Stack, machines: Machines) -> None:
+    machines.run("m1", "systemctl stop etcd-backup.timer etcd-backup")  # they run the same program
     machines.run("m1", "flock /run/etcd-maintenance.lock sleep 60 >/dev/null 2>&1 & sleep 1")
     command = ["./lab/run", "python", "-m", "operations", "backup", "m1", "--stack", stack.name]
     with subprocess.Popen(command, cwd=PROJECT, stderr=subprocess.PIPE, text=True, start_new_session=True) as run:
@@ -150,7 +151,8 @@ def test_an_interrupted_backup_leaves_nothing_on_the_host(stack: Stack, machines
         os.killpg(run.pid, signal.SIGINT)
         assert "Run the command again" in run.stderr.read()
         assert run.wait() == 130
-    machines.run("m1", "sleep 1; ! pgrep -f 'backup/[b]in' && ! ls -d /run/etcd-backup.*")
+    # The program first removes its lock from the store, with the lowest priority. The host gives it 30 s for that.
+    machines.run("m1", "timeout 40 sh -c 'while pgrep -af backup/[b]in || ls -d /run/etcd-backup.*; do sleep 1; done'")
 
 
 def test_failed_backups_are_warnings_in_status_and_up_and_change_nothing(stack: Stack, machines: Machines) -> None:
