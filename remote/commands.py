@@ -80,8 +80,12 @@ def text(*names: str, **values: str) -> str:
 
 
 def sent(script: str, data: str) -> str:
-    """The standard input of a shell: the script, which is read completely before it runs, then the script's input."""
-    return f"{{\n{script}\nexit\n}}\n{data}"
+    """The standard input of a shell: the script, which is read completely before it runs, then the script's input.
+
+    `head` reads the script, because a shell reads a pipe byte by byte.
+    """
+    whole = f"{{\n{script}\n}}\n"
+    return f"""exec bash --norc -c 'eval "$(head -c {len(whole.encode())})"' bash "$@"\n{whole}{data}"""
 
 
 def command_line(user: str, arguments: Sequence[str]) -> str:

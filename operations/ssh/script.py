@@ -59,5 +59,10 @@ class Script:
 
     @property
     def sent(self) -> str:
-        """The text after a first line that prints BEGUN, which separates the script's output from that of the login."""
-        return f"echo '{BEGUN.strip()}' >&2; echo '{BEGUN.strip()}'\n{self.text}"
+        """The input of `bash -s`: the text, after a line that prints BEGUN to mark the end of the login's output.
+
+        A shell reads a pipe byte by byte, which is a quarter of an observation's CPU time, so `head` reads the text.
+        It runs in a new shell, because `bash -s` crashes if `eval` redirects its input (5.2).
+        """
+        text = f"echo '{BEGUN.strip()}' >&2; echo '{BEGUN.strip()}'\n{self.text}"
+        return f"""exec bash --norc -c 'eval "$(head -c {len(text.encode())})"'\n{text}"""

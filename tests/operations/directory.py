@@ -3,7 +3,7 @@
 import subprocess
 from pathlib import Path
 
-from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.ssh.script import BEGUN, Script
 
 SYSTEMCTL = """#!/bin/bash
 echo "$*" >>"$0.log"
@@ -63,10 +63,10 @@ class Place:
         self.upload(f"settings/{digest}/etcd.service", "[Service]\n")
 
     def run(self, name: str, *parts: str, **values: str) -> subprocess.CompletedProcess[str]:
-        text = Script(name, self.values | values, parts=parts).text
-        return subprocess.run(
-            ["bash", "-s"], input=text, capture_output=True, text=True, check=False, env=self.environment
-        )
+        text = Script(name, self.values | values, parts=parts).sent
+        done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, env=self.environment)
+        done.stdout, done.stderr = done.stdout.removeprefix(BEGUN), done.stderr.removeprefix(BEGUN)
+        return done
 
     def bootstrap(self, revision: str, settings: str, release: str = "1") -> subprocess.CompletedProcess[str]:
         made = {"REVISION": revision, "SETTINGS": settings, "CREDENTIALS": "c", "RELEASE": release, "RESTART": "r"}

@@ -44,4 +44,3 @@ while read -r -t "$SILENCE" -u 3 _; do
   fi
   echo .
 done
-exit 0 # the shell would wait for its next command

@@ -11,5 +11,3 @@ fi
 echo "$RUN" >"$HELD"
 echo held
 while read -r -t "$SILENCE" -u 3; do :; done
-# Without this line the shell would wait for its next command and keep the lock.
-exit 0

@@ -49,4 +49,3 @@ has_checksum "$FILE.part" ||
 sync "$FILE.part"
 mv -fT "$FILE.part" "$FILE"
 printf 'done\n.\n'
-exit 0 # the shell would wait for its next command

@@ -8,4 +8,3 @@ while read -r -t "$SILENCE" -u 3 _; do
   head -c "$PART" <&4 | base64 -w 60000
   echo .
 done
-exit 0 # the shell would wait for its next command

@@ -4,7 +4,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.ssh.script import BEGUN, Script
 from tests.operations.directory import Place
 
 PROGRAM = """#!/bin/bash
@@ -23,8 +23,9 @@ def started(tmp_path: Path, silence: int) -> tuple[Place, "subprocess.Popen[str]
     shell = subprocess.Popen(["bash", "-s"], stdin=pipe, stdout=pipe, text=True, env=place.environment)
     assert shell.stdin
     assert shell.stdout
-    shell.stdin.write(Script("backup_program", place.values | values).text)
+    shell.stdin.write(Script("backup_program", place.values | values).sent)
     shell.stdin.flush()
+    assert shell.stdout.readline() == BEGUN
     assert shell.stdout.readline() == "started\n"
     while not (place.root / "backup/bin/backup.log").exists():
         time.sleep(0.01)

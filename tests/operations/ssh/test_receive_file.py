@@ -10,7 +10,7 @@ from typing import IO
 
 import pytest
 
-from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.ssh.script import BEGUN, Script
 from tests.operations.directory import Place
 from tests.operations.ssh.test_scripts_on_a_directory import place
 
@@ -23,13 +23,14 @@ SUM = sha256(b"".join(PARTS)).hexdigest()
 @contextmanager
 def receiving(place: Place, silence: int = 30, **values: str) -> Iterator["subprocess.Popen[str]"]:
     given = {"FILE": str(place.root / "restore/etcd.db"), "SIZE": "1", "SHA256": SUM, "SILENCE": str(silence)}
-    text = Script("receive_file", place.values | given | values).text
+    text = Script("receive_file", place.values | given | values).sent
     pipe = subprocess.PIPE
     with subprocess.Popen(
         ["bash", "-s"], stdin=pipe, stdout=pipe, stderr=pipe, text=True, env=place.environment
     ) as one:
         stream(one.stdin).write(text)
         stream(one.stdin).flush()
+        assert stream(one.stdout).readline() == stream(one.stderr).readline() == BEGUN
         yield one
 
 

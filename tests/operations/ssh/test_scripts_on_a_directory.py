@@ -150,11 +150,16 @@ def test_variables_from_the_login_of_root_do_not_reach_etcdctl(place: Place) -> 
 
 
 def test_an_incomplete_script_does_nothing(place: Place) -> None:
-    text = Script("archive_data", place.values).text
+    text = Script("archive_data", place.values).sent
     place.upload("identity.json", "{}")
     path = {"PATH": f"{place.bin}:/usr/bin:/bin"}
     subprocess.run(["bash", "-s"], input=text[: text.rindex("sync")], env=path, capture_output=True, text=True)
     assert (place.root / "identity.json").exists()
+
+
+def test_a_script_with_letters_of_several_bytes_is_read_to_its_end(place: Place) -> None:
+    assert place.update_firewall(ENDPOINTS="größe 東京").returncode == 0
+    assert (place.root / "endpoints").read_text() == "größe 東京\n"
 
 
 def test_every_script_has_valid_syntax() -> None:
