@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Prints a mark, then each value behind a line of that mark and the value's name. Changes nothing; needs ROOT, ENDPOINT,
 # SECONDS_EACH, and what served_certificates.sh needs. This script takes CPU time from the running member, so it starts
-# no program for work that the shell can do itself.
+# no program for work that the shell can do itself. In a subshell, `exec` saves a process.
 mark=$RANDOM$RANDOM$RANDOM output=""
 
 report() { # NAME VALUE
@@ -21,10 +21,10 @@ from_file() { # NAME FILE
   report "$1" "$value"
 }
 
-ask() { # NAME ARGUMENTS...: writes the output of etcdctl to a file
+ask() { # NAME ARGUMENTS...: writes the output of etcdctl to a file. The settings of Go save a fifth of its CPU time
   local name="$1"
   shift
-  timeout -k 1 "$((SECONDS_EACH + 1))" "$ROOT/current/bin/etcdctl" -w json --endpoints="$ENDPOINT" \
+  GOGC=off GOMAXPROCS=1 timeout -k 1 "$((SECONDS_EACH + 1))" "$ROOT/current/bin/etcdctl" -w json --endpoints="$ENDPOINT" \
     --dial-timeout="${SECONDS_EACH}s" --command-timeout="${SECONDS_EACH}s" \
     "${AS_TOOLS[@]}" "$@" >"$scratch/$name" 2>"$scratch/$name.error" || : >"$scratch/$name"
 }
@@ -59,7 +59,7 @@ firewall_state() {
   local line ours="" block="" loaded endpoints firewall service
   read_file loaded "$ROOT/firewall.loaded"
   [[ -n "$loaded" && -e "$AFTER_FLUSH" && -e "${FIREWALL_UNIT%/*}/multi-user.target.wants/${FIREWALL_UNIT##*/}" ]] || return 0
-  [[ "$(nft --stateless list table inet etcd 2>/dev/null)" == "$loaded" ]] || return 0
+  [[ "$(exec nft --stateless list table inet etcd 2>/dev/null)" == "$loaded" ]] || return 0
   while IFS= read -r line; do
     [[ "$line" != '# BEGIN etcd-cluster' ]] || ours=yes
     [[ -z "$ours" ]] || block+=$line$'\n'
@@ -116,9 +116,10 @@ while read -r place target; do
     # A process that was just forked still has another working directory.
     *) if [[ "$target" == "$REAL/revisions/"* ]]; then running=${target##*/}; fi ;;
   esac
-done < <(find "$ROOT/current"{,/bin,/ssl} "$ROOT/proved"{,/bin,/ssl} "/proc/$process/cwd" -maxdepth 0 -printf '%p %l\n' 2>/dev/null)
+done < <(exec find "$ROOT/current"{,/bin,/ssl} "$ROOT/proved"{,/bin,/ssl} "/proc/$process/cwd" -maxdepth 0 -printf '%p %l\n' 2>/dev/null)
 
-report clock "$(printf '%(%s)T' -1)"
+printf -v now '%(%s)T' -1
+report clock "$now"
 report unit "$unit"
 if [[ "$unit" != *SubState=running* ]]; then
   report journal "$(end_of_journal 2>/dev/null || true)"
@@ -140,7 +141,7 @@ if has_data || volume_is_unmounted; then report data there; fi
 # Snapshots may be on another disk than the data.
 place="$ROOT/snapshots" disk="" room=""
 [[ -d "$place" ]] || place=$ROOT
-{ read -r _ && read -r disk && read -r _ room; } < <(df -B1 --output=size,avail "$ROOT/data" "$place" 2>/dev/null) || true
+{ read -r _ && read -r disk && read -r _ room; } < <(exec df -B1 --output=size,avail "$ROOT/data" "$place" 2>/dev/null) || true
 for file in "$ROOT"/snapshots/*.new*; do # from a run that was killed: the next snapshot deletes them
   if [[ -f "$file" ]]; then room=$((room + $(stat -c %s "$file"))); fi
 done

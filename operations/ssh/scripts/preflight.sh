@@ -94,15 +94,14 @@ directory() {
 
 # Writes as etcd writes its log: small synchronous writes, one at a time, into a file that already has its full size.
 measure() { # DIRECTORY
-  local number until=$((SECONDS + 2)) output scratch LC_ALL=C
+  local scratch
   rm -f "$1"/.preflight.* # from a preflight that was killed
   scratch=$(mktemp "$1/.preflight.XXXXXX")
   fallocate -l 262144 "$scratch" 2>/dev/null || true
-  export LC_ALL
-  for ((number = 0; number < 100 && SECONDS < until; number++)); do
-    output=$(dd if=/dev/zero of="$scratch" bs=2300 count=1 seek="$number" conv=notrunc oflag=dsync 2>&1) || continue
-    if [[ "$output" =~ copied,\ ([^ ]+)\ s ]]; then report write "${BASH_REMATCH[1]}"; fi
-  done
+  # After two seconds no more writes begin. With --foreground the last one still ends, and it may be the slowest.
+  printf 'seek=%s\n' {0..99} |
+    LC_ALL=C timeout --foreground 2 xargs -n 1 dd if=/dev/zero of="$scratch" bs=2300 count=1 conv=notrunc oflag=dsync 2>&1 |
+    sed -n 's/^2300 .*copied, \([^ ]*\) s.*/write \1/p' || true
   rm -f "$scratch"
 }
 
@@ -144,23 +143,21 @@ listen() {
   done
 }
 
-# Connects to "ADDRESS/PORT" and prints the result: "ADDRESS/PORT yes" or "ADDRESS/PORT no REASON".
-attempt() { # TARGET
-  local output
+# Connects to each "ADDRESS/PORT" at the same time, and prints "ADDRESS/PORT yes" or "ADDRESS/PORT no REASON". Then
+# prints the routes to them.
+reach() { # TARGETS...
+  local target output reason=$'([^\n]+)'
   # shellcheck disable=SC2016  # for the inner shell
-  if output=$(timeout 10 bash -c 'exec 4<>"/dev/tcp/$1"' _ "$1" 2>&1); then
-    echo "$1 yes"
-  else
-    output=${output%%$'\n'*}
-    output=${output##*: }
-    echo "$1 no ${output:-no answer within 10 s}"
-  fi
-}
-
-reach() { # TARGETS...: connects to all at the same time, then prints the routes to them
-  local target
-  for target; do attempt "$target" & done
-  wait
+  output=$(timeout 10 bash --norc -c 'for to; do : <>"/dev/tcp/$to" && echo "<$to>" & done; wait' _ "$@" 2>&1) || true
+  for target; do
+    if [[ "$output" == *"<$target>"* ]]; then
+      echo "$target yes"
+    elif [[ "$output" =~ "/$target: "$reason ]]; then
+      echo "$target no ${BASH_REMATCH[1]}"
+    else
+      echo "$target no no answer within 10 s"
+    fi
+  done
   printf 'route get %s\n' "${@%/*}" | ip -o -force -batch - 2>/dev/null || true
 }
 
