@@ -61,7 +61,7 @@ publish() { # DESTINATION [SUMS, if they are known]
     local known
     known=${2:-$(sums)}
     printf '%s\n' "$known" >"$STAGING/.sums"
-    sync -f "$STAGING"
+    find "$STAGING" -exec sync {} + # not the whole file system: the running member would wait for the disk
     if [ -d "$1" ]; then rm -rf "$STAGING"; else mv -T "$STAGING" "$1"; fi
     sync "$PLACE"
 }

@@ -5,6 +5,11 @@
 
 # store DESTINATION MODE OWNER < bundle. A destination is named by its content: once there, it is right.
 store() {
+    if [ -d "$1" ]; then
+        cat >/dev/null
+        sync "${1%/*}" # the run that created it may have been killed before this
+        return
+    fi
     staging "$1"
     unpack
     chown -R "$3" "$STAGING"

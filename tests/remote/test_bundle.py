@@ -61,14 +61,17 @@ def test_a_store_survives_a_power_cut_after_it_was_created(tmp_path: Path, monke
     """A test cannot cut the power. It checks which files exist at each call of `sync`."""
     sync, waited = tmp_path / "bin/sync", tmp_path / "waited"
     sync.parent.mkdir()
-    sync.write_text(f'#!/bin/sh\nfor place; do :; done\necho "$place" $(ls "$place") >>{waited}\n')
+    sync.write_text(f'#!/bin/sh\necho "$@" : $(ls "$1") >>{waited}\n')
     sync.chmod(0o755)
     monkeypatch.setenv("PATH", f"{sync.parent}:{os.environ['PATH']}")
     unpacked(pack({"a": File(content="one\n")}), tmp_path / "there/settings")
     files, settings, keys, credentials = waited.read_text().splitlines()
-    assert (files.split()[1:], keys.split()[1:]) == (["a"], ["peer.crt", "peer.key"])
-    assert settings == f"{tmp_path}/there credentials settings"
-    assert credentials == f"{tmp_path}/there/credentials fingerprint"
+    for call, names in ((files, {"a"}), (keys, {"peer.crt", "peer.key"})):
+        folder, *synced = call.partition(" : ")[0].split()
+        assert "/.incoming." in folder
+        assert set(synced) == {f"{folder}/{name}" for name in (".sums", *names)}
+    assert settings == f"{tmp_path}/there : credentials settings"
+    assert credentials == f"{tmp_path}/there/credentials : fingerprint"
 
 
 def test_missing_credentials_are_an_error(tmp_path: Path) -> None:
@@ -103,7 +106,7 @@ def test_files_that_the_shell_cannot_unpack_are_an_error(name: str, content: str
 
 def test_arguments_and_input_arrive_unchanged(tmp_path: Path) -> None:
     arguments = ["", "a b", "$(touch no)", "it's", "~/x"]
-    line, script = command_line("root", arguments), sent('printf "%s\\n" "$@"; cat', "what it reads\nitself")
+    line, script = command_line("root", arguments), sent('printf "%s\\n" "$@"; cat # 東京', "what it reads\nitself")
     home = {"HOME": str(tmp_path)}
     done = subprocess.run(["sh", "-c", line], input=script, capture_output=True, text=True, check=True, env=home)
     assert done.stdout.split("\n") == ["", "a b", "$(touch no)", "it's", f"{tmp_path}/x", "what it reads", "itself"]
