@@ -60,7 +60,7 @@ class Credentials(Component):
         keys = _named({FILES[which][1]: pair.key for which, pair in pairs.items()})
         self.fingerprint = pulumi.Output.all(self.trust, public).apply(lambda both: fingerprint(both[0] | both[1]))
         self.stored = pulumi.Output.secret(pulumi.Output.all(self.trust, public, keys).apply(_stored))
-        self.register_outputs({"fingerprint": self.fingerprint})
+        self.register_outputs({})
 
     def _pairs(self, name: str, member: Member, issuers: Issuers, lifetime: LeafLifetime) -> dict[str, KeyPair]:
         server = Holder(

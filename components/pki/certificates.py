@@ -138,4 +138,4 @@ class Leaf(Component):
             opts=self.child(hooks=certificate_hooks),
         )
         self.pair = key_pair(key, certificate)
-        self.register_outputs({"certificate": certificate.cert_pem})
+        self.register_outputs({})
