@@ -25,6 +25,7 @@ ENDS = {RefusalError.exit_code: "refused", StoppedError.exit_code: "ended"}
 def main() -> int:
     """The exit code."""
     asked = arguments.read()
+    gc.freeze()  # as in `_importing`: most commands of a `pulumi up` import nothing else
     return apart(lambda: _main(asked)) if asked.command in arguments.CHANGES else _main(asked)
 
 

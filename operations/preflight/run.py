@@ -16,7 +16,7 @@ from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import kept
-from etcd_cluster.operations.stack.cache import BEGAN, TURN, Told
+from etcd_cluster.operations.stack.cache import BEGAN, TURN, WAITING, Told
 from etcd_cluster.operations.stack.lock import held
 from etcd_cluster.operations.stack.no_cluster import forget, note
 from etcd_cluster.operations.state.desired import Desired, Limits
@@ -83,7 +83,7 @@ def _look(desired: Desired, looker: str, answered: dict[str, float]) -> Look:
     plain = desired.model_copy(update={"limits": Limits(), "known_cluster": ""}).model_dump_json()
     key = hashlib.sha256(plain.encode()).hexdigest()[:16]
     topic = f"{desired.stack} preflight {key}"
-    with held(f"{desired.stack} preflight", "preflight", TURN):
+    with held(f"{desired.stack} preflight", "preflight", TURN, WAITING):
         known = _read(topic)
         if known is None or outdated(known, BEGAN, answered):
             known = asyncio.run(_fresh(desired, looker))

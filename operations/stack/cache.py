@@ -18,6 +18,7 @@ BEGAN = time.time()
 # starts the last ones when the first result is complete. No machine can be recreated and boot in this time.
 RECENT = 3.0
 TURN = 3600.0  # seconds to wait for another command: it has its own limits, and its lock ends when it dies
+WAITING = "waiting: another preflight checks the hosts"
 
 
 class Told(NamedTuple):
@@ -41,7 +42,7 @@ def shared(question: str, wanted: str, member: str, find: Find) -> Told | None:
         return None  # the command itself reports what is not valid
     key = hashlib.sha256(f"{question}\n{wanted}".encode()).hexdigest()
     topic = f"{stack} shared {question}"  # a separate lock, because `find` may take others
-    with held(topic, question, TURN):
+    with held(topic, question, TURN, WAITING):
         results = _read(topic, key)
         if results is None:
             results = find()

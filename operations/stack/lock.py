@@ -66,14 +66,17 @@ def alone(stack: str, verb: str, seconds: float, change: Callable[[], Answer]) -
 
 
 @contextmanager
-def held(stack: str, verb: str, seconds: float) -> Iterator[None]:
-    """Locks the stack. RefusalError with the signature of another run if that run has the lock for so many seconds."""
+def held(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator[None]:
+    """Locks the stack. RefusalError with the signature of another run if that run has the lock for so many seconds.
+
+    While it waits, it prints `waiting`, or else that signature.
+    """
     path = place(stack)
     with _explained(path, stack):
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         opened = path.open("ab", buffering=0)
     with opened as file:
-        _take(file.fileno(), path, stack, seconds)
+        _take(file.fileno(), path, stack, seconds, waiting)
         with _explained(path, stack):
             file.truncate(0)
             file.write(signature(verb, stack).encode())
@@ -91,7 +94,7 @@ def _explained(path: Path, stack: str) -> Iterator[None]:
         ) from None
 
 
-def _take(descriptor: int, path: Path, stack: str, seconds: float) -> None:
+def _take(descriptor: int, path: Path, stack: str, seconds: float, waiting: str) -> None:
     until, reported = time.monotonic() + seconds, ""
     while True:
         try:
@@ -103,7 +106,7 @@ def _take(descriptor: int, path: Path, stack: str, seconds: float) -> None:
                     f"{stack} is locked by {holder}. Wait until that run ends, then run the command again."
                 ) from None
             if reported != holder:
-                say(f"waiting: {stack} is locked by {holder}")
+                say(waiting or f"waiting: {stack} is locked by {holder}")
                 until, reported = time.monotonic() + seconds, holder
             time.sleep(PAUSE)
         else:
