@@ -8,7 +8,7 @@ from etcd_cluster.operations.apply.firewall import values
 from etcd_cluster.operations.apply.identity import record
 from etcd_cluster.operations.apply.roll import roll, switch
 from etcd_cluster.operations.errors import ChangedError
-from etcd_cluster.operations.observe.wait import STABLE_SECONDS, prove
+from etcd_cluster.operations.observe.wait import prove
 from etcd_cluster.operations.plan.firewall import wanted
 from etcd_cluster.operations.plan.steps import (
     Bootstrap,
@@ -83,14 +83,17 @@ async def _start(step: Start, seen: Observation, desired: Desired, hosts: Hosts)
     peer that does the same at that moment (`isMemberBootstrapped` in etcd).
     """
     names = sorted(step.members, key=lambda name: desired.member(name).peer_url)
-    if not any(host.touched for host in seen.hosts):
+    new = not any(host.touched for host in seen.hosts)
+    if new:
         await hosts.run(names.pop(0), restore.start_and_wait(desired))
-    await side_by_side(hosts, names, lambda _: Script("start"))
+    await side_by_side(hosts, names, lambda _: Script("start", {"WAIT": "yes" if new else ""}))
 
 
 async def _record(step: RecordMembers, seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
-    new = not any(host.identity for host in seen.hosts)  # no client uses a new cluster yet, so one check is enough
-    healthy = await prove(desired, hosts, "bootstrap", stable_seconds=0 if new else STABLE_SECONDS)
+    if any(host.identity for host in seen.hosts):
+        healthy = await prove(desired, hosts, "bootstrap")
+    else:  # no client uses a new cluster yet, so the second check needs no pause
+        healthy = await prove(desired, hosts, "bootstrap", stable_seconds=0, first=seen)
     recorded = {name: record(desired, healthy[name]) for name in step.members}
     await side_by_side(hosts, step.members, lambda name: recorded[name][0])
     return healthy.since(*(host for _, host in recorded.values()))

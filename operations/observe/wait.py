@@ -28,13 +28,17 @@ async def prove(
     judge: Judge = health_issues,
     *,
     stable_seconds: float = STABLE_SECONDS,
+    first: Observation | None = None,
 ) -> Observation:
-    """The last observation, when the cluster has passed two health checks this far apart; NotHealthyError otherwise."""
+    """The last observation, when the cluster has passed two health checks this far apart; NotHealthyError otherwise.
+
+    `first` is an observation that was just made. The first check uses it.
+    """
     seen: list[Observation] = []
 
     async def look() -> tuple[HealthIssue, ...]:
         before = seen[-1] if seen else None
-        seen.append(await observe(desired, hosts))
+        seen.append(first if first and not seen else await observe(desired, hosts))
         return judge(seen[-1], desired) or disagreements(seen[-1], before, desired)
 
     await wait_until(look, hosts, desired.limits, limit, stable_seconds)

@@ -13,15 +13,15 @@ foreign() { # UNIT DIRECTORY: sets FOREIGN to a file with their name that this p
 
 install_timer() { # UNIT DIRECTORY BUNDLE
     local known=""
-    [ ! -e "$units/$1.service" ] || known=yes
+    if [ -e "$units/$1.service" ] || [ -e /opt/etcd/current ]; then known=yes; fi
     staging "$2"
     unpack <<<"$3"
     : >"$STAGING/.bundle"
     remove_program "$2"
     mv -T "$STAGING" "$2"
     mv -f "$2/$1".* "$units/"
-    [ -z "$known" ] || systemctl daemon-reload # systemd reads a new unit without it
     systemctl enable --now --quiet --no-reload "$1.timer"
+    [ -z "$known" ] || systemctl daemon-reload # on a new host, the start of etcd does this
     printf %s "$3" >"$2/.bundle" # the last change: it shows that all others are complete
 }
 

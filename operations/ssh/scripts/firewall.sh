@@ -7,11 +7,10 @@ update_firewall() {
   put "$ROOT/endpoints" <<<"$ENDPOINTS"
   put "$ROOT/firewall.nft" <<<"$FIREWALL"
   nft --check --file "$ROOT/firewall.nft" || stop_with 66 "nft rejects $ROOT/firewall.nft. Repair nftables on this host, then run the command again"
-  put "$FIREWALL_UNIT" <<<"$FIREWALL_SERVICE"
+  put_unit "$FIREWALL_UNIT" "$FIREWALL_SERVICE"
   after_flush "-nft -f $ROOT/firewall.nft"
-  # Without --no-reload, systemd would reload twice.
   systemctl enable --quiet --no-reload "${FIREWALL_UNIT##*/}"
-  systemctl daemon-reload
+  has_read_units || systemctl daemon-reload
   # A reload replaces the table in one transaction. A restart would leave the ports open for a moment.
   systemctl reload-or-restart "${FIREWALL_UNIT##*/}"
   nft --stateless list table inet etcd | put "$ROOT/firewall.loaded"
@@ -20,5 +19,16 @@ update_firewall() {
 # Debian's nftables.service empties the whole ruleset whenever it starts, stops or reloads.
 after_flush() { # COMMAND
   mkdir -p "${AFTER_FLUSH%/*}"
-  { printf '# Put here by etcd-cluster\n[Service]\n' && printf "%s=$1\n" ExecStartPost ExecStopPost ExecReload; } | put "$AFTER_FLUSH"
+  put_unit "$AFTER_FLUSH" "$(printf '# Put here by etcd-cluster\n[Service]\n' && printf "%s=$1\n" ExecStartPost ExecStopPost ExecReload)"
+}
+
+put_unit() { # FILE TEXT: a newer file needs a reload of systemd, even if it has the same text
+  [[ -e "$1" && "$(<"$1")" == "$2" ]] || put "$1" <<<"$2"
+}
+
+# systemd reads a unit when it first needs it. NeedDaemonReload alone does not show every new drop-in.
+has_read_units() {
+  local known
+  known=$(systemctl show -p LoadState -p NeedDaemonReload -p DropInPaths "${FIREWALL_UNIT##*/}" nftables.service)
+  [[ "$known" == *LoadState=loaded*LoadState=loaded* && "$known" == *"$AFTER_FLUSH"* && "$known" != *Reload=yes* ]]
 }

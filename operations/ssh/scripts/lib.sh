@@ -45,7 +45,7 @@ put() { # FILE < content
 }
 
 link() { # TARGET NAME
-  [[ "$(readlink "$2" || true)" != "$1" ]] || return 0
+  [[ ! -L "$2" || "$(readlink "$2")" != "$1" ]] || return 0
   [[ -L "$2" || ! -e "$2" ]] || stop_with 66 "$2 exists, but this program did not create it. Move it away, then run the command again"
   ln -sfn "$1" "$2.new"
   mv -fT "$2.new" "$2"
@@ -79,6 +79,14 @@ archive_data() { # etcd cannot start with these data again
 }
 
 loaded() { [[ "$(systemctl show -p LoadState --value etcd.service)" == loaded ]]; }
+
+enable_unit() { # UNIT. Until systemd is reloaded, `systemctl isolate multi-user.target` stops a unit that was just enabled
+  systemctl enable --quiet --no-reload "$1"
+  [[ -n "$(systemctl show -p WantedBy --value "$1")" ]] || systemctl daemon-reload
+}
+
+# Saves observations, which take CPU time from the member. Only 5 seconds, because without quorum etcd is never ready.
+await_ready() { timeout 5 systemctl start etcd.service 2>/dev/null || true; }
 
 drop_in() { # prints the settings of etcd.service that belong to this host, and not to a revision
   # With this setting, the working directory of the process shows the revision that it was started from.

@@ -24,12 +24,10 @@ activate() { # REVISION RELEASE SETTINGS CREDENTIALS RESTART
   keep_last_three
 }
 
-# Waits until etcd is ready, which needs fewer observations. Waits only 5 seconds, because without quorum etcd is never
-# ready.
 restart() {
   systemctl reset-failed etcd.service 2>/dev/null || true
   systemctl restart --no-block etcd.service
-  timeout 5 systemctl start etcd.service 2>/dev/null || true
+  await_ready
 }
 
 install_unit() { # FILE

@@ -10,5 +10,5 @@ if [[ -e "$ROOT/data/member" ]]; then # from an earlier start that could not con
 fi
 put "$ROOT/initial.yml" <<<"$INITIAL"
 activate "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
-systemctl is-enabled --quiet etcd.service || systemctl enable --quiet etcd.service
+enable_unit etcd.service
 restart

@@ -3,3 +3,4 @@
 lock
 mkdir -p "$ROOT"
 update_firewall
+enable_unit "${FIREWALL_UNIT##*/}" # in a new cluster, the start of etcd reloads systemd for both units

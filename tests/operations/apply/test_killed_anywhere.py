@@ -47,6 +47,12 @@ def test_a_bootstrap_killed_at_any_boundary_is_finished_by_the_next_run(size: in
         assert_converged(place, run(place))
 
 
+def test_one_member_of_a_new_cluster_serves_its_peers_before_the_others_start() -> None:
+    place = world(3)
+    run(place)
+    assert place.done[3:6] == [("await_serving", "m1"), ("start", "m2"), ("start", "m3")]
+
+
 def test_a_bootstrap_killed_at_any_two_boundaries_is_finished_by_the_third_run() -> None:
     for first in boundaries(2):
         for second in boundaries(2):

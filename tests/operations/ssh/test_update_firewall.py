@@ -61,6 +61,30 @@ def test_a_table_is_outdated_if_a_start_of_nftables_would_delete_it(place: Place
     assert [" files\n" in said for said in looked] == [True, False]
 
 
+@pytest.mark.parametrize(
+    ("load", "outdated", "drop_in", "reloads"),
+    [
+        ("loaded", "no", True, False),
+        ("loaded", "yes", True, True),
+        ("loaded", "no", False, True),
+        ("not-found", "no", True, True),
+    ],
+)
+def test_systemd_is_reloaded_only_if_it_has_not_read_the_units(place, load, outdated, drop_in, reloads):
+    shown = f"LoadState={load} NeedDaemonReload={outdated} LoadState=loaded {place.values['AFTER_FLUSH'] * drop_in}"
+    (place.bin / "systemctl").write_text(f'#!/bin/bash\necho "$*" >>"$0.log"\necho {shown}\n')
+    assert place.update_firewall().returncode == 0
+    assert ("daemon-reload" in (place.bin / "systemctl.log").read_text()) == reloads
+
+
+def test_another_member_does_not_change_the_unit_files(place: Place) -> None:
+    units = [Path(place.values[name]) for name in ("FIREWALL_UNIT", "AFTER_FLUSH")]
+    place.update_firewall()
+    before = [unit.stat().st_mtime_ns for unit in units]
+    assert place.update_firewall(ENDPOINTS="https://192.0.2.2:2379").returncode == 0
+    assert [unit.stat().st_mtime_ns for unit in units] == before
+
+
 def test_without_nft_the_error_names_the_missing_package(place: Place) -> None:
     (place.bin / "nft").unlink()
     done = place.update_firewall()
