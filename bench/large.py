@@ -23,6 +23,8 @@ from tests.engine.stack import PROJECT, Stack
 from tests.engine.test_ladder import LAST, release
 
 CLIENTS, MEGABYTES = 50, 2000
+# Without raft snapshots, each start would also read 2 GB of write-ahead log: the values are unusually large.
+SETTINGS = {"quota": "4GiB", "snapshot_count": 100}
 GOAL = "goal: at most 2 times the loop"
 
 
@@ -63,6 +65,7 @@ def changes(stack: Stack, three: Machines, four: Machines) -> Iterator[Figures]:
     yield compared(f"a setting, {CLIENTS} clients", lambda: roll(stack))
     up({"certificates": {}})
     write_values(three, MEGABYTES)
+    restart(three)  # the first restarts wait until the disk has written the data
     yield compared("a setting, 2 GB", lambda: roll(stack))
     yield compared("the next minor version, 2 GB", lambda: up({"release": release(LAST)}))
     yield compared("add a member, 2 GB", lambda: up({"members": four.config("")["members"], "allow": ["even_size"]}))
@@ -73,7 +76,7 @@ def figures() -> list[Figures]:
     lab("release", LAST)
     with made("large", 4) as four:
         three = replace(four, machines=four.machines[:3])
-        with stack_on(three, "large", three.config("large", settings={"quota": "4GiB"}), Stack.forget) as stack:
+        with stack_on(three, "large", three.config("large", settings=SETTINGS), Stack.forget) as stack:
             stack.up()
             return list(changes(stack, three, four))
 

@@ -16,6 +16,7 @@ from rich.table import Table
 
 from bench.bare import restart
 from bench.command import SIZES, command, sized, spread, stack_on, timed
+from bench.hosts import no_op
 from bench.writes import Figures, measure
 from tests.engine.conftest import made
 from tests.engine.stack import Stack
@@ -33,6 +34,7 @@ class Round:
     members: int
     loop: Figures
     up: Figures
+    no_op: float  # seconds of a `pulumi up` without changes
 
 
 def roll(stack: Stack) -> float:
@@ -47,12 +49,17 @@ def rounds(size: int) -> list[Round]:
         stack.up()
         measured = partial(measure, stack=stack, rate=WRITES // (size + 1))
         loop, up = partial(restart, machines), partial(roll, stack)
-        return [Round(size, measured("the loop", change=loop), measured("pulumi up", change=up)) for _ in range(ROUNDS)]
+        return [
+            Round(size, measured("the loop", change=loop), measured("pulumi up", change=up), no_op(stack))
+            for _ in range(ROUNDS)
+        ]
 
 
 def print_table(figures: Sequence[Round]) -> None:
     """Prints the figures as a table."""
-    table = Table("members", "pulumi up", "the loop", "times the loop", "longest gap", "gap with one endpoint")
+    table = Table(
+        "members", "pulumi up", "the loop", "times the loop", "without changes", "longest gap", "gap with one endpoint"
+    )
     for size in sorted({one.members for one in figures}):
         runs = [one for one in figures if one.members == size]
         table.add_row(
@@ -60,6 +67,7 @@ def print_table(figures: Sequence[Round]) -> None:
             spread([one.up.seconds for one in runs], "{:.1f} s".format),
             spread([one.loop.seconds for one in runs], "{:.1f} s".format),
             spread([one.up.seconds / one.loop.seconds for one in runs], "{:.1f}".format),
+            spread([one.no_op for one in runs], "{:.1f} s".format),
             spread([one.up.gap * 1000 for one in runs], "{:.0f} ms".format),
             spread([one.up.pinned_gap for one in runs], "{:.2f} s".format),
         )
