@@ -70,9 +70,13 @@ test-engine: venv ## run the tests with real Pulumi and etcd on container machin
 test-vm: venv ## run the tests of the dev stack on VMs (root)
 	MAKEFLAGS= $(BIN)/pytest -m vm
 
-# A VM that boots uses one core, so the unit tests run at the same time. At their end, the tests on VMs remove the lab.
+# This only saves time. The engine tests build what is missing, for example if the end of the lab has stopped a build.
+engine-builds: unit
+	-./lab/release 3.5.35 && ./lab/release 3.7.3 && ./tests/writer/build && ./lab/s3/build && nice ./lab/image 13
+
+# A VM that boots uses one core, so unit tests and builds run at the same time. The tests on VMs end with `make down`.
 test: lint ## run all tests, as CI does
-	$(MAKE) --no-print-directory --jobs 2 --output-sync test-vm unit
+	$(MAKE) --no-print-directory --jobs 2 --output-sync test-vm unit engine-builds
 	$(MAKE) --no-print-directory test-engine
 	./lab/down
 
@@ -89,4 +93,4 @@ lock: venv ## write requirements*.txt from pyproject.toml
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml -o requirements.txt
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' --extra dev pyproject.toml -o requirements-dev.txt
 
-.PHONY: help venv up preview status down clean format lint lint-types lint-shell lint-go test-unit unit test-engine test-vm test bench lock
+.PHONY: help venv up preview status down clean format lint lint-types lint-shell lint-go test-unit unit engine-builds test-engine test-vm test bench lock
