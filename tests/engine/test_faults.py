@@ -11,7 +11,7 @@ from tests.engine.stack import Stack
 from tests.engine.writes import writing
 from tests.forged import authorities, forged, stranger
 
-REFUSES = r'[Service]\nExecStartPre=+/bin/sh -c "! grep -q 150 /opt/etcd/current/cfg/etcd.yml"\n'
+REFUSES = r'[Service]\nExecStartPre=+/bin/sh -c "! grep -qx heartbeat-interval:.150 /opt/etcd/current/cfg/etcd.yml"\n'
 HANGS = r"#!/bin/sh\nexec sleep infinity\n"
 # A member with the file cut_off in its settings loses the connection to its peers as soon as it has started.
 CUT_OFF = r"""[Service]
