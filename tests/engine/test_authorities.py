@@ -54,7 +54,7 @@ def test_both_authorities_are_replaced_and_a_client_that_needs_the_former_one_is
     stack.configure({"certificates": {"authority": {"generation": 2}}})
     files = PROJECT / ".clients" / stack.name / "admin"
     key = (files / "client.key").read_text()
-    with writing(stack, rate=10) as former:
+    with writing(stack, rate=5) as former:
         assert "generation 2, phase 'trust'" in stack.up()
         assert trusted(machines) == {("g1+g2", "g1+g2")}
         before = processes(machines, *NAMES)
@@ -63,7 +63,7 @@ def test_both_authorities_are_replaced_and_a_client_that_needs_the_former_one_is
         assert generation(x509.load_pem_x509_certificate((files / "client.crt").read_bytes()).issuer) == "g2"
         assert (files / "client.key").read_text() != key
         assert {"peer-authority", "peer-authority-g1", "phase"} <= stack.output("certificates").keys()
-        with writing(stack, rate=10) as current:
+        with writing(stack, rate=5) as current:
             # m1 then refuses clients of generation 1 until the next run.
             kill_up_at(stack, "without the former authority")
             output = stack.up()

@@ -81,7 +81,7 @@ def test_a_setting_is_rolled_out_one_member_at_a_time_without_losing_a_write(
     [leader] = [name for name in NAMES if is_leader(machines, name)]
     *_, unhealthy = [name for name in NAMES if name != leader]
     cluster.pulumi("config", "set", "--path", "etcd-cluster:settings.heartbeat_interval", "150ms")
-    with writing(cluster) as writer:
+    with writing(cluster, rate=20) as writer:
         machines.run(unhealthy, "systemctl stop etcd")
         output = cluster.up()
         report = writer.finish()

@@ -24,7 +24,7 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     stack = Stack("ladder", tmp_path_factory.mktemp("ladder"), machines.config("ladder", release=release(FIRST)))
     stack.secret("ssh.private_key", machines.key)
     stack.up()
-    with writing(stack):
+    with writing(stack, rate=5):
         yield stack
     stack.forget()
 

@@ -50,7 +50,7 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
 
 def up_during_writes(stack: Stack, what: str) -> str:
     """The output of a `pulumi up` while clients write to every member. No acknowledged write may be lost."""
-    with writing(stack) as writer:
+    with writing(stack, rate=20) as writer:
         output = stack.up()
         report = writer.finish()
     _print_report(what, report)

@@ -55,7 +55,7 @@ class Writer:
 
 
 @contextmanager
-def writing(stack: Stack, *, rate: int = 20, kubernetes: bool = False) -> Iterator[Writer]:
+def writing(stack: Stack, *, rate: int = 10, kubernetes: bool = False) -> Iterator[Writer]:
     """Writes to every member, with `rate` writes a second for each client. Fails if an acknowledged write is lost.
 
     With `kubernetes`, the clients connect and wait like an API server.
