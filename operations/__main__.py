@@ -12,10 +12,10 @@ from types import TracebackType
 
 from etcd_cluster.operations.commands import arguments
 from etcd_cluster.operations.commands.arguments import Arguments
-from etcd_cluster.operations.detach import apart
+from etcd_cluster.operations.detach import detach
 from etcd_cluster.operations.errors import OperationError, RefusalError, StoppedError
 from etcd_cluster.operations.progress import say
-from etcd_cluster.operations.stack.cache import Told, shared
+from etcd_cluster.operations.stack.cache import Result, shared
 from etcd_cluster.operations.stack.no_cluster import noted
 from etcd_cluster.operations.stack.previous_output import joined, remembered
 
@@ -26,7 +26,7 @@ def main() -> int:
     """The exit code."""
     asked = arguments.read()
     gc.freeze()  # as in `_importing`: most commands of a `pulumi up` import nothing else
-    return apart(lambda: _main(asked)) if asked.command in arguments.CHANGES else _main(asked)
+    return detach(lambda: _main(asked)) if asked.command in arguments.CHANGES else _main(asked)
 
 
 def _main(asked: Arguments) -> int:
@@ -58,28 +58,28 @@ def _importing() -> Iterator[None]:
 
 
 def _answered(asked: Arguments, wanted: str) -> int:
-    code, told = 0, _told(asked, wanted)
-    if told is None:
+    code, result = 0, _known(asked, wanted)
+    if result is None:
         with _importing():
             from etcd_cluster.operations.commands.run import run  # noqa: PLC0415
         answer = run(asked, wanted)
-        code, told = answer.code, Told("", answer.text)
-    if told.words:
-        say(told.words)
-    sys.stdout.write((joined(asked.machine) if asked.command == "join" else told.text) + "\n")
+        code, result = answer.code, Result("", answer.text)
+    if result.words:
+        say(result.words)
+    sys.stdout.write((joined(asked.machine) if asked.command == "join" else result.text) + "\n")
     return code
 
 
-def _told(asked: Arguments, wanted: str) -> Told | None:
+def _known(asked: Arguments, wanted: str) -> Result | None:
     """What is known already, or by a look that is shared with the other members; None when there is more to do."""
     if asked.command == "join" and asked.machine and remembered("machine") == asked.machine:
-        return Told("", "")
+        return Result("", "")
     if asked.command == "join" and noted(wanted):
-        return Told(f"no host has a member yet, so {asked.member} has no cluster to join", "")
+        return Result(f"no host has a member yet, so {asked.member} has no cluster to join", "")
     if asked.command != "preflight" or asked.member is None or asked.stack:
         return None
 
-    def find() -> dict[str, Told]:
+    def find() -> dict[str, Result]:
         with _importing():
             from etcd_cluster.operations.commands.run import found  # noqa: PLC0415
         return found(asked, wanted)

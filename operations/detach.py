@@ -10,7 +10,7 @@ from threading import Thread
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 
-def apart(work: Callable[[], int]) -> int:
+def detach(work: Callable[[], int]) -> int:
     """Runs `work` in a child process and returns its exit code. If this process dies, the child gets a SIGTERM.
 
     Pulumi kills its commands when it is interrupted. The child keeps their output open, so Pulumi still waits for it.

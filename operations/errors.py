@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 # Parts of errors of etcd and etcdctl: an election, or a member that is busy or has just stopped. etcd may have made the
 # change all the same.
-PASSING = (
+RETRYABLE = (
     "no leader",  # "etcdserver: no leader", "no leader endpoint given at"
     "not leader",
     "leader changed",
@@ -24,9 +24,9 @@ class RefusalError(OperationError):
 
     exit_code = 3
 
-    def __init__(self, words: str, *, passing: bool = False) -> None:
+    def __init__(self, words: str, *, retryable: bool = False) -> None:
         super().__init__(words)
-        self.passing = passing  # another operation of the same run may remove the cause
+        self.retryable = retryable  # another operation of the same run may remove the cause
 
 
 class InvalidInputError(OperationError):
@@ -47,11 +47,11 @@ class UnreachableError(OperationError):
 
 
 class NotHealthyError(OperationError):
-    """A step was done, but its result did not come in time; `lacking` has the names of unhealthy members."""
+    """A step was done, but its result did not come in time; `unhealthy` has the names of unhealthy members."""
 
-    def __init__(self, words: str, lacking: Iterable[str] = ()) -> None:
+    def __init__(self, words: str, unhealthy: Iterable[str] = ()) -> None:
         super().__init__(words)
-        self.lacking = frozenset(lacking)
+        self.unhealthy = frozenset(unhealthy)
 
 
 class ChangedError(NotHealthyError):
@@ -63,18 +63,18 @@ class ChangedError(NotHealthyError):
 
 
 class ScriptError(OperationError):
-    """A script on a host failed; `code` is its exit code, `said` the end of its error output."""
+    """A script on a host failed; `code` is its exit code, `stderr` the end of its error output."""
 
-    def __init__(self, name: str, script: str, code: int, said: str) -> None:
-        super().__init__(f"{name}: {script} failed on the host (exit code {code}): {said or 'no error output'}")
+    def __init__(self, name: str, script: str, code: int, stderr: str) -> None:
+        super().__init__(f"{name}: {script} failed on the host (exit code {code}): {stderr or 'no error output'}")
         self.name = name
         self.code = code
-        self.said = said
+        self.stderr = stderr
 
     @property
-    def passing(self) -> bool:
+    def retryable(self) -> bool:
         """Whether etcd reported a problem that ends by itself."""
-        return any(words in self.said for words in PASSING)
+        return any(words in self.stderr for words in RETRYABLE)
 
 
 class StoppedError(OperationError):

@@ -1,8 +1,8 @@
 """Does the steps that etcd does for all members at once: change the storage version, disarm alarms."""
 
 from etcd_cluster.operations.errors import ChangedError
-from etcd_cluster.operations.observe.wait import Judge, prove
-from etcd_cluster.operations.plan.downgrade import SILENT, ordered
+from etcd_cluster.operations.observe.wait import Judge, wait_healthy
+from etcd_cluster.operations.plan.downgrade import WITHOUT_DATA_VERSION, ordered
 from etcd_cluster.operations.plan.steps import CancelDowngrade, DisarmAlarms, Downgrade, FinishVersionChange
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh import etcdctl
@@ -28,19 +28,19 @@ async def act(
                 await keep_snapshot(f"before-downgrade-to-{step.minor}", seen, desired, hosts)
                 await request(f"validate {step.minor}", seen, desired, hosts)
                 await request(f"enable {step.minor}", seen, desired, hosts)
-            await prove(desired, hosts, "step", data_of(step.minor))
+            await wait_healthy(desired, hosts, "step", data_of(step.minor))
         case CancelDowngrade():
             await request("cancel", seen, desired, hosts)
         case DisarmAlarms():
             through = _leader(seen)
             await etcdctl.disarm(through, desired.member(through).loopback_client_url, hosts)
         case FinishVersionChange():
-            await prove(desired, hosts, "step", complete(step.minor))
+            await wait_healthy(desired, hosts, "step", complete(step.minor))
 
 
 async def request(words: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
     """Has etcd `validate`, `enable` or `cancel` a downgrade."""
-    able = tuple(host for host in seen.hosts if host.status and host.status.minor not in SILENT)
+    able = tuple(host for host in seen.hosts if host.status and host.status.minor not in WITHOUT_DATA_VERSION)
     through = _leader(seen.model_copy(update={"hosts": able}))  # etcdctl 3.5 has no `downgrade`
     await etcdctl.downgrade(through, desired.member(through).loopback_client_url, words, hosts)
 
@@ -63,7 +63,7 @@ def data_of(version: str) -> Judge:
     """No issue if the cluster is healthy and all members have the storage version `version`."""
 
     def judge(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-        known = [host for host in seen.hosts if host.status and host.status.minor not in SILENT]
+        known = [host for host in seen.hosts if host.status and host.status.minor not in WITHOUT_DATA_VERSION]
         others = [host for host in known if host.status and minor(host.status.storage) != version]
         return health_issues(seen, desired) or tuple(
             HealthIssue(member=host.name, words=f"its storage version is not {version} yet") for host in others

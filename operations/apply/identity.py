@@ -7,7 +7,7 @@ from etcd_cluster.etcd.render import initial
 from etcd_cluster.operations.errors import ChangedError
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.health import stale
+from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.observed import Host, Identity, Initial
 from etcd_cluster.operations.state.restores import Origin
 
@@ -30,9 +30,9 @@ def record(desired: Desired, host: Host, origin: Origin | None = None) -> tuple[
         minor=first,
         origin=(host.identity and host.identity.origin) or origin,
     )
-    proved = host.proved if stale(host, desired.target(host.name)) else host.current
+    last_good = host.last_good if is_outdated(host, desired.target(host.name)) else host.current
     block = initial(desired.voters, desired.member(host.name), state="existing", token=token)
-    values = {"INITIAL": block, "IDENTITY": json.dumps(identity.model_dump()), "PROVED": proved or ""}
+    values = {"INITIAL": block, "IDENTITY": json.dumps(identity.model_dump()), "LAST_GOOD": last_good or ""}
     existing = Initial(state="existing", token=token, cluster=initial_cluster(desired.voters))
-    after = {"identity": identity, "initial": existing, "proved": proved}
+    after = {"identity": identity, "initial": existing, "last_good": last_good}
     return Script("record_member", values), host.model_copy(update=after)

@@ -31,7 +31,7 @@ class Interrupts:
             )
 
     @contextmanager
-    def is_down(self) -> Iterator[None]:
+    def idle(self) -> Iterator[None]:
         """In this context nothing is changed, so the first signal stops the run at once."""
         self._idle = True
         yield

@@ -6,7 +6,7 @@ from contextlib import suppress
 from etcd_cluster.operations.apply.downgrade import PART, keep_snapshot
 from etcd_cluster.operations.errors import ChangedError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.observe.wait import prove, wait_until
+from etcd_cluster.operations.observe.wait import wait_healthy, wait_until
 from etcd_cluster.operations.plan.maintenance_steps import Compact, Defragment, Reboot, SaveSnapshot, TryWrite
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
@@ -37,13 +37,13 @@ async def act(step: MaintenanceStep, seen: Observation, desired: Desired, hosts:
             await _after_backups(name, seen, without_quota(desired), hosts)
             used = str(max(status.db_used for status in statuses))
             await hosts.run(name, Script("defrag", values | {"USED": used}, parts=("defragment",)))
-            return await prove(without_quota(desired), hosts, "step")
+            return await wait_healthy(without_quota(desired), hosts, "step")
         case TryWrite():
             await etcdctl.try_write(name, endpoint, hosts)
         case Reboot():
             await _after_backups(name, seen, desired, hosts)
             await _reboot(name, seen, desired, hosts)
-            return await prove(desired, hosts, "step")
+            return await wait_healthy(desired, hosts, "step")
     return None
 
 
@@ -54,13 +54,13 @@ async def _after_backups(name: str, seen: Observation, desired: Desired, hosts: 
         printed = await asyncio.gather(*(hosts.run(one, Script("is_busy")) for one in seen.reached))
         words = "a backup, a drill or a defragmentation runs on its host"
         return tuple(
-            HealthIssue(member=one, words=words) for one, said in zip(seen.reached, printed, strict=True) if said
+            HealthIssue(member=one, words=words) for one, busy in zip(seen.reached, printed, strict=True) if busy
         )
 
     if not await busy():
         return
     await wait_until(busy, hosts, desired.limits, "whole", 0)
-    others = await prove(without(seen, desired, frozenset({name})), hosts, "step")
+    others = await wait_healthy(without(seen, desired, frozenset({name})), hosts, "step")
     if others.hosts and not any(host.leads for host in others.hosts):
         raise ChangedError(f"{name} has become the leader")
 

@@ -8,7 +8,7 @@ from etcd_cluster.operations.apply.identity import record
 from etcd_cluster.operations.apply.promotion import promote
 from etcd_cluster.operations.apply.removal import remove
 from etcd_cluster.operations.errors import ChangedError
-from etcd_cluster.operations.observe.wait import prove
+from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.steps import (
     AddLearner,
     ArchiveData,
@@ -89,6 +89,6 @@ async def _record(name: str, seen: Observation, desired: Desired, hosts: Hosts) 
     down = {
         target.name for target in desired.members if target.name not in seen.reached or seen[target.name].status is None
     }
-    healthy = await prove(without(seen, desired, frozenset(down - {name})), hosts, "bootstrap")
+    healthy = await wait_healthy(without(seen, desired, frozenset(down - {name})), hosts, "bootstrap")
     origin = next((host.identity.origin for host in healthy.hosts if host.identity and host.identity.origin), None)
     await hosts.run(name, record(desired, healthy[name], origin)[0])

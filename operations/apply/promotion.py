@@ -27,11 +27,13 @@ async def promote(entry: Entry, name: str, through: Host, desired: Desired, host
         try:
             await etcdctl.promote(through.name, endpoint, entry.id, hosts, 0)
         except ScriptError as error:
-            if not any(words in error.said for words in etcdctl.NOT_NOW):
+            if not any(words in error.stderr for words in etcdctl.NOT_NOW):
                 raise
             reason = f"{await received(name, hosts)} of {size} MiB received"
-            if BEHIND not in error.said:  # only the last line: the others have the time, which would look like progress
-                reason += f"; {error.said.splitlines()[-1].removeprefix('Error: ')}"
+            if (
+                BEHIND not in error.stderr
+            ):  # only the last line: the others have the time, which would look like progress
+                reason += f"; {error.stderr.splitlines()[-1].removeprefix('Error: ')}"
             return (HealthIssue(member=name, words=reason),)
         reason = ""
         return ()
@@ -47,6 +49,6 @@ async def _explained(name: str, reason: str, desired: Desired, hosts: Hosts) -> 
     now = await observe(desired, hosts)
     why = [str(issue) for issue in health_issues(now, narrowed(now, desired, name)) if issue.member == name]
     heading = (
-        f"{name} cannot be promoted to a voter: {reason}. This did not change within {desired.limits.told('step')}"
+        f"{name} cannot be promoted to a voter: {reason}. This did not change within {desired.limits.described('step')}"
     )
     return NotHealthyError("\n".join([f"{heading}.", *why, f"Repair {name}, then run the command again."]))

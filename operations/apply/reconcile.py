@@ -59,8 +59,8 @@ async def _follow(
 ) -> Observation:
     surprises, started, seen = 0, False, None
     known = {member.peer_url for member in desired.voters}
-    with interrupts.is_down():
-        await hosts.hold(target.name for target in desired.members if target.name in hosts.names)
+    with interrupts.idle():
+        await hosts.lock(target.name for target in desired.members if target.name in hosts.names)
     for turn in count():
         seen = seen or await observe(desired, hosts)
         known |= {entry.peer_url for entry in seen.entries or ()}
@@ -70,7 +70,7 @@ async def _follow(
         if isinstance(steps, Refusal):
             surprises += 1
             if not started or surprises > SURPRISES:
-                raise RefusalError(steps.words, passing=steps.passing)
+                raise RefusalError(steps.words, retryable=steps.retryable)
             seen = await _again(desired, hosts)  # a single missing answer must not leave the change unfinished
             continue
         if not steps or isinstance(steps[0], Pause):
@@ -78,8 +78,8 @@ async def _follow(
         if not turn:
             _announce(steps, seen, desired)
         interrupts.between_steps()
-        with interrupts.is_down():
-            if await hosts.hold(seen.reached):
+        with interrupts.idle():
+            if await hosts.lock(seen.reached):
                 seen = None  # another run may have changed these hosts after the observation
                 continue
         say(str(steps[0]))
@@ -107,7 +107,7 @@ async def _again(desired: Desired, hosts: Hosts) -> Observation:
 
 
 def _changed(error: OperationError) -> bool:
-    return not isinstance(error, ScriptError) or error.code == CHANGED or error.passing
+    return not isinstance(error, ScriptError) or error.code == CHANGED or error.retryable
 
 
 def outcome(seen: Observation, desired: Desired, paused: tuple[str, ...] = ()) -> str:

@@ -55,7 +55,7 @@ async def _stop(name: str, entry: Entry, through: str, seen: Observation, desire
         return False
     say(f"stop {name}")
     try:
-        await hosts.hold([name])
+        await hosts.lock([name])
         await hosts.run(name, Script("stop", {"PEER_URL": entry.peer_url}))
     except OperationError as error:
         say(f"{error}; {name} is removed while it runs")

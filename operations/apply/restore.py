@@ -7,7 +7,7 @@ from etcd_cluster.etcd.render import initial
 from etcd_cluster.operations.apply.firewall import values
 from etcd_cluster.operations.apply.identity import record
 from etcd_cluster.operations.errors import ChangedError
-from etcd_cluster.operations.observe.wait import prove
+from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.firewall import restored
 from etcd_cluster.operations.plan.restore_steps import (
     BeginRestore,
@@ -82,7 +82,7 @@ def _replace(desired: Desired, host: Host) -> Script:
 
 
 async def _check(step: CheckRestored, desired: Desired, hosts: Hosts) -> Observation:
-    healthy = await prove(desired, hosts, "bootstrap", _besides_alarms)
+    healthy = await wait_healthy(desired, hosts, "bootstrap", _besides_alarms)
     if any(host.status and raised(host.status) for host in healthy.hosts):
         # The alarms of the former cluster. etcd raises NOSPACE again at the next write if the database is too large.
         await etcdctl.disarm(step.members[0], desired.member(step.members[0]).loopback_client_url, hosts)

@@ -5,7 +5,7 @@ from typing import NoReturn
 from etcd_cluster.operations.apply.upgrade import check_before_upgrade
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.observe.wait import Judge, prove
+from etcd_cluster.operations.observe.wait import Judge, wait_healthy
 from etcd_cluster.operations.plan.steps import Roll
 from etcd_cluster.operations.plan.upgrade import final, upward
 from etcd_cluster.operations.progress import say
@@ -28,11 +28,11 @@ async def roll_back(
     minor version a few seconds after the new release started, healthy or not, and no other member can report it. So
     only a start shows whether the former release can still read the data.
     """
-    former, release = (host.proved, host.proved_release) if host.proved else (host.current, host.release)
-    if former is None or host.name not in why.lacking:
+    former, release = (host.last_good, host.last_good_release) if host.last_good else (host.current, host.release)
+    if former is None or host.name not in why.unhealthy:
         raise why
     if words := final(await observe(desired, hosts), host.name, release):
-        raise NotHealthyError(f"{why}\n{words}", lacking=why.lacking) from None
+        raise NotHealthyError(f"{why}\n{words}", unhealthy=why.unhealthy) from None
     say(f"{host.name}: not healthy with its new revision, rolling back to revision {former}")
     values = {"REVISION": former, "RESTARTED": "yes" if step.restarted else "no"}
     await hosts.run(host.name, Script("rollback", values, parts=("revision",)))
@@ -42,9 +42,9 @@ async def roll_back(
     )
     others = "" if again else OTHERS
     try:
-        await prove(desired, hosts, "step")
+        await wait_healthy(desired, hosts, "step")
     except NotHealthyError as error:
-        how = "is still not healthy" if host.name in error.lacking else "is healthy again, but other members are not"
+        how = "is still not healthy" if host.name in error.unhealthy else "is healthy again, but other members are not"
         risen = again and upward(release, desired.target(host.name).revision.version)
         there = (await observe(desired, hosts)).reached.get(host.name) if risen else None
         # Only if etcd does not start: a member that starts slowly may have a long log to read.
@@ -74,17 +74,17 @@ async def roll(step: Roll, seen: Observation, desired: Desired, hosts: Hosts) ->
     rest = without(seen, desired, unhealthy - {host.name})
     if step.first_of_minor:
         await check_before_upgrade(step.first_of_minor, seen, desired, hosts)
-        await prove(without(seen, desired, unhealthy), hosts, "step")  # the last observation is minutes old
+        await wait_healthy(without(seen, desired, unhealthy), hosts, "step")  # the last observation is minutes old
     await hosts.run(host.name, switch(desired, host.name, restarted=step.restarted))
     try:
-        healthy = await prove(rest, hosts, "step", _judge_of(target))
+        healthy = await wait_healthy(rest, hosts, "step", _judge_of(target))
     except NotHealthyError as error:
-        if (host.proved or host.current) == target.revision.id:
+        if (host.last_good or host.current) == target.revision.id:
             raise
         again = switch(desired, host.name, restarted=True) if len(desired.members) == 1 else None
         await roll_back(step, host, rest, hosts, error, again=again)
     await hosts.run(host.name, Script("mark_last_good", {"REVISION": target.revision.id}))
-    recorded = healthy[host.name].model_copy(update={"proved": target.revision.id})
+    recorded = healthy[host.name].model_copy(update={"last_good": target.revision.id})
     return healthy.since(recorded) if rest == desired else None
 
 

@@ -8,7 +8,7 @@ from etcd_cluster.operations.apply.firewall import values
 from etcd_cluster.operations.apply.identity import record
 from etcd_cluster.operations.apply.roll import roll, switch
 from etcd_cluster.operations.errors import ChangedError
-from etcd_cluster.operations.observe.wait import prove
+from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.firewall import wanted
 from etcd_cluster.operations.plan.steps import (
     Bootstrap,
@@ -58,7 +58,7 @@ async def _act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) ->
         case RecordMembers():
             return await _record(step, seen, desired, hosts)
         case WaitHealthy():
-            return await prove(desired, hosts, "step")
+            return await wait_healthy(desired, hosts, "step")
         case MoveLeader():
             await _move_leader(step, seen, desired, hosts)
         case Roll():
@@ -91,9 +91,9 @@ async def _start(step: Start, seen: Observation, desired: Desired, hosts: Hosts)
 
 async def _record(step: RecordMembers, seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
     if any(host.identity for host in seen.hosts):
-        healthy = await prove(desired, hosts, "bootstrap")
+        healthy = await wait_healthy(desired, hosts, "bootstrap")
     else:  # no client uses a new cluster yet, so the second check needs no pause
-        healthy = await prove(desired, hosts, "bootstrap", stable_seconds=0, first=seen)
+        healthy = await wait_healthy(desired, hosts, "bootstrap", stable_seconds=0, first=seen)
     recorded = {name: record(desired, healthy[name]) for name in step.members}
     await side_by_side(hosts, step.members, lambda name: recorded[name][0])
     return healthy.since(*(host for _, host in recorded.values()))
@@ -106,7 +106,7 @@ async def _switch_all(
     await side_by_side(
         hosts, step.members, lambda name: switch(desired, name, restarted=restarts and seen[name].unit.started)
     )
-    return None if restarts else await prove(desired, hosts, "step")
+    return None if restarts else await wait_healthy(desired, hosts, "step")
 
 
 async def _move_leader(step: MoveLeader, seen: Observation, desired: Desired, hosts: Hosts) -> None:

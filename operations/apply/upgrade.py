@@ -4,7 +4,7 @@ import asyncio
 
 from etcd_cluster.operations.apply.downgrade import complete, keep_snapshot, request
 from etcd_cluster.operations.errors import RefusalError, ScriptError
-from etcd_cluster.operations.observe.wait import prove, wait_until
+from etcd_cluster.operations.observe.wait import wait_healthy, wait_until
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
 from etcd_cluster.operations.ssh.script import Script
@@ -31,7 +31,7 @@ async def _without_v2_data(desired: Desired, hosts: Hosts) -> None:
         if error.code != REFUSED:
             raise
         raise RefusalError(
-            f"{error.name}: etcd 3.6 cannot read the data of this member: {error.said}\nNo member was upgraded. "
+            f"{error.name}: etcd 3.6 cannot read the data of this member: {error.stderr}\nNo member was upgraded. "
             "etcd's guide 'Upgrade etcd from v3.5 to v3.6' describes how to remove the v2 data. Remove them, then "
             "run the command again."
         ) from None
@@ -64,7 +64,7 @@ async def _without_old_entries(seen: Observation, desired: Desired, hosts: Hosts
         await wait_until(look, hosts, desired.limits, "step")
     finally:
         await request("cancel", seen, desired, hosts)
-    await prove(desired, hosts, "step", complete("3.6"))
+    await wait_healthy(desired, hosts, "step", complete("3.6"))
 
 
 async def _logs(names: list[str], hosts: Hosts) -> list[tuple[bool, int]]:

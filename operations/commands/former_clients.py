@@ -12,7 +12,7 @@ from etcd_cluster.operations.commands.diagnostics import warn
 from etcd_cluster.operations.commands.rejections import SINCE_START, read, rejected_by, rejections
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.observe.wait import prove
+from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -55,9 +55,9 @@ async def _refused(desired: Desired, quiet: float, hosts: Hosts, interrupts: Int
     say(f"restart {host.name} without the former authority, then wait {quiet:.0f} s for clients that it refuses")
     try:
         await hosts.run(host.name, _without_former(desired.target(host.name).revision))
-        await prove(desired, hosts, "step")
+        await wait_healthy(desired, hosts, "step")
         refused = await _watch(host.name, before, quiet, desired, hosts, interrupts)
-        await prove(desired, hosts, "step")  # a member that was down would have refused no client
+        await wait_healthy(desired, hosts, "step")  # a member that was down would have refused no client
         # Only this read must not fail: the journal still has everything since the start.
         refused |= read(await hosts.run(host.name, SINCE_START, desired.limits.observe)) - before
     except OperationError:

@@ -21,7 +21,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 WAIVER = "ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP"
-WAY_OUT = (
+FIX = (
     "Repair this, then run the command again. To delete the cluster without a last backup, set the environment "
     f"variable {WAIVER}=yes"
 )
@@ -49,7 +49,7 @@ async def last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None
     if not saved:
         problems = [f"{desired.cluster} has no last backup: {'; '.join(problems)}"]
         if (names or required) and not os.environ.get(WAIVER):
-            raise RefusalError(f"{problems[0]}. {WAY_OUT}")
+            raise RefusalError(f"{problems[0]}. {FIX}")
     try:
         saved.append(_page(Path(f"{path}.md"), desired))
     except OperationError as error:

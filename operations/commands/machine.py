@@ -36,7 +36,7 @@ async def shutdown(name: str, desired: Desired, hosts: Hosts) -> None:
         try:
             await _shutdown(name, desired, hosts)
         except ScriptError as error:
-            if surprises > SURPRISES or not error.passing:
+            if surprises > SURPRISES or not error.retryable:
                 raise
             say(f"{error}; checking the cluster again")
             await hosts.sleep(PAUSE)
@@ -45,10 +45,10 @@ async def shutdown(name: str, desired: Desired, hosts: Hosts) -> None:
 
 
 async def _shutdown(name: str, desired: Desired, hosts: Hosts) -> None:
-    if desired.gone:
+    if desired.vm_deleted:
         say(f"{name}: its machine does not exist any more, so there is nothing to stop")
         return
-    await hosts.hold([name])
+    await hosts.lock([name])
     seen = await observe(_only(desired, name), hosts)
     if name in seen.why_unreachable and not desired.target(name).data_volume:  # an existing host is not deleted
         say(f"{name}: etcd was not stopped, because the host is unreachable ({seen.why_unreachable[name]})")
@@ -60,7 +60,7 @@ async def _shutdown(name: str, desired: Desired, hosts: Hosts) -> None:
         return
     healthy = await _healthy(seen, desired, hosts)
     if refusal := refuse_stop(name, seen, desired, healthy):
-        raise RefusalError(refusal.words, passing=refusal.passing)
+        raise RefusalError(refusal.words, retryable=refusal.retryable)
     if name in seen.why_unreachable:
         why = seen.why_unreachable[name]
         say(f"{name}: etcd was not stopped, because the host is unreachable ({why}). The cluster works without {name}")

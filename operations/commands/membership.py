@@ -28,7 +28,7 @@ async def join(name: str, desired: Desired, hosts: Hosts) -> None:
     cluster_id = await asyncio.to_thread(export.known_cluster, desired.stack) if unknown else ""
     if cluster_id:
         refused = membership_refusals.joining_in_the_dark(name, seen.unreachable_text)
-        raise RefusalError(refused.words, passing=refused.passing)
+        raise RefusalError(refused.words, retryable=refused.retryable)
     if seen.entries is not None:
         say(f"{name} is a member of the cluster")
 

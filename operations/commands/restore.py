@@ -109,7 +109,7 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
     if refused := refuse_foreign(seen, desired):
         raise RefusalError(str(refused))
     clients = await connected(desired, hosts)
-    await hosts.hold(target.name for target in desired.members)
+    await hosts.lock(target.name for target in desired.members)
     source = await sources.choose(asked.source, desired, seen, hosts)
     if is_restored(seen, source.sha256) and not asked.again:
         words = (
@@ -173,7 +173,7 @@ def _snapshot(asked: Arguments, desired: Desired, seen: Observation, source: sou
 async def _abandon(desired: Desired, hosts: Hosts) -> None:
     """Deletes the files of a restore that has not begun. An unreachable host keeps them until the next restore."""
     with suppress(OperationError):
-        await hosts.hold(target.name for target in desired.members)
+        await hosts.lock(target.name for target in desired.members)
         await side_by_side(hosts, [target.name for target in desired.members], lambda _: Script("abandon_restore"))
 
 

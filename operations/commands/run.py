@@ -26,7 +26,7 @@ from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from etcd_cluster.operations.preflight.run import passed, preflight
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.cache import Told
+from etcd_cluster.operations.stack.cache import Result
 from etcd_cluster.operations.stack.former import former_members
 from etcd_cluster.operations.stack.lock import alone, signature
 from etcd_cluster.operations.stack.no_cluster import forget
@@ -97,7 +97,7 @@ def _turn(asked: Arguments, desired: Desired) -> float:
 
 
 async def _check_unchanged(stack: str, desired: Desired, hosts: Connections) -> None:
-    await hosts.hold(target.name for target in desired.members)
+    await hosts.lock(target.name for target in desired.members)
     if await asyncio.to_thread(export.read, stack) != desired:
         raise RefusalError(
             f"another run changed the desired state of {stack} after this command had read it. "
@@ -125,13 +125,13 @@ def _member(typed: str, desired: Desired) -> str:
     return name
 
 
-def found(asked: Arguments, wanted: str) -> dict[str, Told]:
+def found(asked: Arguments, wanted: str) -> dict[str, Result]:
     """The output of `preflight` for each member that passes without waiting for any host. Reports all warnings once."""
     asked, desired = _understood(asked, wanted)
-    told = passed(desired, asked.member or "", again=asked.again)
-    for one in list(told.values())[:1]:  # each has the findings of all hosts
-        _report(one.text, told)
-    return told
+    results = passed(desired, asked.member or "", again=asked.again)
+    for one in list(results.values())[:1]:  # each has the findings of all hosts
+        _report(one.text, results)
+    return results
 
 
 def _report(findings: str, names: Collection[str]) -> None:

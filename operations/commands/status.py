@@ -17,7 +17,7 @@ from etcd_cluster.operations.state.alarms import raised
 from etcd_cluster.operations.state.authorities import Renewal
 from etcd_cluster.operations.state.backups import Backups
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Strict
-from etcd_cluster.operations.state.health import health_issues, stale
+from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import without
 from etcd_cluster.operations.state.observed import Host, Observation
 
@@ -116,7 +116,7 @@ def _condition(
         "unit": f"{host.unit.active}/{host.unit.sub}",
         "revision": host.current or "",
         "running": host.running or "",
-        "outdated": stale(host, target),
+        "outdated": is_outdated(host, target),
         "quota": inspected.quota,
         "uptime": host.clock - inspected.since if inspected.since else None,
         "certificates": inspected.certificates,

@@ -18,7 +18,7 @@ async def uninstall(name: str, desired: Desired, hosts: Hosts) -> None:
     kept = "delete" if desired.on_leave == "delete_data" else "keep"
     say(f"{name}: uninstall etcd and {'delete' if kept == 'delete' else 'keep'} its data")
     try:
-        await hosts.hold([name])
+        await hosts.lock([name])
         script = Script(
             "uninstall", {"DATA": kept, "TOKEN_PREFIX": desired.token_prefix, "MEMBER": name}, parts=("free_space",)
         )

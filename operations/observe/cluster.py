@@ -53,7 +53,9 @@ async def _look(desired: Desired, hosts: Hosts, name: str) -> Host | Unreachable
     except UnreachableError as error:
         return Unreachable(name=name, reason=error.reason, refused=error.refused)
     except ScriptError as error:
-        return Unreachable(name=name, reason=f"the script 'observe' failed: {error.said or f'exit code {error.code}'}")
+        return Unreachable(
+            name=name, reason=f"the script 'observe' failed: {error.stderr or f'exit code {error.code}'}"
+        )
 
 
 async def received(name: str, hosts: Hosts) -> str:

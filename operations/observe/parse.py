@@ -44,7 +44,7 @@ def _values(printed: str) -> defaultdict[str, str]:
 
 
 def _host(member: Member, values: Mapping[str, str]) -> Host:
-    (current, release), (proved, proved_release) = map(_links, (values["current"], values["proved"]))
+    (current, release), (last_good, last_good_release) = map(_links, (values["current"], values["last_good"]))
     size, free = [*values["disk"].split(), "0", "0"][:2]
     return Host(
         name=member.name,
@@ -52,8 +52,8 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         journal="\n".join(map(_plain, values["journal"].splitlines())),
         current=current,
         release=release,
-        proved=proved,
-        proved_release=proved_release,
+        last_good=last_good,
+        last_good_release=last_good_release,
         running=values["running"] or None,
         restart=values["restart"] or None,
         identity=Identity.model_validate_json(values["identity"]) if values["identity"] else None,

@@ -21,7 +21,7 @@ REPAIR = "Repair these members, then run the command again. The run continues fr
 QUIET, EVERY = 3.0, 10.0  # seconds until the first progress line, and between two of them
 
 
-async def prove(
+async def wait_healthy(
     desired: Desired,
     hosts: Hosts,
     limit: LimitName,
@@ -72,9 +72,11 @@ async def wait_until(
                 began = now
             for issue in issues:
                 before.setdefault(issue.member, issue.restarts)
-            if why := _hopeless(issues, before) or (limits.seconds(limit) <= now - began and _late(limits.told(limit))):
+            if why := _hopeless(issues, before) or (
+                limits.seconds(limit) <= now - began and _late(limits.described(limit))
+            ):
                 details = "\n".join(str(issue) for issue in issues)
-                raise NotHealthyError(f"{why}:\n{details}\n{REPAIR}", lacking=(issue.member for issue in issues))
+                raise NotHealthyError(f"{why}:\n{details}\n{REPAIR}", unhealthy=(issue.member for issue in issues))
             if now - reported > EVERY:
                 say(f"waiting: {'; '.join(issue.headline for issue in issues)}")
                 reported = now

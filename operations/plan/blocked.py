@@ -53,7 +53,7 @@ def _needed(
         member = desired.member(name)
         unknown = seen.entries is None and name not in seen.reached  # only `up` knows whether its machine was deleted
         refusal = None if name in joining or unknown else refuse_stop(name, seen, desired, healthy_urls)
-        if refusal and not refusal.passing:
+        if refusal and not refusal.retryable:
             return refusal
         # `up` waits for a member that an interrupted run removed, before it replaces the next machine. It does not wait
         # for a new member.

@@ -4,7 +4,7 @@ from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.steps import Bootstrap, Plan, RecordMembers, Refusal, Start, SwitchRevision
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.health import health_issues, stale
+from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -42,7 +42,7 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
         return refusal
     names = tuple(target.name for target in desired.members)
     reached = [target for target in desired.members if target.name in seen.reached]
-    other = tuple(target.name for target in reached if stale(seen[target.name], target))
+    other = tuple(target.name for target in reached if is_outdated(seen[target.name], target))
     if not health_issues(seen, desired):
         return (RecordMembers(members=names),)
     change = [SwitchRevision(members=other, reason="the bootstrap was interrupted")] if other else []

@@ -6,7 +6,7 @@ from etcd_cluster.operations.plan.steps import CancelDowngrade, Downgrade, Finis
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Status, minor
 
-SILENT = {"", "3.5"}  # minor versions that do not report the version of their data
+WITHOUT_DATA_VERSION = {"", "3.5"}  # minor versions that do not report the version of their data
 
 
 def ordered(seen: Observation) -> str:
@@ -28,7 +28,7 @@ def first(seen: Observation, desired: Desired, unhealthy: Collection[str]) -> Pl
     # Another minor version can only start on data of the running version. The data of new members reach this version
     # within seconds, and only this step waits for them. While a member is down, etcd does not migrate any data.
     fresh = running == {wanted} and all(host.identity and {host.identity.minor} == running for host in seen.hosts)
-    whole = running <= SILENT or fresh or _data(seen) <= running
+    whole = running <= WITHOUT_DATA_VERSION or fresh or _data(seen) <= running
     if not unhealthy and len(running) == 1 and (target or not whole):
         return (
             FinishVersionChange(members=names, minor=running.pop(), reason="a change of the version was interrupted"),
@@ -43,7 +43,7 @@ def _lower(names: tuple[str, ...], wanted: str) -> Plan:
 def last(seen: Observation, desired: Desired) -> Plan:
     """The step after all members have switched to another minor version; none if the version stays the same."""
     wanted = _wanted(desired)
-    if wanted in SILENT or all(status.minor == wanted for status in _known(seen)):
+    if wanted in WITHOUT_DATA_VERSION or all(status.minor == wanted for status in _known(seen)):
         return ()
     return (FinishVersionChange(members=_names(desired), minor=wanted),)
 

@@ -120,9 +120,9 @@ def weak(seen: Observation, desired: Desired, name: str, back: Collection[str] =
     rest = others(seen, desired, name)
     issues = [issue for issue in health_issues(seen, rest) if issue.member not in back]
     voters = [entry.peer_url for entry in seen.entries or () if not entry.learner]
-    going = set(voters) & set(leaving_urls(seen, desired)) - set(seen.failed)
+    leaving = set(voters) & set(leaving_urls(seen, desired)) - set(seen.failed)
     size = len(set(voters) | {desired.member(name).peer_url})
-    enough = len(rest.members) - len(issues) + len(going) > size // 2
+    enough = len(rest.members) - len(issues) + len(leaving) > size // 2
     return membership_refusals.joining_a_weak_cluster(name, issues) if issues and not enough else None
 
 

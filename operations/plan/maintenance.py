@@ -45,7 +45,7 @@ def rebooting(seen: Observation, desired: Desired, names: Collection[str], done:
     first = unhealthy if len(unhealthy) == 1 and unhealthy[0] in {*left} & {*seen.reached} else []
     if refusal := _refuse_unhealthy(seen, desired, besides=first):
         return refusal
-    if untested := [name for name in left if seen[name].current != seen[name].proved]:
+    if untested := [name for name in left if seen[name].current != seen[name].last_good]:
         return refusals.refusal(
             f"the last change of {refusals.listed(untested)} is not finished. After a reboot, etcd would start with a",
             "revision that has passed no health check. Run 'pulumi up', then run the command again.",

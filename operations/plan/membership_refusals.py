@@ -20,7 +20,7 @@ def joining_in_the_dark(name: str, unreachable_text: str) -> Refusal:
     return refusal(
         f"{name} cannot join yet: no reachable host belongs to this stack's cluster, and these hosts are unreachable:",
         f"{unreachable_text}. Make these hosts reachable, then run the command again. {MAJORITY_LOST}",
-        passing=True,
+        retryable=True,
     )
 
 
@@ -78,7 +78,7 @@ def leaving_in_the_dark(name: str, unreachable: Mapping[str, str]) -> Refusal:
         f"{name} cannot leave yet: no reachable host reports a cluster, and these hosts are unreachable: {reasons}.",
         f"Their cluster may need {name}. Make these hosts reachable, then run the command again. {MAJORITY_LOST}",
         "'pulumi destroy' works without a running cluster.",
-        passing=True,
+        retryable=True,
     )
 
 
@@ -99,7 +99,7 @@ def leaving_a_weak_cluster(name: str, absent: Collection[str], issues: Iterable[
     return refusal(
         f"{name} cannot leave yet: other members are missing or unhealthy, and the cluster could lose its quorum.",
         "Repair these members, then run the command again:\n" + "\n".join(dict.fromkeys(lines)),
-        passing=bool(absent),
+        retryable=bool(absent),
     )
 
 

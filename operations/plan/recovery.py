@@ -2,7 +2,7 @@
 
 from etcd_cluster.operations.plan.steps import Plan, Start, SwitchRevision
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.health import health_issues, stale
+from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import listed, matches_entry
 from etcd_cluster.operations.state.observed import Host, Observation
 
@@ -37,18 +37,20 @@ def is_ours(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
 
 def _down(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
     host = seen[target.name]
-    return host.status is None and is_ours(seen, desired, target) and stale(host, target)
+    return host.status is None and is_ours(seen, desired, target) and is_outdated(host, target)
 
 
 def _on_trial(host: Host) -> bool:
     """Whether neither its current nor its running revision is the last good one."""
-    return host.proved is None or host.proved not in {host.current, host.running}
+    return host.last_good is None or host.last_good not in {host.current, host.running}
 
 
 def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
     """Whether a member of the cluster is stopped, and has the desired revision and its data."""
     return (
-        not seen[target.name].unit.started and is_ours(seen, desired, target) and not stale(seen[target.name], target)
+        not seen[target.name].unit.started
+        and is_ours(seen, desired, target)
+        and not is_outdated(seen[target.name], target)
     )
 
 
@@ -61,7 +63,7 @@ def expired_certificates(seen: Observation, desired: Desired) -> tuple[str, ...]
     """
     there = [target for target in desired.members if target.name in seen.reached and seen[target.name].unit.started]
     same = [target for target in there if seen[target.name].restart == target.revision.restart]
-    other = [target.name for target in same if stale(seen[target.name], target)]
+    other = [target.name for target in same if is_outdated(seen[target.name], target)]
     if seen.entries is None and lacks_quorum(seen, desired):
         return tuple(other)
     return tuple(name for name in other if seen[name].status is None and any(port.wrong for port in seen[name].served))

@@ -19,9 +19,9 @@ def listed(names: Iterable[str]) -> str:
     return ", ".join(sorted(names))
 
 
-def refusal(*words: str, passing: bool = False) -> Refusal:
+def refusal(*words: str, retryable: bool = False) -> Refusal:
     """Joins the sentences to one text."""
-    return Refusal(words=" ".join(words), passing=passing)
+    return Refusal(words=" ".join(words), retryable=retryable)
 
 
 def nothing_to_plan_from(unseen: Iterable[str]) -> Refusal:

@@ -28,7 +28,7 @@ from etcd_cluster.operations.plan.steps import (
 from etcd_cluster.operations.plan.upgrade import first_of_minor, forbidden
 from etcd_cluster.operations.state import alarms
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.health import health_issues, not_recorded, restarted, stale
+from etcd_cluster.operations.state.health import health_issues, is_outdated, not_recorded, restarted
 from etcd_cluster.operations.state.member_list import former_clusters, renumbered
 from etcd_cluster.operations.state.observed import Host, Observation
 
@@ -90,7 +90,7 @@ def _unfit(seen: Observation, desired: Desired) -> Refusal | None:
         return refusals.unreachable_host(seen.unreachable_text, advice(seen, desired))
     if raised := alarms.lasting(seen, desired):
         return refusals.alarms(raised, desired.stack)
-    changed = [target.name for target in desired.members if stale(seen[target.name], target)]
+    changed = [target.name for target in desired.members if is_outdated(seen[target.name], target)]
     size = len(desired.members)
     alone = size == 1 and not (seen.entries is None and any(host.status for host in seen.hosts))
     if changed and not alone and lacks_quorum(seen, desired):
@@ -111,9 +111,9 @@ def _after(seen: Observation, desired: Desired) -> Plan:
     ]
     late = [target for target in reached if not_recorded(seen[target.name], target)]
     # An interrupted run left these members unhealthy on a new revision. Only the step Roll can roll them back.
-    cut = [target for target in late if target.name in unhealthy and seen[target.name].proved]
+    cut = [target for target in late if target.name in unhealthy and seen[target.name].last_good]
     changed, paused = _turns(
-        seen, desired, [target for target in reached if stale(seen[target.name], target)], unhealthy
+        seen, desired, [target for target in reached if is_outdated(seen[target.name], target)], unhealthy
     )
     waiting = unhealthy - {target.name for target in (*cut, *changed)}
     steps: list[Step] = []

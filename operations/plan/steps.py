@@ -158,7 +158,7 @@ class Refusal(Strict):
     """The reason why no safe change is possible, and the fix."""
 
     words: str
-    passing: bool = False  # another operation of the same run may remove the reason, and needs the lock for this
+    retryable: bool = False  # another operation of the same run may remove the reason, and needs the lock for this
 
     def __str__(self) -> str:
         """The words."""

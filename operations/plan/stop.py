@@ -33,7 +33,7 @@ def refuse_stop(name: str, seen: Observation, desired: Desired, well: Collection
         return None
     # A member on an existing host may join in the same run, so a retry can help. A new VM may wait for this machine.
     joining = any(not w.data_volume and desired.member(w.name).client_url not in voters for w in desired.members)
-    return membership_refusals.stopping(name, len(voters), others).model_copy(update={"passing": joining})
+    return membership_refusals.stopping(name, len(voters), others).model_copy(update={"retryable": joining})
 
 
 def can_stop(entry: Entry, entries: Collection[Entry], well: Collection[str]) -> bool:
@@ -45,10 +45,12 @@ def can_stop(entry: Entry, entries: Collection[Entry], well: Collection[str]) ->
 def healthy(seen: Observation, desired: Desired) -> frozenset[str]:
     """The client URLs of members that report that they are healthy, and of members that leave and have not failed."""
     reporting = {h.name for h in seen.hosts if h.status and not h.status.learner and h.entries is not None}
-    going = [
+    leaving = [
         e for e in seen.entries or () if e.peer_url in leaving_urls(seen, desired) and e.peer_url not in seen.failed
     ]
-    return frozenset({*(desired.member(name).client_url for name in reporting), *(entry.client_url for entry in going)})
+    return frozenset(
+        {*(desired.member(name).client_url for name in reporting), *(entry.client_url for entry in leaving)}
+    )
 
 
 def _refuse_stop_unseen(name: str, seen: Observation, desired: Desired) -> Refusal | None:

@@ -45,8 +45,8 @@ def stopping(
 def refusal(found: tuple[Finding, ...], desired: Desired, look: Look, member: str) -> str:
     """The error text. Only one member prints the table: the one that gathered the facts, if its run is stopped too."""
     repair = "Nothing was changed. Repair these errors, then run the command again"
-    if look.looker not in ("", member) and stopping(found, desired, look, {look.looker}):
-        return f"the errors in the table of {look.looker} stop the run. {repair}."
+    if look.gathered_by not in ("", member) and stopping(found, desired, look, {look.gathered_by}):
+        return f"the errors in the table of {look.gathered_by} stop the run. {repair}."
     return f"the errors in this table stop the run. {repair}:\n{table(found)}"
 
 

@@ -78,7 +78,7 @@ class Look(Strict):
 
     began: float  # by the operator's clock
     ended: float
-    looker: str  # the member whose command gathered the facts; empty for a command without a member
+    gathered_by: str  # the member whose command gathered the facts; empty for a command without a member
     hosts: dict[str, Facts]
     unreachable: dict[str, Unreachable]
     clocks: dict[str, tuple[float, float]]  # how many seconds a host is ahead of the operator's clock: minimum, maximum

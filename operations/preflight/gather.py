@@ -15,7 +15,7 @@ ROUTE = re.compile(r"^(?:local )?(\S+) .*\bsrc (\S+)", re.MULTILINE)  # as `ip -
 SHORT = 40.0  # seconds for a quick answer, from a host that may still boot
 
 
-async def look(desired: Desired, hosts: Hosts, looker: str = "") -> Look:
+async def look(desired: Desired, hosts: Hosts, gathered_by: str = "") -> Look:
     """The facts of all hosts; a host without facts is listed as unreachable."""
     began = time.time()
     names = [target.name for target in desired.members]
@@ -32,7 +32,7 @@ async def look(desired: Desired, hosts: Hosts, looker: str = "") -> Look:
         await asyncio.gather(*(session.end() for session in sessions.values()))
     return Look(
         began=began,
-        looker=looker,
+        gathered_by=gathered_by,
         hosts=facts,
         unreachable={name: one for name, one in results.items() if isinstance(one, Unreachable)},
         clocks={name: one for name, one in zip(facts, clocks, strict=True) if one},
@@ -52,7 +52,7 @@ async def _open(name: str, desired: Desired, hosts: Hosts) -> Session | Unreacha
     except UnreachableError as error:
         return _unreachable(error)
     except ScriptError as error:
-        reason = error.said or f"exit code {error.code}"
+        reason = error.stderr or f"exit code {error.code}"
         return Unreachable(why=f"the script 'preflight' failed: {reason}", refuses=True)
 
 

@@ -16,8 +16,8 @@ from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import kept
-from etcd_cluster.operations.stack.cache import BEGAN, TURN, WAITING, Told
-from etcd_cluster.operations.stack.lock import held
+from etcd_cluster.operations.stack.cache import BEGAN, TURN, WAITING, Result
+from etcd_cluster.operations.stack.lock import locked
 from etcd_cluster.operations.stack.no_cluster import forget, note
 from etcd_cluster.operations.state.desired import Desired, Limits
 
@@ -40,14 +40,14 @@ def preflight(desired: Desired, member: str | None, *, again: bool = False) -> s
     return _printed(found)
 
 
-def passed(desired: Desired, looker: str, *, again: bool) -> dict[str, Told]:
+def passed(desired: Desired, gathered_by: str, *, again: bool) -> dict[str, Result]:
     """The output for each member that passes without waiting for any host."""
-    seen = _look(desired, looker, {})
+    seen = _look(desired, gathered_by, {})
     if bootstrapping(seen) and set(seen.unreachable) & set(desired.preflight.existing):
         return {}
     found = findings(desired, seen)
     fit = [name for name in seen.hosts if not stopping(found, desired, seen, {name}, again=again)]
-    return {name: Told(_words(found, {name}), _printed(found)) for name in fit}
+    return {name: Result(_words(found, {name}), _printed(found)) for name in fit}
 
 
 def _printed(found: tuple[Finding, ...]) -> str:
@@ -78,15 +78,15 @@ def outdated(known: Look, began: float, answered: dict[str, float]) -> bool:
     return known.ended < began or any(known.began < answered.get(name, 0) for name in known.unreachable)
 
 
-def _look(desired: Desired, looker: str, answered: dict[str, float]) -> Look:
+def _look(desired: Desired, gathered_by: str, answered: dict[str, float]) -> Look:
     """The facts of all hosts, shared by the commands of all members that run at the same time."""
     plain = desired.model_copy(update={"limits": Limits(), "known_cluster": ""}).model_dump_json()
     key = hashlib.sha256(plain.encode()).hexdigest()[:16]
     topic = f"{desired.stack} preflight {key}"
-    with held(f"{desired.stack} preflight", "preflight", TURN, WAITING):
+    with locked(f"{desired.stack} preflight", "preflight", TURN, WAITING):
         known = _read(topic)
         if known is None or outdated(known, BEGAN, answered):
-            known = asyncio.run(_fresh(desired, looker))
+            known = asyncio.run(_fresh(desired, gathered_by))
             if known.no_cluster:
                 note(desired.stack, {target.name: target.host.host_key for target in desired.members})
             else:
@@ -101,9 +101,9 @@ def _read(topic: str) -> Look | None:
     return None
 
 
-async def _fresh(desired: Desired, looker: str) -> Look:
+async def _fresh(desired: Desired, gathered_by: str) -> Look:
     async with Uploads(desired.members, desired.limits, patience=0) as hosts:
-        seen = await look(desired, hosts, looker)
+        seen = await look(desired, hosts, gathered_by)
         if desired.preflight.url:
             return seen
         return seen.model_copy(update={"failed_uploads": await hosts.failed(seen.hosts)})

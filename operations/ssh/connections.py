@@ -79,7 +79,7 @@ class Connections:
         """A monotonic clock, in seconds."""
         return asyncio.get_running_loop().time()
 
-    async def hold(self, names: Iterable[str]) -> bool:
+    async def lock(self, names: Iterable[str]) -> bool:
         """Locks these hosts against other runs until this one ends, as described in `HostLocks.take`."""
         return await self._host_locks.take(names)
 
@@ -89,10 +89,10 @@ class Connections:
         limit, key = (self._limits.step, "limits.step") if seconds is None else (seconds, "")
         async with self._answering(name) as connection, within(limit, script, key):
             done = await connection.run(self._shell(name), input=text, check=False, encoding="utf-8", errors="replace")
-        login, begun, said = str(done.stdout or "").partition(BEGUN)
+        login, begun, output = str(done.stdout or "").partition(BEGUN)
         if done.exit_status != 0 or not begun:
             raise await self._failed(name, script, done, login)
-        return said
+        return output
 
     async def open_session(self, name: str, script: Script) -> Session:
         """Starts the script as root on the member's host and waits for its first line; raises the errors of `run`."""
@@ -132,13 +132,13 @@ class Connections:
         if code < 0:
             await self._forget(access)
             return UnreachableError(name, f"the connection was lost while '{script.name}' ran")
-        before, begun, said = str(done.stderr or "").partition(BEGUN)
+        before, begun, stderr = str(done.stderr or "").partition(BEGUN)
         if not begun:
             output = (before.strip() or login.strip())[-ERROR_LENGTH:]
             problem = NO_SHELL if access.user == "root" else NO_SUDO
             words = f"the user {access.user} {problem} (output: {output or 'none'})"
             return UnreachableError(name, words, refused=True)
-        return ScriptError(name, script.name, code, said.strip()[-ERROR_LENGTH:])
+        return ScriptError(name, script.name, code, stderr.strip()[-ERROR_LENGTH:])
 
     async def _forget(self, access: Access) -> None:
         connection = self._open.pop(access, None)

@@ -75,7 +75,7 @@ async def _retry(through: str, script: Script, hosts: Hosts, seconds: float) -> 
         try:
             await hosts.run(through, script)
         except ScriptError as error:
-            if not any(words in error.said for words in NOT_NOW) or hosts.clock() > until:
+            if not any(words in error.stderr for words in NOT_NOW) or hosts.clock() > until:
                 raise
         else:
             return

@@ -42,7 +42,7 @@ class Hosts(Protocol):
     async def open_session(self, name: str, script: Script) -> Session:
         """Starts the script as root on the member's host; raises UnreachableError or ScriptError."""
 
-    async def hold(self, names: Iterable[str]) -> bool:
+    async def lock(self, names: Iterable[str]) -> bool:
         """Locks these hosts against other runs until this one ends, as described in `HostLocks.take`."""
 
     async def sleep(self, seconds: float) -> None:

@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from etcd_cluster.operations.stack import kept
-from etcd_cluster.operations.stack.lock import held
+from etcd_cluster.operations.stack.lock import locked
 
 BEGAN = time.time()
 # Seconds that a result is valid for commands that start after it. Pulumi runs only some commands at the same time, and
@@ -21,17 +21,17 @@ TURN = 3600.0  # seconds to wait for another command: it has its own limits, and
 WAITING = "waiting: another preflight checks the hosts"
 
 
-class Told(NamedTuple):
+class Result(NamedTuple):
     """The output of a command that has nothing else to do for a member."""
 
     words: str  # progress lines
     text: str  # standard output
 
 
-Find = Callable[[], dict[str, Told]]
+Find = Callable[[], dict[str, Result]]
 
 
-def shared(question: str, wanted: str, member: str, find: Find) -> Told | None:
+def shared(question: str, wanted: str, member: str, find: Find) -> Result | None:
     """The result for the member, from `find` or from a command that has just ended; None if there is no result.
 
     Only good results are shared. An administrator may have repaired a bad one since then.
@@ -42,7 +42,7 @@ def shared(question: str, wanted: str, member: str, find: Find) -> Told | None:
         return None  # the command itself reports what is not valid
     key = hashlib.sha256(f"{question}\n{wanted}".encode()).hexdigest()
     topic = f"{stack} shared {question}"  # a separate lock, because `find` may take others
-    with held(topic, question, TURN, WAITING):
+    with locked(topic, question, TURN, WAITING):
         results = _read(topic, key)
         if results is None:
             results = find()
@@ -50,9 +50,9 @@ def shared(question: str, wanted: str, member: str, find: Find) -> Told | None:
     return results.get(member)
 
 
-def _read(topic: str, key: str) -> dict[str, Told] | None:
+def _read(topic: str, key: str) -> dict[str, Result] | None:
     with suppress(ValueError, KeyError, TypeError):
         known = json.loads(kept.read(topic))
         if known["key"] == key and known["ended"] >= BEGAN - RECENT:
-            return {name: Told(*result) for name, result in known["results"].items()}
+            return {name: Result(*result) for name, result in known["results"].items()}
     return None

@@ -52,11 +52,11 @@ def alone(stack: str, verb: str, seconds: float, change: Callable[[], Answer]) -
     until, reasons = time.monotonic() + seconds, set[str]()
     while True:
         try:
-            with held(stack, verb, seconds):
+            with locked(stack, verb, seconds):
                 return change()
         except RefusalError as error:
             new = str(error) not in reasons and len(reasons) < MOST
-            if not error.passing or (time.monotonic() > until and not (reasons and new)):
+            if not error.retryable or (time.monotonic() > until and not (reasons and new)):
                 raise
             if new:
                 say(f"waiting: {error}")
@@ -66,7 +66,7 @@ def alone(stack: str, verb: str, seconds: float, change: Callable[[], Answer]) -
 
 
 @contextmanager
-def held(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator[None]:
+def locked(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator[None]:
     """Locks the stack. RefusalError with the signature of another run if that run has the lock for so many seconds.
 
     While it waits, it prints `waiting`, or else that signature.

@@ -50,16 +50,18 @@ def caught_up(desired: Desired, name: str, exported: dict[str, Any], *, whole: b
     """
     own = desired.target(name)
     existing = export.identities(exported)
-    gone = own.data_volume and own.host_identity != "" and bool(existing) and own.host_identity not in existing
+    vm_deleted = own.data_volume and own.host_identity != "" and bool(existing) and own.host_identity not in existing
     newest = export.newest(exported)
     if newest is None:
-        return desired.model_copy(update={"gone": gone})
+        return desired.model_copy(update={"vm_deleted": vm_deleted})
     known = {target.name: target for target in newest.members}
     members = [_with_login(target, known.get(target.name, target), same=target is own) for target in desired.members]
     if whole:
         itself = own if current else _with_login(own, known.get(name, own), same=True)
         members = [itself, *(target for target in newest.members if target.name != name)]
-    return desired.model_copy(update={"members": tuple(members), "known_cluster": newest.known_cluster, "gone": gone})
+    return desired.model_copy(
+        update={"members": tuple(members), "known_cluster": newest.known_cluster, "vm_deleted": vm_deleted}
+    )
 
 
 def _with_login(target: DesiredMember, now: DesiredMember, *, same: bool) -> DesiredMember:

@@ -8,6 +8,7 @@ from typing import Literal, Self
 
 from pydantic import AliasChoices, BaseModel, ConfigDict, Field, SecretStr
 
+from etcd_cluster.config import limits as configured
 from etcd_cluster.config.preflight import Check
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.operations.state.authorities import Renewal
@@ -82,22 +83,23 @@ class DesiredMember(Strict):
 
 
 LimitName = Literal["connect", "observe", "bootstrap", "step", "whole"]
+_DEFAULT = configured.Limits.model_construct()
 
 
 class Limits(Strict):
     """Time limits for the parts of an operation, in seconds."""
 
-    connect: float = 15
-    observe: float = 20
-    bootstrap: float = 300
-    step: float = 300
-    whole: float = 3600
+    connect: float = _DEFAULT.connect
+    observe: float = _DEFAULT.observe
+    bootstrap: float = _DEFAULT.bootstrap
+    step: float = _DEFAULT.step
+    whole: float = _DEFAULT.whole
 
     def seconds(self, name: LimitName) -> float:
         """The limit of that name."""
         return float(getattr(self, name))
 
-    def told(self, name: LimitName) -> str:
+    def described(self, name: LimitName) -> str:
         """The limit with its name in the configuration."""
         return f"limits.{name}, {self.seconds(name):.0f} s"
 
@@ -135,7 +137,7 @@ class Desired(Strict):
     known_cluster: str = ""  # the ID of the cluster that an earlier run of this stack bootstrapped
     restored_cluster: str = ""  # the ID of the cluster that was restored from a snapshot of `known_cluster`
     last_machine: str = ""  # the identity of the machine for which this member's `guard` was created, or last waited
-    gone: bool = False  # the stack has no VM for the member of this command any more
+    vm_deleted: bool = False  # the stack has no VM for the member of this command any more
     export_error: str = ""  # why the other members could not be read from the stack
     returning: str = ""  # the release with which a leaving member joins again; empty: it does not join again
     clients: Mapping[str, datetime] = Field(default={})  # when the certificate of each client expires

@@ -38,7 +38,7 @@ def restarted(host: Host, target: DesiredMember) -> bool:
     return host.running != target.revision.id and host.restart != target.revision.restart
 
 
-def stale(host: Host, target: DesiredMember) -> bool:
+def is_outdated(host: Host, target: DesiredMember) -> bool:
     """Whether the current or the running revision of the member is not the desired one."""
     return host.current != target.revision.id or restarted(host, target)
 
@@ -74,7 +74,7 @@ def absent(seen: Observation, target: DesiredMember) -> HealthIssue:
 
 def not_recorded(host: Host, target: DesiredMember) -> bool:
     """Whether the member has the desired revision, but an interrupted run did not record it as the last good one."""
-    return host.identity is not None and not stale(host, target) and host.proved != host.current
+    return host.identity is not None and not is_outdated(host, target) and host.last_good != host.current
 
 
 def disagreements(seen: Observation, before: Observation | None, desired: Desired) -> tuple[HealthIssue, ...]:

@@ -77,8 +77,8 @@ class Host(Strict):
     journal: str  # its last lines, if the unit is not running
     current: str | None  # the revision for the next start
     release: str | None = None  # the release of the current revision
-    proved: str | None = None  # the last good revision: the member was healthy with it
-    proved_release: str | None = None  # the release of the last good revision
+    last_good: str | None = None  # the last good revision: the member was healthy with it
+    last_good_release: str | None = None  # the release of the last good revision
     running: str | None  # the revision of the running process
     restart: str | None  # the restart digest of the running revision
     identity: Identity | None

@@ -85,7 +85,7 @@ def test_members_that_wait_for_pause_after_do_not_start_the_rollout() -> None:
     paused = with_settings(wanted, "other").model_copy(update={"pause_after": 1})
     assert differs(seen, paused)
     first = paused.target("m2").revision
-    tried = {"current": first.id, "running": first.id, "restart": first.restart, "proved": first.id}
+    tried = {"current": first.id, "running": first.id, "restart": first.restart, "last_good": first.id}
     assert not differs(changed(seen, "m2", **tried), paused)
 
 

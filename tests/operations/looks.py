@@ -39,7 +39,7 @@ def look(
     return Look(
         began=0.0,
         ended=1.0,
-        looker="m1",
+        gathered_by="m1",
         hosts=hosts,
         unreachable={},
         clocks=clocks or {},

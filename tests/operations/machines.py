@@ -26,7 +26,7 @@ class Machine:
     reachable: bool = True
     stored: dict[str, dict[str, str]] = field(default_factory=dict)  # revisions, by id
     current: str | None = None
-    proved: str | None = None
+    last_good: str | None = None
     initial: str | None = None
     identity: str | None = None
     files: str = ""  # the texts of the firewall
@@ -39,9 +39,10 @@ class Machine:
 
     @property
     def links(self) -> dict[str, str]:
-        """The targets of the links `current`, `proved` and of the binaries in them."""
+        """The targets of the links `current` and `proved`, and of the binaries in them."""
         return {
-            name: self._link(revision or "") for name, revision in (("current", self.current), ("proved", self.proved))
+            name: self._link(revision or "")
+            for name, revision in (("current", self.current), ("last_good", self.last_good))
         }
 
     def _link(self, revision: str) -> str:
@@ -67,7 +68,7 @@ class Machines:
     now: float = 0.0
     held: set[str] = field(default_factory=set)  # hosts that the run has locked
 
-    async def hold(self, names: Iterable[str]) -> bool:
+    async def lock(self, names: Iterable[str]) -> bool:
         taken = {name for name in names if self.machines[name].reachable} - self.held
         self.held |= taken
         return bool(taken)

@@ -89,7 +89,7 @@ class World(Minors):
             self.launch(name, machine)
 
     def _rollback(self, name: str, machine: Machine, values: dict[str, str]) -> None:
-        assert values["REVISION"] == machine.proved, "rollback to a revision that was never healthy"
+        assert values["REVISION"] == machine.last_good, "rollback to a revision that was never healthy"
         machine.current = values["REVISION"]
         if values["RESTARTED"] == "yes":
             self.launch(name, machine)
@@ -136,11 +136,11 @@ class World(Minors):
     def _record_member(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         assert self.healthy(name)
         machine.initial, machine.identity = values["INITIAL"], values["IDENTITY"]
-        machine.proved = values["PROVED"] or machine.proved
+        machine.last_good = values["LAST_GOOD"] or machine.last_good
 
     def _mark_last_good(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         assert self.healthy(name)
-        machine.proved = values["REVISION"]
+        machine.last_good = values["REVISION"]
 
     # what the scripts print
 

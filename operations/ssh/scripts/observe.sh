@@ -103,15 +103,15 @@ end_of_journal() {
 unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then unit=${unit/ActiveState=activating/ActiveState=failed}; fi
-process=0 running="" current="" release="" proved="" proved_release="" certificates="" former=""
+process=0 running="" current="" release="" last_good="" last_good_release="" certificates="" former=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
 while read -r place target; do
   case $place in
     "$ROOT/current") current=$target ;;
     "$ROOT/current/bin") release=$target ;;
     "$ROOT/current/ssl") certificates=$target ;;
-    "$ROOT/proved") proved=$target ;;
-    "$ROOT/proved/bin") proved_release=$target ;;
+    "$ROOT/proved") last_good=$target ;;
+    "$ROOT/proved/bin") last_good_release=$target ;;
     "$ROOT/proved/ssl") former=$target ;;
     # A process that was just forked still has another working directory.
     *) if [[ "$target" == "$REAL/revisions/"* ]]; then running=${target##*/}; fi ;;
@@ -125,7 +125,7 @@ if [[ "$unit" != *SubState=running* ]]; then
   report journal "$(end_of_journal 2>/dev/null || true)"
 fi
 report current "$current"$'\n'"$release"
-report proved "$proved"$'\n'"$proved_release"
+report last_good "$last_good"$'\n'"$last_good_release"
 report running "$running"
 from_file restart "$ROOT/revisions/${running:-none}/restart"
 from_file identity "$ROOT/identity.json"
@@ -153,7 +153,7 @@ fi
 # Before the unit is active, etcd does not listen, and etcdctl would only wait.
 if [[ "$process" != 0 && "$unit" == *ActiveState=active* && -x "$ROOT/current/bin/etcdctl" ]]; then
   ask_member
-elif [[ -n "$proved" ]]; then
+elif [[ -n "$last_good" ]]; then
   expired
 fi
 printf '%s%s\n%s end\n' "$mark" "$output" "$mark"

@@ -38,11 +38,11 @@ install_unit() { # FILE
 # Also keeps the last good revision and the running one. The running revision shows whether a change needs a restart,
 # and after several certificate renewals it is not one of the last three.
 keep_last_three() {
-  local old proved running
-  proved=$(readlink "$ROOT/proved" || true)
+  local old last_good running
+  last_good=$(readlink "$ROOT/proved" || true)
   running=$(readlink "/proc/$(systemctl show -p MainPID --value etcd.service)/cwd" || true)
   find "$ROOT/revisions" -mindepth 1 -maxdepth 1 -type d -printf '%T@ %p\n' | sort -rn | tail -n +4 | cut -d' ' -f2- |
     while IFS= read -r old; do
-      case "${old##*/}" in "${proved##*/}" | "${running##*/}") ;; *) rm -rf "$old" ;; esac
+      case "${old##*/}" in "${last_good##*/}" | "${running##*/}") ;; *) rm -rf "$old" ;; esac
     done
 }

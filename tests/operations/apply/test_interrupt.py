@@ -60,7 +60,7 @@ def test_a_run_that_waits_for_another_run_stops_at_once(monkeypatch: pytest.Monk
         await asyncio.sleep(60)
         return True
 
-    monkeypatch.setattr(World, "hold", waiting)
+    monkeypatch.setattr(World, "lock", waiting)
     before = len(place.done)
     with pytest.raises(StoppedError, match="interrupted while it waited"):
         asyncio.run(converge(place.wanted, place))

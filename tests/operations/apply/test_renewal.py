@@ -29,7 +29,7 @@ def test_expired_certificates_of_all_members_are_renewed_without_restarts() -> N
     started = {name: machine.since for name, machine in place.machines.items()}
     run(place)
     assert {name: machine.since for name, machine in place.machines.items()} == started
-    assert {machine.proved for machine in place.machines.values()} == {revision(credentials="renewed").id}
+    assert {machine.last_good for machine in place.machines.values()} == {revision(credentials="renewed").id}
 
 
 def test_expired_certificates_of_some_members_are_renewed_at_the_same_time() -> None:

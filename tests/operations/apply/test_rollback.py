@@ -58,4 +58,4 @@ def test_two_crashing_members_are_changed_one_at_a_time() -> None:
         place.machines[name].running = None
     place.wanted = desired(5, revision("other-port"))
     run(place)
-    assert {machine.proved for machine in place.machines.values()} == {revision("other-port").id}
+    assert {machine.last_good for machine in place.machines.values()} == {revision("other-port").id}

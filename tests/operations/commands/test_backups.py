@@ -172,7 +172,7 @@ def test_the_cluster_can_be_changed_while_a_backup_runs(programs, tmp_path: Path
 
     async def change(hosts: Connections) -> None:
         assert await asyncio.to_thread(appears, log, "started")
-        assert await hosts.hold(["m2"])
+        assert await hosts.lock(["m2"])
         await hosts.run("m2", Script("mark_last_good", {"REVISION": "1"}))
 
     with pytest.raises(asyncio.CancelledError):

@@ -68,7 +68,7 @@ def cluster(*former: str) -> Trusting:
 
 
 def as_before(place: Trusting) -> bool:
-    return all(one.running == one.current == one.proved == revision().id for one in place.machines.values())
+    return all(one.running == one.current == one.last_good == revision().id for one in place.machines.values())
 
 
 @pytest.mark.parametrize("former", [[], [FORMER, "192.0.2.9"], [ALWAYS]])

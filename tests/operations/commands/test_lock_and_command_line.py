@@ -10,7 +10,7 @@ import pytest
 
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import lock
-from etcd_cluster.operations.stack.lock import alone, held
+from etcd_cluster.operations.stack.lock import alone, locked
 
 PROJECT = Path(__file__).parents[3]
 SECRET = "-----BEGIN OPENSSH PRIVATE KEY-----"
@@ -23,9 +23,9 @@ def _own_state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_second_run_reports_the_run_that_has_the_lock() -> None:
     with (
-        held("s", "converge", 0),
+        locked("s", "converge", 0),
         pytest.raises(RefusalError, match=r"'converge' of \S+@\S+, stack s, process \d+, since"),
-        held("s", "leave", 0),
+        locked("s", "leave", 0),
     ):
         pass
 
@@ -35,12 +35,12 @@ def test_a_change_that_waits_for_another_member_releases_the_lock(monkeypatch: p
 
     def join(_: float) -> None:
         nonlocal back
-        with held("s", "join", -1):
+        with locked("s", "join", -1):
             back = True
 
     def leave() -> str:
         if not back:
-            raise RefusalError("m1 is away", passing=True)
+            raise RefusalError("m1 is away", retryable=True)
         return "left"
 
     monkeypatch.setattr("etcd_cluster.operations.stack.lock.time.sleep", join)
@@ -50,12 +50,12 @@ def test_a_change_that_waits_for_another_member_releases_the_lock(monkeypatch: p
 def test_a_refusal_is_final_if_it_is_not_retryable_or_the_time_is_over(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(lock, "TURN", 0)
 
-    def refused(*, passing: bool) -> str:
-        raise RefusalError("m1 is away", passing=passing)
+    def refused(*, retryable: bool) -> str:
+        raise RefusalError("m1 is away", retryable=retryable)
 
-    for passing, seconds in ((False, 60), (True, -1)):
+    for retryable, seconds in ((False, 60), (True, -1)):
         with pytest.raises(RefusalError, match="m1 is away"):
-            alone("s", "leave", seconds, partial(refused, passing=passing))
+            alone("s", "leave", seconds, partial(refused, retryable=retryable))
 
 
 def test_the_time_limit_starts_again_with_each_new_reason_to_wait(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -64,27 +64,27 @@ def test_the_time_limit_starts_again_with_each_new_reason_to_wait(monkeypatch: p
 
     def leave() -> str:
         if away:
-            raise RefusalError(f"{away.pop()} is away", passing=True)
+            raise RefusalError(f"{away.pop()} is away", retryable=True)
         return "left"
 
     assert alone("s", "leave", 0.05, leave) == "left"
 
 
 def test_two_stacks_have_different_locks() -> None:
-    with held("s", "converge", 0), held("t", "converge", 0):
+    with locked("s", "converge", 0), locked("t", "converge", 0):
         pass
 
 
 def test_the_lock_of_a_killed_process_is_released() -> None:
     code = """
         import os, signal
-        from etcd_cluster.operations.stack.lock import held
-        with held("s", "converge", 0):
+        from etcd_cluster.operations.stack.lock import locked
+        with locked("s", "converge", 0):
             os.kill(os.getpid(), signal.SIGKILL)
         """
     killed = subprocess.run([sys.executable, "-c", textwrap.dedent(code)], cwd=PROJECT, check=False)
     assert killed.returncode == -signal.SIGKILL
-    with held("s", "converge", 0):
+    with locked("s", "converge", 0):
         pass
 
 
@@ -94,7 +94,7 @@ def test_an_error_of_a_full_disk_has_the_path_of_the_lock_file() -> None:
     try:
         with (
             pytest.raises(OperationError, match=r"/locks/\w+, the lock file of s, cannot be written: "),
-            held("s", "up", 0),
+            locked("s", "up", 0),
         ):
             raise AssertionError("the stack was locked")
     finally:

@@ -72,7 +72,7 @@ def test_an_unreachable_vm_is_not_deleted_if_the_cluster_is_unreachable_too() ->
         RefusalError, match=r"m1 cannot be stopped: .* These hosts are unreachable: m1: switched off; m2"
     ):
         stop(place, "m1", bootstrapped)
-    stop(place, "m1", bootstrapped.model_copy(update={"gone": True}))
+    stop(place, "m1", bootstrapped.model_copy(update={"vm_deleted": True}))
     with pytest.raises(OperationError, match="no passphrase"):
         stop(place, "m1", bootstrapped.model_copy(update={"export_error": "no passphrase"}))
     stop(place, "m1")  # there is no cluster yet

@@ -6,7 +6,7 @@ import pytest
 
 from etcd_cluster.operations.commands import run
 from etcd_cluster.operations.commands.arguments import Arguments
-from etcd_cluster.operations.stack.cache import Told
+from etcd_cluster.operations.stack.cache import Result
 
 SLOW = {"check": "fdatasync", "level": "warning", "found": "p99 is 68 ms", "way_out": "use a faster disk"}
 FAST = {"check": "fdatasync", "level": "ok", "found": "p99 is 1 ms", "way_out": ""}
@@ -26,7 +26,7 @@ def reported(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 
 def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, reported) -> None:
-    monkeypatch.setattr(run, "passed", lambda *_, **__: {name: Told("", FINDINGS) for name in ("m1", "m2", "m3")})
+    monkeypatch.setattr(run, "passed", lambda *_, **__: {name: Result("", FINDINGS) for name in ("m1", "m2", "m3")})
     run.found(asked("m1"), "")
     assert [warning.splitlines() for warning in reported] == [
         [

@@ -51,7 +51,7 @@ def test_a_change_continues_after_an_election_even_if_its_step_was_done(words: s
     place = troubled(3, words, done_first=done_first)
     place.wanted = desired(3, revision("faster"))
     run(place)
-    assert {machine.proved for machine in place.machines.values()} == {revision("faster").id}
+    assert {machine.last_good for machine in place.machines.values()} == {revision("faster").id}
 
 
 def test_an_error_that_does_not_end_stops_the_run() -> None:

@@ -160,7 +160,7 @@ class Answer:
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:  # noqa: ARG002
         raise self.error
 
-    async def hold(self, names: Iterable[str]) -> bool:  # noqa: ARG002
+    async def lock(self, names: Iterable[str]) -> bool:  # noqa: ARG002
         return False
 
     async def sleep(self, seconds: float) -> None:  # noqa: ARG002

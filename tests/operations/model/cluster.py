@@ -42,7 +42,7 @@ class Host(NamedTuple):
     initial: Initial | None = None
     allowed: tuple[tuple[int, bool], ...] = ()  # members that the firewall allows, and whether by name
     current: str | None = None
-    proved: str | None = None
+    last_good: str | None = None
     wanted: bool = False  # systemd keeps it running
     running: str | None = None  # the revision of the process
     opened: bool = False  # the process has had a quorum, and answers clients since then

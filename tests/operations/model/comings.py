@@ -6,7 +6,7 @@ from typing import NamedTuple
 from etcd_cluster.operations.plan import steps as planned
 from etcd_cluster.operations.plan.steps import Step
 from tests.operations.model.cluster import Cluster, Data, Entry, Initial
-from tests.operations.model.judged import healthy, joined, stale, whole
+from tests.operations.model.judged import healthy, is_outdated, joined, whole
 from tests.operations.model.seen import number_of
 
 Change = Callable[[Cluster], Cluster]
@@ -40,8 +40,8 @@ def listed(step: Step, one: Cluster) -> Doing:
             return _promoted(one, number)
         case planned.RecordNewMember():
             up = tuple(n for n in joined(one, number) if n == number or healthy(one, n))
-            proved = whole(one, up, leaving_urls=True)
-            return Doing((), confirmed(number)(one) if proved else None)
+            last_good = whole(one, up, leaving_urls=True)
+            return Doing((), confirmed(number)(one) if last_good else None)
         case _:
             raise NotImplementedError(f"the model of the tests has no code for the step {type(step).__name__}")
 
@@ -111,8 +111,8 @@ def confirmed(number: int) -> Change:
         host = one.hosts[number - 1]
         assert host.data
         initial = Initial("existing", one.token, ())
-        proved = host.proved if stale(one, number) else host.current
-        return one.put(number, initial=initial, identity=host.data, proved=proved)
+        last_good = host.last_good if is_outdated(one, number) else host.current
+        return one.put(number, initial=initial, identity=host.data, last_good=last_good)
 
     return change
 

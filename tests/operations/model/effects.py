@@ -8,7 +8,7 @@ from etcd_cluster.operations.plan import steps as planned
 from etcd_cluster.operations.plan.steps import Step
 from tests.operations.model.cluster import Cluster, Host, Initial, settled
 from tests.operations.model.comings import Change, Doing, confirmed, empty, listed, reached
-from tests.operations.model.judged import needed, stale, whole
+from tests.operations.model.judged import is_outdated, needed, whole
 
 
 def doing(step: Step, one: Cluster) -> Doing:  # noqa: C901, PLR0911
@@ -32,8 +32,8 @@ def doing(step: Step, one: Cluster) -> Doing:  # noqa: C901, PLR0911
         case planned.Start():
             return side_by_side(one, numbers, lambda n: lambda c: _started(c, n))
         case planned.RecordMembers():
-            proved = whole(one, numbers) and set(numbers) == set(one.target.members)
-            return side_by_side(one, numbers, confirmed) if proved else Doing((), None)
+            last_good = whole(one, numbers) and set(numbers) == set(one.target.members)
+            return side_by_side(one, numbers, confirmed) if last_good else Doing((), None)
         case planned.WaitHealthy():
             return Doing((), one if whole(one, one.target.members) else None)
         case planned.MoveLeader():
@@ -134,9 +134,9 @@ def _rolled(one: Cluster, number: int, *, restarted: bool) -> Doing:
     reached(one, number)
     before, wanted = one.hosts[number - 1], one.target.revision
     switched = one.launch(number, current=wanted) if restarted else one.put(number, current=wanted)
-    if whole(switched, switched.target.members) and not stale(switched, number):
-        return Doing((switched,), switched.put(number, proved=wanted))
-    former = before.proved or before.current
+    if whole(switched, switched.target.members) and not is_outdated(switched, number):
+        return Doing((switched,), switched.put(number, last_good=wanted))
+    former = before.last_good or before.current
     if former is None or former == wanted:
         return Doing((switched,), None)
     return Doing((switched, switched.launch(number, current=former)), None)

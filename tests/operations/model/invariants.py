@@ -103,7 +103,7 @@ def _roll(one: Cluster, step: Roll, numbers: list[int]) -> Iterator[str]:
             yield f"2: m{number} restarts while {others} are unhealthy"
         if one.leader == number and len(one.voters) > 1:
             yield f"3: m{number} restarts while it leads"
-    if not one.quorum and host.opened and host.current == host.proved:
+    if not one.quorum and host.opened and host.current == host.last_good:
         yield f"1: m{number} changes without quorum, although it has its last good revision"
     yield from _release(one, number)
 

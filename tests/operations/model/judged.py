@@ -37,7 +37,7 @@ def whole(one: Cluster, members: tuple[int, ...], *, leaving_urls: bool = False)
     return one.quorum and not one.alarm and listed - tolerated == set(members) and all(healthy(one, n) for n in members)
 
 
-def stale(one: Cluster, number: int) -> bool:
+def is_outdated(one: Cluster, number: int) -> bool:
     """Whether its current or running revision is not the desired one."""
     host, wanted = one.hosts[number - 1], one.target.revision
     runs = host.running or wanted

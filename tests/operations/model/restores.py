@@ -50,8 +50,10 @@ def doing(step: Step, one: Cluster) -> Doing:
         case planned.StartRestored():
             return side_by_side(one, numbers, _launched)
         case planned.CheckRestored():
-            proved = whole(one._replace(alarm=False), numbers, leaving_urls=True) and set(numbers) == set(_there(one))
-            return side_by_side(one._replace(alarm=False), numbers, confirmed) if proved else Doing((), None)
+            last_good = whole(one._replace(alarm=False), numbers, leaving_urls=True) and set(numbers) == set(
+                _there(one)
+            )
+            return side_by_side(one._replace(alarm=False), numbers, confirmed) if last_good else Doing((), None)
         case planned.FinishRestore():
             return side_by_side(one, numbers, lambda n: lambda c: _finished(c, n))
         case _:

@@ -143,7 +143,7 @@ def _host(number: int, host: real.Host, report: Report | None) -> Host:
         journal="",
         current=made.id if made else None,
         release=made.release if made else None,
-        proved=revised(host.proved).id if host.proved else None,
+        last_good=revised(host.last_good).id if host.last_good else None,
         running=ran.id if ran else None,
         restart=ran.restart if ran else None,
         identity=identity_of(number, host.identity, host.former),

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Roll
 from tests.operations.model.cluster import Cluster
-from tests.operations.model.judged import healthy, needed, stale
+from tests.operations.model.judged import healthy, is_outdated, needed
 
 FIXES = re.compile(
     r"run the command again|run again|Correct the|Restore|Remove the hosts|Write the names|Put at least|Go to|Change to"
@@ -27,14 +27,14 @@ def matches_configuration(one: Cluster) -> bool:
         set(one.voters) == set(target.members) == {entry.host for entry in one.listed}
         and not one.alarm
         and not one.downgrade_to
-        and all(healthy(one, n) and not stale(one, n) and _recorded(one, n) for n in target.members)
+        and all(healthy(one, n) and not is_outdated(one, n) and _recorded(one, n) for n in target.members)
     )
 
 
 def _recorded(one: Cluster, number: int) -> bool:
     host = one.hosts[number - 1]
     known = host.identity == host.data and host.initial is not None and host.initial.state == "existing"
-    return known and host.proved == host.current and host.allowed == needed(one)
+    return known and host.last_good == host.current and host.allowed == needed(one)
 
 
 def unclear(refusal: Refusal) -> Iterator[str]:

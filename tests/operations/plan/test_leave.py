@@ -101,7 +101,7 @@ def test_a_member_does_not_leave_while_another_one_is_down() -> None:
     preview = leaving(changed(seen, "m3", **DOWN), wanted, "m2")
     assert isinstance(preview, Refusal)
     assert "m3" in preview.words
-    assert not preview.passing
+    assert not preview.retryable
 
 
 def test_one_of_two_failed_members_leaves_if_the_healthy_ones_are_a_majority() -> None:
@@ -150,7 +150,7 @@ def test_a_member_does_not_leave_before_another_one_has_joined_again() -> None:
     preview = leaving(removed(seen, "m1"), wanted, "m2")
     assert isinstance(preview, Refusal)
     assert "m1: the member is not in the cluster at the moment" in preview.words
-    assert preview.passing
+    assert preview.retryable
 
 
 def test_a_member_leaves_although_others_joined_after_its_command_was_recorded() -> None:

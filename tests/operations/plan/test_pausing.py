@@ -24,7 +24,7 @@ def having(size: int, *names: str) -> Observation:
     """A healthy cluster in which these members have the new revision."""
     seen, _ = confirmed(size)
     for name in names:
-        seen = changed(seen, name, current=NEW.id, proved=NEW.id, running=NEW.id, restart=NEW.restart)
+        seen = changed(seen, name, current=NEW.id, last_good=NEW.id, running=NEW.id, restart=NEW.restart)
     return seen
 
 

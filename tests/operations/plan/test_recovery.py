@@ -60,7 +60,7 @@ def test_a_stopped_member_is_started_before_another_one_is_removed() -> None:
 def test_an_outdated_member_that_is_down_is_changed_before_all_are_recorded() -> None:
     seen, _ = confirmed()
     bootstrapped = Initial(state="new", token="t1", cluster=initial_cluster(desired(3).voters))
-    seen = changed(seen, "m3", **DOWN, identity=None, proved=None, initial=bootstrapped)
+    seen = changed(seen, "m3", **DOWN, identity=None, last_good=None, initial=bootstrapped)
     assert first(plan(seen, desired(3, revision("faster")))) == (Roll, ("m3",))
 
 

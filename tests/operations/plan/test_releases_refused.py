@@ -24,7 +24,7 @@ def running(*releases: str, down: str = "") -> Observation:
         assert status is not None
         told = {"version": release, "storage": "" if release < "3.6" else f"{release[:3]}.0"}
         had = revision(release=release)
-        ran = {"current": had.id, "proved": had.id, "running": had.id, "restart": had.restart}
+        ran = {"current": had.id, "last_good": had.id, "running": had.id, "restart": had.restart}
         seen = changed(seen, name, status=status.model_copy(update=told), release=f"{release}-0123abcd", **ran)
     return changed(seen, down, **DOWN) if down else seen
 

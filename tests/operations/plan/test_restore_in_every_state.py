@@ -105,8 +105,8 @@ def test_a_restore_ends_with_the_snapshot_on_all_members_whatever_happens_and_no
             search.ends_well(ended)
             while following := search.after(ended).done:
                 ended = following
-            lacking = [f"m{n} has no restored data" for n in ended.target.members if not restored(ended, n, start)]
-            assert not lacking, report(one, steps, lacking) + report(ended, steps, lacking)
+            unhealthy = [f"m{n} has no restored data" for n in ended.target.members if not restored(ended, n, start)]
+            assert not unhealthy, report(one, steps, unhealthy) + report(ended, steps, unhealthy)
             assert matches_configuration(ended), report(
                 ended, search.plan(ended), ["the next 'pulumi up' does not help"]
             )

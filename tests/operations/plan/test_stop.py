@@ -31,7 +31,7 @@ def test_two_members_of_a_configured_three_allow_no_stop() -> None:
     refusal = refuse_stop("m1", seen, THREE, well("m1", "m2"))
     assert refusal is not None
     assert "needs 2 for quorum" in refusal.words
-    assert refusal.passing, "m3 joins by the same run"
+    assert refusal.retryable, "m3 joins by the same run"
     alone = desired(1).model_copy(update={"export_error": "no passphrase"})  # number of members is unknown
     assert refuse_stop("m1", seen, alone, well("m1", "m2")) is not None
 

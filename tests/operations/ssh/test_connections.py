@@ -88,7 +88,7 @@ def test_a_failed_script_is_reported_with_its_exit_code_and_error_output() -> No
     async def use(hosts: Connections) -> None:
         with pytest.raises(ScriptError, match=r"etcdctl failed on the host \(exit code \d+\)") as failed:
             await hosts.run("m1", Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"}))
-        assert "/nowhere/lock" in failed.value.said
+        assert "/nowhere/lock" in failed.value.stderr
 
     with_host(use)
 

@@ -84,13 +84,13 @@ def test_a_host_is_locked_for_a_second_run_until_the_first_run_ends() -> None:
     async def use() -> None:
         async with host() as there:
             async with run("one@here", there) as first, run("two@there", there, seconds=0) as second:
-                assert await first.hold(["m1"])
+                assert await first.lock(["m1"])
                 with pytest.raises(RefusalError, match=r"m1 is locked by one@here\. Wait until that run ends"):
-                    await second.hold(["m1"])
-                assert not await first.hold(["m1"]), "a lock that the run already has is not new"
+                    await second.lock(["m1"])
+                assert not await first.lock(["m1"]), "a lock that the run already has is not new"
                 await first.run("m1", CHANGE)
             async with run("two@there", there, seconds=0) as second:
-                assert await second.hold(["m1"])
+                assert await second.lock(["m1"])
 
     asyncio.run(use())
 
@@ -121,7 +121,7 @@ async def elsewhere(there: DesiredMember) -> AsyncIterator[asyncio.subprocess.Pr
 def test_a_killed_run_locks_no_host_any_more() -> None:
     async def use() -> None:
         async with host() as there, elsewhere(there) as other, run("one@here", there) as own:
-            waiting = asyncio.create_task(own.hold(["m1"]))
+            waiting = asyncio.create_task(own.lock(["m1"]))
             await asyncio.sleep(3 * host_lock.PAUSE)
             assert not waiting.done()
             other.kill()
@@ -139,7 +139,7 @@ def test_a_suspended_run_loses_its_locks_and_changes_nothing_after_another_run_h
         async with host() as there, elsewhere(there) as other:
             other.send_signal(signal.SIGSTOP)
             async with run("one@here", there, seconds=60) as own:
-                assert await own.hold(["m1"])
+                assert await own.lock(["m1"])
             other.send_signal(signal.SIGCONT)
             output, _ = await other.communicate(b"continue\n")
             assert "this run has lost its lock to one@here" in output.decode()
@@ -150,8 +150,8 @@ def test_a_suspended_run_loses_its_locks_and_changes_nothing_after_another_run_h
 def test_an_unreachable_host_is_not_waited_for() -> None:
     async def use() -> None:
         async with host() as there, run("one@here", target("m0", 1), there) as own:
-            assert await own.hold(["m0", "m1"])
-            assert not await own.hold(["m0", "m1"])
+            assert await own.lock(["m0", "m1"])
+            assert not await own.lock(["m0", "m1"])
 
     asyncio.run(use())
 
@@ -159,10 +159,10 @@ def test_an_unreachable_host_is_not_waited_for() -> None:
 def test_a_run_locks_a_host_again_after_a_broken_connection() -> None:
     async def use() -> None:
         async with host() as there, run("one@here", there) as own:
-            assert await own.hold(["m1"])
+            assert await own.lock(["m1"])
             with pytest.raises(UnreachableError):
                 await own.run("m1", CHANGE, seconds=0)
-            assert await own.hold(["m1"])
+            assert await own.lock(["m1"])
             await own.run("m1", CHANGE)
 
     asyncio.run(use())
@@ -178,6 +178,6 @@ def test_commands_that_change_nothing_do_not_wait_for_locks(command: str) -> Non
                 await answer(asked, Desired(cluster="c", stack="s", members=(there,)), own)
             other.kill()
             async with run("three@there", there) as own:
-                assert await own.hold(["m1"])
+                assert await own.lock(["m1"])
 
     asyncio.run(use())

@@ -47,8 +47,8 @@ def test_a_warning_of_sudo_is_not_reported_as_missing_permission(there: Path) ->
     async def use(hosts: Connections) -> None:
         with pytest.raises(ScriptError, match="etcdctl failed on the host") as failed:
             await hosts.run("m1", FAILING)
-        assert "/nowhere/lock" in failed.value.said
-        assert "sudo" not in failed.value.said
+        assert "/nowhere/lock" in failed.value.stderr
+        assert "sudo" not in failed.value.stderr
 
     put(there / "sudo", WARNING)
     with_host(use, user="admin")
@@ -63,7 +63,7 @@ def test_the_greeting_of_a_login_is_not_part_of_the_output(there: Path) -> None:
         await session.end()
         with pytest.raises(ScriptError) as failed:
             await hosts.open_session("m1", FAILING)
-        assert "Welcome" not in failed.value.said
+        assert "Welcome" not in failed.value.stderr
 
     put(there / "bash", GREETING + 'exec /bin/bash "$@"\n')
     with_host(use)

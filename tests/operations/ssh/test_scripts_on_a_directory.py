@@ -96,7 +96,7 @@ def test_a_recorded_member_keeps_its_settings(place: Place) -> None:
     place.settings("s")
     place.bootstrap("one", "s")
     assert (
-        place.run("record_member", INITIAL="initial: existing\n", IDENTITY='{"member_id": "1"}', PROVED="one").stderr
+        place.run("record_member", INITIAL="initial: existing\n", IDENTITY='{"member_id": "1"}', LAST_GOOD="one").stderr
         == ""
     )
     assert (place.root / "cfg/etcd.yml").read_text().startswith("settings: s\ninitial: existing\n")

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.operations.stack import cache
-from etcd_cluster.operations.stack.cache import Told
+from etcd_cluster.operations.stack.cache import Result
 from etcd_cluster.operations.stack.lock import place
 
 PROJECT = Path(__file__).parents[3]
 DESIRED = json.dumps({"stack": "s", "members": ["m1", "m2"]})
-FOUND = {"m1": Told("m1 is fine", "{}"), "m2": Told("m2 is fine", "[]")}
+FOUND = {"m1": Result("m1 is fine", "{}"), "m2": Result("m2 is fine", "[]")}
 
 
 @pytest.fixture(autouse=True)
@@ -24,10 +24,10 @@ def _own_state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 class Counted:
     """Returns these results and counts its calls."""
 
-    def __init__(self, found: dict[str, Told]) -> None:
+    def __init__(self, found: dict[str, Result]) -> None:
         self.found, self.times = found, 0
 
-    def __call__(self) -> dict[str, Told]:
+    def __call__(self) -> dict[str, Result]:
         self.times += 1
         return self.found
 

@@ -54,9 +54,9 @@ def test_a_deleted_machine_does_not_get_the_login_of_a_new_machine_at_its_addres
 def test_a_vm_that_is_not_in_the_state_any_more_is_gone() -> None:
     own = desired(1).members[0].model_copy(update={"host_identity": "uuid", "data_volume": True})
     alone = desired(1).model_copy(update={"members": (own,)})
-    assert not caught_up(alone, "m1", exported(None, "uuid"), whole=True).gone
-    assert caught_up(alone, "m1", exported(None, "another"), whole=True).gone
-    assert not caught_up(alone, "m1", exported(None), whole=True).gone, "the state has no resources with IDs"
-    assert not caught_up(desired(1), "m1", exported(None, "another"), whole=True).gone, (
+    assert not caught_up(alone, "m1", exported(None, "uuid"), whole=True).vm_deleted
+    assert caught_up(alone, "m1", exported(None, "another"), whole=True).vm_deleted
+    assert not caught_up(alone, "m1", exported(None), whole=True).vm_deleted, "the state has no resources with IDs"
+    assert not caught_up(desired(1), "m1", exported(None, "another"), whole=True).vm_deleted, (
         "existing hosts are not resources of the stack"
     )

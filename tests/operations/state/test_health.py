@@ -104,7 +104,7 @@ def test_an_expired_certificate_ends_the_wait_at_once(monkeypatch: pytest.Monkey
 
     monkeypatch.setattr(wait, "observe", look)
     with pytest.raises(NotHealthyError, match="m2 cannot become healthy without a repair"):
-        asyncio.run(wait.prove(wanted, place, "step"))
+        asyncio.run(wait.wait_healthy(wanted, place, "step"))
     assert place.clock() == 0
 
 
@@ -116,7 +116,7 @@ def test_a_health_check_that_takes_too_long_names_the_limit(monkeypatch: pytest.
 
     monkeypatch.setattr(wait, "observe", look)
     with pytest.raises(NotHealthyError, match=r"not all members became healthy within limits\.step, 6 s"):
-        asyncio.run(wait.prove(wanted, world(3), "step"))
+        asyncio.run(wait.wait_healthy(wanted, world(3), "step"))
 
 
 def test_a_health_check_waits_until_the_last_member_is_up_to_date(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -128,5 +128,5 @@ def test_a_health_check_waits_until_the_last_member_is_up_to_date(monkeypatch: p
         return looks.pop(0)
 
     monkeypatch.setattr(wait, "observe", look)
-    assert asyncio.run(wait.prove(wanted, world(3), "step")) == healthy
+    assert asyncio.run(wait.wait_healthy(wanted, world(3), "step")) == healthy
     assert len(looks) <= 2
