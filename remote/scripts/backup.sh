@@ -5,7 +5,7 @@
 destination=$1 uploaded=$2 wanted=$3 plain=$4
 shift 4
 read_url
-IFS= read -r secrets || fail "the login to the backup store did not arrive; nothing that runs was changed"
+IFS= read -r secrets || fail "the login to the backup store did not arrive; the running member was not changed"
 backup=/opt/etcd/backup units=/etc/systemd/system
 
 # The program, the file in which the restic project publishes it, or a Debian package.
@@ -25,15 +25,15 @@ pick_restic() {
 }
 
 install_restic() {
-    local said
+    local output
     staging "$destination"
     mkdir "$STAGING/unpacked"
     fetch
     pick_restic || fail "could not get restic out of $source; nothing was changed"
     rm -rf "$STAGING/archive" "$STAGING/unpacked"
     chmod 0755 "$STAGING" "$STAGING/restic"
-    said=$("$STAGING/restic" version 2>&1 </dev/null) ||
-        fail "the restic of $source does not run on this host ($(uname -m)): $said; nothing was changed"
+    output=$("$STAGING/restic" version 2>&1 </dev/null) ||
+        fail "the restic of $source does not run on this host ($(uname -m)): $output; nothing was changed"
     publish "$destination"
 }
 
@@ -50,7 +50,7 @@ is_new_host() {
     [ ! -e /opt/etcd/current ] && { [ -d /opt/etcd/data/member ] || ! grep -q '^FIRST=yes' "$STAGING/settings"; }
 }
 
-# A store that is away must not block the repair of a member. A new login that is wrong replaces nothing.
+# An unreachable store must not block the repair of a member. A new login that is wrong replaces nothing.
 check_store() {
     ETCD_ROOT=$STAGING "$STAGING/bin/check" </dev/null >/dev/null && return
     same_store || is_new_host || fail "the backup store of the configuration cannot be used, so the backups of this host were not changed. Correct \

@@ -1,4 +1,4 @@
-# Sent before every script; `set -euo pipefail` and umask 077 hold from here on.
+# Sent before every script: shell options, and functions that install a directory completely or not at all.
 # shellcheck shell=bash
 set -euo pipefail
 umask 077
@@ -10,19 +10,18 @@ fail() {
     exit 1
 }
 
-# An empty directory beside DESTINATION, whose parent prepare.sh made, that is gone when the script ends, unless it was renamed.
-staging() {
+# Creates STAGING, an empty directory beside DESTINATION. If it is not renamed, it is deleted when the script ends.
+staging() { # DESTINATION
     PLACE=$(dirname "$1")
-    trap 'tell_room "$?"; rm -rf "${STAGING:-}"' EXIT
+    trap 'report_full_disk "$?"; rm -rf "${STAGING:-}"' EXIT
     STAGING=$(mktemp -d "$PLACE/.incoming.XXXXXX")
 }
 
-# What a full disk has to do with it, when the script ends with CODE.
-tell_room() {
+report_full_disk() { # EXIT_CODE
     local left
     left=$(df -BM --output=avail "$PLACE" | tr -dc 0-9)
     [ "$1" = 0 ] || [ "$left" -ge 64 ] ||
-        echo "$(hostname): $left MiB are free for $PLACE: make room there, then run 'pulumi up' again; nothing was changed" >&2
+        echo "$(hostname): only $left MiB are free for $PLACE. Free some disk space there, then run 'pulumi up' again; nothing was changed" >&2
 }
 
 # Puts the files of the bundle on standard input into STAGING.
@@ -44,19 +43,19 @@ unpack() {
     )
 }
 
-# SHA-256 FILES... as sha256sum prints them; openssl, where it is, has the processor's own instructions do it.
-sha256() {
+# Prints checksums as sha256sum does. openssl is several times faster, but some hosts do not have it.
+sha256() { # FILES...
     { openssl dgst -sha256 -r "$@" 2>/dev/null || sha256sum "$@"; } | sed 's/ \*/  /'
 }
 
-# Those of all files in STAGING, in the order of their names.
+# Prints the checksums of all files in STAGING, in the order of their names.
 sums() {
     local files
     (cd "$STAGING" && mapfile -t files < <(find . -type f -printf '%P\n' | sort) && sha256 "${files[@]}")
 }
 
-# Makes STAGING the DESTINATION at one stroke: its files are on disk before it has its name, and its name before anybody
-# counts on it, for nothing uploads it a second time. Its sums tell later whether a file was changed.
+# Renames STAGING to DESTINATION. The files and then the new name are written to the disk, because no later run uploads
+# them again. `status` uses the file .sums to find changed files.
 publish() { # DESTINATION [SUMS, if they are known]
     local known
     known=${2:-$(sums)}

@@ -2,7 +2,7 @@
 # releases of etcd: if this run fails later, Pulumi does not upload it again. Safe to run again.
 # shellcheck shell=bash
 backup=/opt/etcd/backup units=/etc/systemd/system
-if [ -e "$backup/bin/check" ]; then # otherwise, the directory and such units belong to somebody else
+if [ -e "$backup/bin/check" ]; then # otherwise, the directory and such units belong to another program
     systemctl disable --now --quiet etcd-backup.timer etcd-drill.timer || true
     systemctl stop etcd-backup.service etcd-drill.service || true
     rm -f "$units"/etcd-{backup,drill}.{service,timer}

@@ -10,13 +10,14 @@ install -d -m 0755 /opt/etcd /opt/etcd/releases /opt/etcd/settings /opt/etcd/rev
 install -d -m 0750 -o root -g etcd /opt/etcd/credentials
 
 mount_data() {
-    [ -b "$device" ] || fail "the data volume $device is not there: look at the disks of the VM"
-    # Only a device that holds nothing at all is formatted.
+    [ -b "$device" ] || fail "the data volume $device does not exist. Check the disks of the VM, then run 'pulumi up' again"
+    # Only an empty device is formatted.
     if ! blkid -p "$device" >/dev/null 2>&1; then
-        [ -z "$(wipefs --noheadings "$device")" ] || fail "$device holds something that is not a file system: empty it by hand"
+        [ -z "$(wipefs --noheadings "$device")" ] ||
+            fail "$device is not empty, but has no file system. If you do not need its content, erase it with wipefs, then run 'pulumi up' again"
         mkfs.ext4 -q -m 0 -L etcd-data "$device"
     fi
-    # A volume that was made anew has no file system yet: without nofail the machine would boot into a rescue shell.
+    # A replaced volume has no file system yet. Without nofail, the machine would then boot into a rescue shell.
     grep -q ' /opt/etcd/data ' /etc/fstab ||
         echo "LABEL=etcd-data /opt/etcd/data ext4 noatime,nofail,x-systemd.device-timeout=60s 0 2" >>/etc/fstab
     install -d -m 0755 /opt/etcd/data

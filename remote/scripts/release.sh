@@ -1,12 +1,12 @@
-# DESTINATION UPLOAD SHA256 VERSION CHECKSUMS, the last one of the binaries. Runs after prepare.sh.
+# Installs a release. Arguments: DESTINATION UPLOAD SHA256 VERSION CHECKSUMS. Runs after prepare.sh.
 # UPLOAD is a file on this host, which is removed in the end. If it is empty, the first line on standard input is the URL of
-# the release. SHA256 is of the whole archive; where it is empty, each binary has a checksum of its own.
+# the release. SHA256 is the checksum of the archive. If it is empty, CHECKSUMS has one checksum for each binary.
 # shellcheck shell=bash
 destination=$1 uploaded=$2 wanted=$3 version=$4 checksums=$5
 shift 5
 
-# The URL from standard input. It may hold a token: messages name its host and file, and curl gets it from a file that nobody
-# else can read.
+# Reads the URL from standard input. The URL may contain a token. So messages name only its host and file, and it is in
+# no argument of curl.
 read_url() {
     IFS= read -r url || fail "the URL of the release did not arrive; nothing was changed"
     local place=${url%%[?#]*}
@@ -18,20 +18,20 @@ download() {
     local quoted=${url//\\/\\\\}
     quoted=${quoted//\"/\\\"}
     curl --fail --silent --show-error --location --retry 3 --max-time 600 --output "$1" --config - <<<"url = \"$quoted\"" ||
-        fail "could not download $source; nothing was changed. If this host cannot reach it, write delivery: push"
+        fail "could not download $source; nothing was changed. If this host cannot reach the URL, write delivery: push"
 }
 
 check() {
     local got
     got=$(sha256 "$1" | cut -d' ' -f1)
-    [ "$got" = "$wanted" ] || fail "$source has the SHA-256 $got, $wanted is asked for; nothing was changed"
+    [ "$got" = "$wanted" ] || fail "$source has the SHA-256 checksum $got, but $wanted is expected; nothing was changed"
 }
 
-# The upload, or the file at the URL, as `archive`, when its checksum is right.
+# Sets `archive` to the uploaded or downloaded file. Fails if its checksum is wrong.
 fetch() {
     if [ -n "$uploaded" ]; then
         archive=$uploaded
-        [ -f "$archive" ] || fail "the upload $archive is gone: repeat it with 'pulumi up --target-replace' of the release's upload"
+        [ -f "$archive" ] || fail "the uploaded file $archive does not exist any more. To upload it again, run 'pulumi up --target-replace' with the URN of the upload"
     else
         archive=$STAGING/archive
         download "$archive"
@@ -41,14 +41,14 @@ fetch() {
 
 extract() {
     if [ "$(head --bytes=7 "$1" | tr -d '\0')" = '!<arch>' ]; then
-        command -v dpkg-deb >/dev/null || fail "$source is a Debian package, which this host cannot unpack: give an archive"
+        command -v dpkg-deb >/dev/null || fail "$source is a Debian package, but this host has no dpkg-deb. Configure a tar archive instead"
         dpkg-deb --extract "$1" "$2"
     else
         tar --extract --no-same-owner --directory "$2" --file "$1"
     fi
 }
 
-# pick DIRECTORY: the programs into STAGING, wherever they are below it; etcdutl where there is one.
+# pick DIRECTORY: moves the programs from anywhere below DIRECTORY into STAGING. etcdutl is optional.
 pick() {
     local binary found
     for binary in etcd etcdctl etcdutl; do
@@ -57,19 +57,19 @@ pick() {
             chmod 0755 "$found"
             mv "$found" "$STAGING/$binary"
         elif [ "$binary" != etcdutl ]; then
-            fail "$source holds no program $binary; nothing was changed"
+            fail "$source does not contain the program $binary; nothing was changed"
         fi
     done
 }
 
-# The program has to run here, and to be what it is declared as: plans are made by that version.
+# etcd must run on this host, and must have the configured version, because plans depend on this version.
 verify() {
-    local said
-    said=$("$STAGING/etcd" --version 2>&1 </dev/null) ||
-        fail "the etcd of $source does not run on this host ($(uname -m)): $said; nothing was changed"
-    said=$(sed -n 's/^etcd Version: //p' <<<"$said")
-    [ "$said" = "$version" ] ||
-        fail "$source holds etcd ${said:-of no version}, the configuration declares $version; nothing was changed"
+    local output
+    output=$("$STAGING/etcd" --version 2>&1 </dev/null) ||
+        fail "the etcd of $source does not run on this host ($(uname -m)): $output; nothing was changed"
+    output=$(sed -n 's/^etcd Version: //p' <<<"$output")
+    [ "$output" = "$version" ] ||
+        fail "$source contains etcd ${output:-without a version}, but release.version is $version; nothing was changed"
 }
 
 read_url
@@ -81,7 +81,7 @@ if [ ! -d "$destination" ]; then
     pick "$STAGING/unpacked"
     rm -rf "$STAGING/archive" "$STAGING/unpacked"
     [ -z "$checksums" ] || [ "$(sums)" = "$checksums" ] ||
-        fail "the release that arrived is not the one whose checksums were given; nothing was changed"
+        fail "the uploaded binaries have other checksums than those of the release; nothing was changed"
     verify
     chmod 0755 "$STAGING"
     publish "$destination" "$checksums"

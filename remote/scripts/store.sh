@@ -1,9 +1,9 @@
-# SETTINGS BUNDLE CREDENTIALS: where settings go, the bundle of those that the configuration decides, and the directory of
-# credentials. COMMON is the bundle of the other settings. On standard input the name that the credentials get in there, then
-# their bundle. Runs after prepare.sh.
+# Installs settings and credentials. Arguments: the directory for the settings, the bundle with etcd.yml, and the parent
+# directory for the credentials. COMMON is the bundle of the other settings. Standard input has the name of the directory
+# for the credentials, then their bundle. Runs after prepare.sh.
 # shellcheck shell=bash
 
-# store DESTINATION MODE OWNER < bundle. A destination is named by its content: once there, it is right.
+# store DESTINATION MODE OWNER < bundle. The name of a destination is a digest of its content, so an existing one stays.
 store() {
     if [ -d "$1" ]; then
         cat >/dev/null
@@ -18,6 +18,6 @@ store() {
 }
 
 store "$1" 0755 root:root <<<"$COMMON${2%$'\n'}"
-IFS= read -r name || fail "the credentials did not arrive; nothing that runs was changed"
+IFS= read -r name || fail "the credentials did not arrive; the running member was not changed"
 store "$3/$name" 0750 etcd:etcd
 shift 3

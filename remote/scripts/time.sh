@@ -1,14 +1,15 @@
-# SERVERS: those that chrony shall follow, in one word; empty: none of ours. Runs after prepare.sh. Safe to run again.
+# SERVERS: the time servers for chrony, in one argument. If it is empty, the servers of an earlier run are removed. Runs
+# after prepare.sh. Safe to run again.
 # shellcheck shell=bash
 servers=$1
 shift
 configuration=/etc/chrony/chrony.conf unit=chrony.service sources=/etc/chrony/sources.d/etcd-cluster.sources
 
 install_chrony() {
-    command -v apt-get >/dev/null || fail "chrony is not here: install it, or remove 'time' from the configuration"
+    command -v apt-get >/dev/null || fail "chrony is not installed, and this host has no apt. Install chrony, or remove 'time' from the configuration"
     local apt=(env DEBIAN_FRONTEND=noninteractive apt-get --quiet --quiet --yes)
     "${apt[@]}" install chrony </dev/null &>/dev/null || { "${apt[@]}" update && "${apt[@]}" install chrony; } </dev/null >/dev/null ||
-        fail "apt could not install chrony: make its packages reachable, install it by hand, or remove 'time' from the configuration"
+        fail "apt could not install chrony: make the package mirror reachable, install chrony yourself, or remove 'time' from the configuration"
 }
 
 follow() { # SERVERS
@@ -23,9 +24,9 @@ follow() { # SERVERS
     chmod 0644 "$sources.new"
     mv -T "$sources.new" "$sources"
     systemctl enable --now --quiet "$unit"
-    # A unit whose condition does not hold is not started, and that is no error to systemctl.
+    # If a condition of the unit is not met, systemctl does not start the unit, and reports no error.
     systemctl is-active --quiet "$unit" ||
-        fail "chrony does not run: 'systemctl status ${unit%.service}' says why. In a container the host of it keeps the time: remove 'time' from the configuration"
+        fail "chrony does not run: 'systemctl status ${unit%.service}' shows why. A container uses the clock of its host: there, remove 'time' from the configuration"
     chronyc reload sources >/dev/null
 }
 

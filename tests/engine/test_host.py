@@ -137,8 +137,8 @@ def test_delete_refuses_an_empty_prefix_and_a_missing_or_wrong_number(machines: 
         "''": "would delete everything",
         "": "would delete everything",
         "gone/": "add --yes-delete 2",
-        "gone/ --yes-delete 3": "not their number, 2: nothing was deleted",
-        "gone/ --force": "not understood",
+        "gone/ --yes-delete 3": "not the number of keys, 2: nothing was deleted",
+        "gone/ --force": "is not a valid option",
     }.items():
         refused = machines.attempt("m1", f"{CHECK}/delete {arguments} </dev/null")
         assert refused.returncode == 1, arguments
@@ -158,7 +158,7 @@ def test_delete_accepts_the_number_typed_at_a_terminal(machines: Machines) -> No
 def test_a_snapshot_is_checked_and_private_and_overwrites_no_file(machines: Machines) -> None:
     assert "TOTAL KEYS" in machines.run("m1", f"{CHECK}/snapshot /root/s.db")
     assert machines.run("m1", "stat -c %a /root/s.db").strip() == "600"
-    assert "is there already" in machines.attempt("m1", f"{CHECK}/snapshot /root/s.db").stderr
+    assert "already exists" in machines.attempt("m1", f"{CHECK}/snapshot /root/s.db").stderr
 
 
 def test_only_root_and_the_group_etcd_can_use_the_check_scripts(machines: Machines) -> None:

@@ -36,7 +36,7 @@ def test_a_host_without_power_is_reported_and_the_next_run_finishes(machines: Ma
     ("place", "words"),
     [
         ("/root", " to /root: the file needs"),
-        ("/opt/etcd/releases", "MiB are free for /opt/etcd/releases: make room there"),
+        ("/opt/etcd/releases", "MiB are free for /opt/etcd/releases. Free some disk space there"),
     ],
 )
 def test_a_full_disk_during_an_upload_is_reported_and_the_next_run_finishes(

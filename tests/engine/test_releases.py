@@ -86,7 +86,7 @@ def test_a_wrong_checksum_of_a_pulled_release_is_reported_and_the_host_is_not_ch
     configure_single_member(machines, stack, "m1", {"url": f"{mirror}/etcd.tar.gz", "sha256": wrong})
     refused = stack.run("up", "--yes", "--skip-preview")
     assert refused.code != 0
-    assert f"has the SHA-256 {right}, {wrong} is asked for; nothing was changed" in refused.text
+    assert f"has the SHA-256 checksum {right}, but {wrong} is expected; nothing was changed" in refused.text
     assert "getent group etcd" not in refused.text, "the output must not contain the script"
     assert machines.attempt("m1", LEFT).stdout == ""
     stack.pulumi("destroy", "--yes", "--skip-preview")  # also possible after a failed run

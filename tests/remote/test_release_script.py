@@ -77,14 +77,15 @@ def test_an_incomplete_upload_is_not_installed(tmp_path: Path, built: Path, stor
 def test_programs_with_other_checksums_are_not_installed(tmp_path: Path, built: Path, store: Path) -> None:
     upload = packed(built, sums(built), tmp_path / "upload")
     done = install(store, upload, checksums=lines(sums(built) | {"etcd": "a" * 64}))
-    assert "not the one whose checksums were given; nothing was changed" in done.stderr
+    assert "have other checksums than those of the release; nothing was changed" in done.stderr
     assert list(store.parent.iterdir()) == []
 
 
 def test_an_archive_with_another_checksum_is_an_error_with_both(tmp_path: Path, built: Path, store: Path) -> None:
     upload = packed(built, sums(built), tmp_path / "upload")
     done = install(store, upload, sha256="a" * 64)
-    assert f"has the SHA-256 {hashlib.sha256(upload.read_bytes()).hexdigest()}, {'a' * 64} is asked for" in done.stderr
+    real = hashlib.sha256(upload.read_bytes()).hexdigest()
+    assert f"has the SHA-256 checksum {real}, but {'a' * 64} is expected" in done.stderr
     assert list(store.parent.iterdir()) == []
 
 
@@ -92,7 +93,7 @@ def test_another_version_than_the_configured_one_is_not_installed(tmp_path: Path
     (built / "etcd").write_text("#!/bin/sh\necho etcd Version: 3.5.30\n")
     upload = packed(built, sums(built), tmp_path / "upload")
     done = install(store, upload, checksums=lines(sums(built)))
-    assert "holds etcd 3.5.30, the configuration declares 3.6.16; nothing was changed" in done.stderr
+    assert "contains etcd 3.5.30, but release.version is 3.6.16; nothing was changed" in done.stderr
     assert list(store.parent.iterdir()) == []
 
 

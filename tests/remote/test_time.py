@@ -49,7 +49,7 @@ def test_a_chrony_that_does_not_start_is_an_error_with_the_command_for_the_reaso
     (host / "bin/idle").touch()
     done = follow(host, "192.0.2.1")
     assert done.returncode == 1
-    assert "'systemctl status chrony' says why" in done.stderr
+    assert "'systemctl status chrony' shows why" in done.stderr
 
 
 def test_without_servers_chrony_has_only_its_own_configuration(host: Path) -> None:
