@@ -121,7 +121,7 @@ class EtcdCluster:
 def _only_one() -> None:
     stack = pulumi.runtime.get_root_resource()
     if stack is None:
-        return  # no program of Pulumi's runs: whatever is registered first says so
+        return  # no Pulumi program runs: the first resource reports this
     if stack in _stacks:
         raise pulumi.RunError(
             f"the stack {pulumi.get_stack()} has an EtcdCluster already, and a stack has one cluster. Create another "

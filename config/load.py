@@ -23,7 +23,7 @@ def load(arguments: Mapping[str, object] | None = None) -> ClusterSpec:
 
 def _configured() -> tuple[Mapping[str, object], list[str]]:
     """The keys of the stack's configuration, and which of them are secrets."""
-    # pulumi.Config answers for one key at a time; whether there are keys that nobody asks for only the whole map tells.
+    # pulumi.Config reads one key at a time. Only the whole map shows keys that are not valid.
     written: Mapping[str, str] = source.CONFIG.get() or source.get_config_env()
     prefix = pulumi.Config(NAMESPACE).full_key("")
     ours = {key.removeprefix(prefix): value for key, value in written.items() if key.startswith(prefix)}

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping
 from etcd_cluster.etcd.versions import MINORS, Version
 
 # The oldest release that every member must run before the first member runs this minor version
-# (etcd's upgrade guides; 3.5.32 brings the membership in v3store and the check of v2store).
+# (etcd's upgrade guides; 3.5.32 has the member list in the v3 store, and `check v2store`).
 REQUIRED_BEFORE = {"3.6": Version(3, 5, 32), "3.7": Version(3, 6, 11)}
 
 

@@ -1,6 +1,6 @@
 """The command line of operations; its verbs and options are in commands/arguments.py.
 
-What it runs takes half a second of a CPU to import, so it is imported when something is to be run.
+The commands take long to import, so they are imported only if the result is not known yet.
 """
 
 import gc
@@ -71,7 +71,7 @@ def _answered(asked: Arguments, wanted: str) -> int:
 
 
 def _known(asked: Arguments, wanted: str) -> Result | None:
-    """What is known already, or by a look that is shared with the other members; None when there is more to do."""
+    """The result, if it is known already or shared with the commands of other members; otherwise None."""
     if asked.command == "join" and asked.machine and remembered("machine") == asked.machine:
         return Result("", "")
     if asked.command == "join" and noted(wanted):

@@ -78,7 +78,7 @@ def mark() -> dict[str, str]:
     return {"ETCD_CLUSTER_RUN": str(time.time_ns())}
 
 
-def _marked(value: object) -> Any:  # noqa: ANN401  what it was, with outputs that are never unknown
+def _marked(value: object) -> Any:  # noqa: ANN401  the same type as `value`
     """The value, with UNKNOWN in place of everything that only `pulumi up` knows."""
     if isinstance(value, Mapping):
         return {key: _marked(part) for key, part in value.items()}

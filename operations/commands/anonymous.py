@@ -1,4 +1,4 @@
-"""Replaces what a bug report must not tell: names, addresses, SSH keys, and keys of etcd. Pure."""
+"""Replaces what a bug report must not contain: names, addresses, SSH keys, and keys of etcd. Pure."""
 
 import re
 from collections.abc import Iterable

@@ -1,4 +1,4 @@
-"""What a restore says before it changes anything, and at its end. Pure."""
+"""The texts that a restore prints before it changes anything, and at its end. Pure."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -72,11 +72,9 @@ async def wait_until(
                 began = now
             for issue in issues:
                 before.setdefault(issue.member, issue.restarts)
-            if why := _hopeless(issues, before) or (
-                limits.seconds(limit) <= now - began and _late(limits.described(limit))
-            ):
-                details = "\n".join(str(issue) for issue in issues)
-                raise NotHealthyError(f"{why}:\n{details}\n{REPAIR}", unhealthy=(issue.member for issue in issues))
+            late = now - began >= limits.seconds(limit)
+            if why := _hopeless(issues, before) or (late and _late(limits.described(limit))):
+                raise _not_healthy(why, issues)
             if now - reported > EVERY:
                 say(f"waiting: {'; '.join(issue.headline for issue in issues)}")
                 reported = now
@@ -99,3 +97,8 @@ def _hopeless(issues: tuple[HealthIssue, ...], before: dict[str, int]) -> str:
 
 def _late(limit: str) -> str:
     return f"not all members became healthy within {limit}"
+
+
+def _not_healthy(why: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
+    details = "\n".join(map(str, issues))
+    return NotHealthyError(f"{why}:\n{details}\n{REPAIR}", unhealthy=(issue.member for issue in issues))

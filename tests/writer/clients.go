@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/backoff"
 )
 
-// A client tries again soon, so that what is measured is the cluster's absence and not the client's patience.
+// A client tries again soon, so a gap shows how long the cluster was unavailable, not how long the client paused.
 var reconnect = grpc.ConnectParams{
 	Backoff:           backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.5, Jitter: 0.1, MaxDelay: 200 * time.Millisecond},
 	MinConnectTimeout: 2 * time.Second,

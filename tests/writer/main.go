@@ -1,8 +1,8 @@
 // Writer puts unique values into an etcd cluster until its standard input ends, then checks that none was lost.
 //
 // One client knows every endpoint, one more is pinned to each member, and each member has a watcher. "writing" on
-// standard output says that all of them have begun; the report follows as JSON. Exit codes: 0 nothing was
-// lost, 1 something was (the report says what), 2 it could not be found out.
+// standard output shows that all of them have begun; the report follows as JSON. Exit codes: 0 nothing was
+// lost, 1 the report lists problems, 2 the check itself failed.
 package main
 
 import (

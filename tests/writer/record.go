@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Outcome is what a client was told about a write.
+// Outcome is the result of a write, as its client saw it.
 type Outcome int
 
 const (
@@ -27,14 +27,14 @@ type Write struct {
 	Ended      time.Duration
 }
 
-// Event is one key as it was read, or as a watcher was told of it.
+// Event is one key as it was read, or as a watcher received it.
 type Event struct {
 	Key, Value string
 	Revision   int64
 	Version    int64 // how often the key was put
 }
 
-// Watched is what a watcher of one member was told, in its order, and why it ended, when it did so by itself.
+// Watched has the events of one member's watcher in their order, and the reason if the watch ended early.
 type Watched struct {
 	Events []Event
 	Fault  string

@@ -61,7 +61,7 @@ func keepWriting(ctx context.Context, secrets *tls.Config, members map[string]st
 	clients.Wait()
 	run.ended = time.Since(began)
 	if ctx.Err() != nil {
-		run.ended = <-asked // what is under way then is no gap, however long a dead member takes to say nothing
+		run.ended = <-asked // the wait for writes that are still open is no gap
 	}
 	return run, nil
 }

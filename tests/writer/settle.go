@@ -11,7 +11,7 @@ import (
 
 const pause = 100 * time.Millisecond
 
-// settle reads everything back, and waits until every member of the cluster as it then is tells the same.
+// settle reads everything back, and waits until all current members report the same data.
 func settle(ctx context.Context, run Run) (Seen, error) {
 	final, revision, err := read(ctx, run.all, run.prefix)
 	if err != nil {
@@ -69,7 +69,7 @@ func read(ctx context.Context, client *clientv3.Client, prefix string) ([]Event,
 	return events, revision, nil
 }
 
-// hash is the hash of a member's keys at the revision, or why it cannot be told.
+// hash is the hash of a member's keys at the revision, or the error.
 func hash(ctx context.Context, client *clientv3.Client, endpoint string, revision int64) string {
 	answer, err := patiently(ctx, func(ctx context.Context) (*clientv3.HashKVResponse, error) {
 		return client.HashKV(ctx, endpoint, revision)

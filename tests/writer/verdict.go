@@ -16,7 +16,7 @@ type Seen struct {
 	Hashes   map[string]string  // of every member at Revision; a reason in words where there is none
 }
 
-// verdict says what was lost or went wrong; nothing when the cluster kept every promise.
+// verdict returns all lost writes and other problems.
 func verdict(seen Seen) []string {
 	var writes []Write
 	for _, client := range seen.Clients {
@@ -53,7 +53,7 @@ func unreadable(writes []Write, final []Event) []string {
 	return problems
 }
 
-// strange are keys that nobody wrote, that were refused, or that hold another value than the one whose fate is unknown.
+// strange are keys that nobody wrote, that were refused, or that have another value than the write with an unknown outcome.
 func strange(writes []Write, final []Event) []string {
 	known := make(map[string]Write, len(writes))
 	for _, write := range writes {
@@ -108,17 +108,17 @@ func acknowledged(writes []Write) []Write {
 	return kept
 }
 
-// torn says where a watcher's history leaves the true one, which is what was read in the order of its revisions: keys
-// are put once. The watcher of a member that left may end anywhere, but not leave anything out before.
+// torn returns where a watcher's events differ from the keys in the order of their revisions. Each key is written
+// once. The watcher of a member that left may end anywhere, but not leave anything out before.
 func torn(member string, watched Watched, final []Event, gone bool) []string {
 	truth := append([]Event(nil), final...)
 	sort.Slice(truth, func(i, j int) bool { return truth[i].Revision < truth[j].Revision })
 	for i, event := range watched.Events {
 		if i >= len(truth) {
-			return []string{fmt.Sprintf("the watcher of %s was told of %s at %d, which is not there", member, event.Key, event.Revision)}
+			return []string{fmt.Sprintf("the watcher of %s received %s at %d, which is not there", member, event.Key, event.Revision)}
 		}
 		if event != truth[i] {
-			return []string{fmt.Sprintf("the watcher of %s was told of %s at revision %d where %s at %d comes next",
+			return []string{fmt.Sprintf("the watcher of %s received %s at revision %d where %s at %d comes next",
 				member, event.Key, event.Revision, truth[i].Key, truth[i].Revision)}
 		}
 	}
@@ -126,14 +126,14 @@ func torn(member string, watched Watched, final []Event, gone bool) []string {
 		return nil
 	}
 	missing := truth[len(watched.Events)]
-	problem := fmt.Sprintf("the watcher of %s was not told of %s at revision %d and what came after", member, missing.Key, missing.Revision)
+	problem := fmt.Sprintf("the watcher of %s did not receive %s at revision %d and what came after", member, missing.Key, missing.Revision)
 	if watched.Fault != "" {
 		problem += ": " + watched.Fault
 	}
 	return []string{problem}
 }
 
-// unequal says that members do not hold the same, or that it is not known of one; a reason is told in brackets.
+// unequal returns a problem if the hashes of the members differ, or if one is missing. Its error is in brackets.
 func unequal(hashes map[string]string, revision int64) []string {
 	different := map[string]bool{}
 	told := ""
@@ -144,7 +144,7 @@ func unequal(hashes map[string]string, revision int64) []string {
 	if len(different) == 1 && !strings.Contains(told, "=(") {
 		return nil
 	}
-	return []string{fmt.Sprintf("the members do not hold the same at revision %d:%s", revision, told)}
+	return []string{fmt.Sprintf("the members do not have the same data at revision %d:%s", revision, told)}
 }
 
 func byKey(events []Event) map[string]Event {

@@ -67,23 +67,23 @@ func TestWhatAClusterDidWrongIsSaid(t *testing.T) {
 			seen.Clients[1].Writes[0].Revision = 14
 			seen.Clients[1].Writes[0].Ended = 6
 		},
-		"the watcher of m2 was told of all/1 at revision 13 where m1/0 at 12 comes next": func(seen *Seen) {
+		"the watcher of m2 received all/1 at revision 13 where m1/0 at 12 comes next": func(seen *Seen) {
 			seen.Watchers["m2"] = Watched{Events: slices.Delete(slices.Clone(seen.Final), 1, 2)}
 		},
-		"the watcher of m2 was told of m1/0 at revision 12 where all/0 at 11 comes next": func(seen *Seen) {
+		"the watcher of m2 received m1/0 at revision 12 where all/0 at 11 comes next": func(seen *Seen) {
 			slices.Reverse(seen.Watchers["m2"].Events[:2])
 		},
-		"the watcher of m1 was told of all/0 at revision 11 where m1/0 at 12 comes next": func(seen *Seen) {
+		"the watcher of m1 received all/0 at revision 11 where m1/0 at 12 comes next": func(seen *Seen) {
 			seen.Watchers["m1"] = Watched{Events: slices.Insert(slices.Clone(seen.Final), 1, seen.Final[0])}
 		},
-		"the watcher of m2 was not told of m1/1 at revision 15 and what came after: compacted": func(seen *Seen) {
+		"the watcher of m2 did not receive m1/1 at revision 15 and what came after: compacted": func(seen *Seen) {
 			seen.Watchers["m2"] = Watched{Events: seen.Final[:3], Fault: "compacted"}
 		},
-		"the watcher of m1 was told of all/9 at 16, which is not there": func(seen *Seen) {
+		"the watcher of m1 received all/9 at 16, which is not there": func(seen *Seen) {
 			seen.Watchers["m1"] = Watched{Events: append(slices.Clone(seen.Final), event("all/9", 16))}
 		},
-		"the members do not hold the same at revision 15: m1=0a m2=0b": func(seen *Seen) { seen.Hashes["m2"] = "0b" },
-		"the members do not hold the same at revision 15: m1=(timeout) m2=(timeout)": func(seen *Seen) {
+		"the members do not have the same data at revision 15: m1=0a m2=0b": func(seen *Seen) { seen.Hashes["m2"] = "0b" },
+		"the members do not have the same data at revision 15: m1=(timeout) m2=(timeout)": func(seen *Seen) {
 			seen.Hashes["m1"], seen.Hashes["m2"] = "(timeout)", "(timeout)"
 		},
 	} {

@@ -8,13 +8,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Watcher keeps what one member tells of the run's keys.
+// Watcher keeps the events that one member sends for the run's keys.
 type Watcher struct {
 	mutex   sync.Mutex
 	watched Watched
 }
 
-// follow watches from the revision on until the context ends; a watch that was cut goes on after what it has told.
+// follow watches from the revision on until the context ends; a broken watch continues after its last event.
 func (w *Watcher) follow(ctx context.Context, client *clientv3.Client, prefix string, revision int64) {
 	for ctx.Err() == nil {
 		for answer := range client.Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithRev(revision)) {
@@ -45,7 +45,7 @@ func (w *Watcher) take(answer clientv3.WatchResponse) {
 	}
 }
 
-// until is what was told up to the revision.
+// until returns the events up to the revision.
 func (w *Watcher) until(revision int64) Watched {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()

@@ -16,8 +16,8 @@ import (
 const (
 	patience           = 2 * time.Second  // for one write; longer than an election
 	kubernetesPatience = 15 * time.Second // longer than etcd lets any request wait
-	// Writes of a client that may be under way. What a member hands to a leader that is just giving up its office etcd
-	// drops without a word: its client waits for nothing, and that holds up no other write.
+	// Writes of a client that may be under way. While leadership moves, etcd can drop a proposal without
+	// an error. That write then waits until its time limit, and must not delay other writes.
 	together = 4
 )
 
@@ -79,7 +79,7 @@ func ticked(ctx context.Context, tick <-chan time.Time) bool {
 
 func put(client *clientv3.Client, key string, began time.Time, patience time.Duration) Write {
 	attempt := Write{Key: key, Value: "value of " + key, Began: time.Since(began)}
-	// Not the run's context: a write that is under way when the run ends shall have an outcome.
+	// Not the run's context: a write that is under way when the run ends still needs an outcome.
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	answer, err := client.Put(ctx, attempt.Key, attempt.Value)
@@ -93,7 +93,7 @@ func put(client *clientv3.Client, key string, began time.Time, patience time.Dur
 	return attempt
 }
 
-// outcome is Failed only for what etcd says before it proposes anything.
+// outcome is Failed only for errors that etcd reports before it proposes the write.
 func outcome(err error) Outcome {
 	if err == nil {
 		return Acknowledged

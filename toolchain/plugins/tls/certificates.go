@@ -100,7 +100,7 @@ func createLocallySigned(s settings) (made, error) {
 	return sign(template, authority, request.PublicKey, key, "caKeyAlgorithm", algorithm)
 }
 
-// complete fills in what the settings of every certificate say.
+// complete fills in the settings that all certificates have.
 func (s settings) complete(template *x509.Certificate, public crypto.PublicKey) error {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 128))
 	if err != nil {

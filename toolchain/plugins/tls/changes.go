@@ -70,7 +70,7 @@ func plain(value property.Value) any {
 	return nil
 }
 
-// renewalDue returns whether the certificate has come so close to its end that it is to be renewed.
+// renewalDue returns whether the certificate is in its renewal period, or has expired.
 func renewalDue(state property.Map, wanted settings, now time.Time) bool {
 	recorded := state.Get("validityEndTime")
 	if !recorded.IsString() || wanted["earlyRenewalHours"].HasComputed() {

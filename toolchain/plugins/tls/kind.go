@@ -15,7 +15,7 @@ type kind struct {
 	computed []string
 	// secrets names inputs and outputs that are secret whatever they were made of.
 	secrets []string
-	// renewed says that the resource is replaced when its early renewal or its end has come.
+	// renewed is true if the resource is replaced in its renewal period, or after it has expired.
 	renewed bool
 	create  func(settings) (made, error)
 }

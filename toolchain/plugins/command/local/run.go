@@ -50,7 +50,7 @@ func (s *State) directory() (string, error) {
 	return os.Getwd()
 }
 
-// environment returns the plugin's own, then what was asked for, then the previous output: the last one wins.
+// environment returns the plugin's variables, the configured ones, then the previous output. The last value counts.
 func (s *State) environment() []string {
 	environment := os.Environ()
 	if s.Environment != nil {

@@ -11,13 +11,13 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 )
 
-// Connection says how to reach a host, if need be through another one.
+// Connection is the access to a host, optionally through a jump host.
 type Connection struct {
 	endpoint
 	Proxy *ProxyConnection `pulumi:"proxy,optional"`
 }
 
-// ProxyConnection says how to reach the host in between.
+// ProxyConnection is the access to the jump host.
 type ProxyConnection struct{ endpoint }
 
 type endpoint struct {
@@ -63,7 +63,7 @@ func (e *endpoint) perDialTimeout() time.Duration {
 	return time.Duration(or(e.PerDialTimeout, defaultPerDialTimeout)) * time.Second
 }
 
-// config returns the SSH client's side; closing is to be called when it is not needed any more.
+// config returns the settings of the SSH client. Call closing when they are not needed any more.
 func (e *endpoint) config() (config *ssh.ClientConfig, closing func(), err error) {
 	closing = func() {}
 	config = &ssh.ClientConfig{User: or(e.User, defaultUser), Timeout: e.perDialTimeout()}

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// A host that accepts the connection and then says nothing, as half-booted ones do, is an attempt that failed.
+// A booting host can accept the connection and then send nothing. This counts as a failed attempt.
 const longestHandshake = time.Minute
 
 // dial returns a client for the host; the clients on the way to it end with it.

@@ -12,7 +12,7 @@ import (
 )
 
 // run runs the command in a session of its own and takes its output into the state, which stays as it was if the
-// command fails. A command that has begun is not stopped from here: only the host knows how far it has come.
+// command fails. A command that has begun is not stopped from here: its progress is not known here.
 func (s *State) run(ctx context.Context, command string) error {
 	client, err := s.Connection.dial(ctx)
 	if err != nil {
@@ -45,7 +45,7 @@ func (s *State) run(ctx context.Context, command string) error {
 const acceptEnv = "Unable to set '%s'. The SSH server takes only variables that its AcceptEnv names; " +
 	"a shell on the host also takes them before the command, as in 'VAR=value command'."
 
-// setEnvironment fails on a variable that was asked for and is refused; the previous output is only offered.
+// setEnvironment fails if the host refuses a configured variable, but not if it refuses the previous output.
 func (s *State) setEnvironment(ctx context.Context, session *ssh.Session) error {
 	log := provider.GetLogger(ctx)
 	for name, value := range s.Environment {

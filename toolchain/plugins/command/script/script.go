@@ -1,5 +1,4 @@
-// Package script holds what commands on this machine and on others have in common: when they run, and what becomes of
-// their output.
+// Package script has the common parts of local and remote commands: when they run, and how their output is kept.
 package script
 
 import "github.com/pulumi/pulumi-go-provider/infer"
@@ -10,7 +9,7 @@ const (
 	PreviousStderr = "PULUMI_COMMAND_STDERR"
 )
 
-// Lifecycle says what runs when. A change of Triggers replaces, a change of anything else updates.
+// Lifecycle has the commands for create, update and delete. A change of Triggers replaces, a change of anything else updates.
 type Lifecycle struct {
 	Triggers *[]any  `pulumi:"triggers,optional" provider:"replaceOnChanges"`
 	Create   *string `pulumi:"create,optional"`
