@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from _typeshed import DataclassInstance
 
 SIZES = (3, 5, 7, 9)
+ROUNDS = 3
 Figures = TypeVar("Figures", bound="DataclassInstance")
 
 

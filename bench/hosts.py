@@ -1,8 +1,9 @@
 """python -m bench.hosts [--output FILE]: measures `pulumi up` of a new cluster with 3, 5, 7 and 9 members.
 
-Each size gets new container machines, and again new ones for a plain shell script that starts the same release. The
-machines share the processors of this machine, so a larger cluster takes longer in both cases. Connections and commands
-are counted in the logs of sshd. If a cluster does not become healthy, the exit code is 1.
+Each run gets new container machines, and again new ones for a plain shell script that starts the same release. The
+machines share the processors of this machine, so a larger cluster takes longer in both cases. The time of the script
+varies much, so both are measured several times, in turns. Connections and commands are counted in the logs of sshd.
+If a cluster does not become healthy, the exit code is 1.
 """
 
 import sys
@@ -14,18 +15,18 @@ from rich.console import Console
 from rich.table import Table
 
 from bench.bare import bootstrap
-from bench.command import SIZES, command, sized, stack_on, timed
+from bench.command import ROUNDS, SIZES, command, sized, spread, stack_on, timed
 from tests.engine.conftest import Machines, made
 from tests.engine.stack import Stack
 
-GOALS = "goals: at most 2.5 times the shell script, 4 commands per member before the rollout"
+GOALS = "goals for the medians: at most 2.5 times the shell script, 4 commands per member before the rollout"
 COMMANDS = "Starting session"  # sshd logs this at LogLevel VERBOSE for each command and each use of SFTP
 CONNECTIONS = "Accepted publickey"
 
 
 @dataclass(frozen=True)
 class Figures:
-    """The figures of one size. Connections and commands are those of the member with the most."""
+    """The figures of one run. Connections and commands are those of the member with the most."""
 
     members: int
     seconds: float
@@ -93,18 +94,21 @@ def print_table(figures: Sequence[Figures]) -> None:
         "commands before the rollout",
         "all commands",
     )
-    for one in figures:
-        counts = (str(one.connections), str(one.commands_before_rollout), str(one.commands))
-        times = (one.seconds, one.bare, one.seconds / one.bare, one.no_op)
-        table.add_row(str(one.members), *(f"{took:.1f}" for took in times), *counts)
-    console = Console()
-    console.print(table)
-    console.print(GOALS)
+    for size in sorted({one.members for one in figures}):
+        runs = [one for one in figures if one.members == size]
+        times = [(one.seconds, one.bare, one.seconds / one.bare, one.no_op) for one in runs]
+        counts = [(one.connections, one.commands_before_rollout, one.commands) for one in runs]
+        table.add_row(
+            str(size),
+            *(spread(column, "{:.1f}".format) for column in zip(*times, strict=True)),
+            *(str(max(column)) for column in zip(*counts, strict=True)),
+        )
+    Console().print(table, GOALS)
 
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("hosts", __doc__, lambda: [measure(size) for size in SIZES], print_table)
+    return command("hosts", __doc__, lambda: [measure(size) for size in SIZES for _ in range(ROUNDS)], print_table)
 
 
 if __name__ == "__main__":

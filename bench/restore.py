@@ -18,12 +18,11 @@ from dataclasses import dataclass, replace
 from rich.console import Console
 from rich.table import Table
 
-from bench.command import command, spread, stack_on
+from bench.command import ROUNDS, command, spread, stack_on
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.stack import PROJECT, Stack
 from tests.engine.test_backups import STORE, USER
 
-ROUNDS = 3
 VALUES, AT_ONCE = 500, 50  # of 1 MB each; so many are written by one command
 GOAL = "goal for the median of the command: at most 2 times the script"
 SCRIPT, RESTORE = "the script", "etcd-cluster restore"

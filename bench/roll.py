@@ -15,13 +15,12 @@ from rich.console import Console
 from rich.table import Table
 
 from bench.bare import restart
-from bench.command import SIZES, command, sized, spread, stack_on, timed
+from bench.command import ROUNDS, SIZES, command, sized, spread, stack_on, timed
 from bench.hosts import no_op
 from bench.writes import Figures, measure
 from tests.engine.conftest import made
 from tests.engine.stack import Stack
 
-ROUNDS = 3
 WRITES = 80  # a second, of all clients together
 GOALS = "goals for the medians of `pulumi up`: at most 2 times the loop, gaps of at most 60 ms and 1.5 s"
 _VALUES = count(101)
