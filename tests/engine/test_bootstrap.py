@@ -107,6 +107,8 @@ def test_a_setting_is_rolled_out_one_member_at_a_time_without_losing_a_write(
 
 def test_the_writer_reports_a_deleted_write(cluster: Stack) -> None:
     etcdctl = cluster.output("etcdctl")
+    # Otherwise, the keys of an earlier writer would end the wait for the first write.
+    subprocess.run(["./lab/run", "sh", "-c", f"{etcdctl} del --prefix writer/"], cwd=PROJECT, check=True, timeout=60)
     written = f"until {etcdctl} get --prefix --keys-only writer/ | grep -q /all/000000; do sleep 0.1; done"
     delete = ["./lab/run", "sh", "-c", f"{written}; {etcdctl} del --prefix writer/"]
     with (
