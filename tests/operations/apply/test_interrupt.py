@@ -85,7 +85,7 @@ def test_the_second_signal_interrupts_the_step(monkeypatch: pytest.MonkeyPatch) 
 
 DETACHED = """
     import signal, sys, time
-    from etcd_cluster.operations.detach import apart
+    from etcd_cluster.operations.detach import detach
 
     def work():
         received = []
@@ -102,7 +102,7 @@ DETACHED = """
         time.sleep(0.2)
         return 7
 
-    sys.exit(apart(work))
+    sys.exit(detach(work))
     """
 
 

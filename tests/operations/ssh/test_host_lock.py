@@ -36,7 +36,7 @@ OTHER_RUN = """
         host_lock.SILENCE = int(sys.argv[2])
         target = DesiredMember.model_validate_json(sys.stdin.readline())
         async with Connections((target,), Limits(), patience=0, run="other@elsewhere") as hosts:
-            assert await hosts.hold(["m1"])
+            assert await hosts.lock(["m1"])
             print("held", flush=True)
             await asyncio.to_thread(sys.stdin.readline)
             try:
