@@ -20,7 +20,7 @@ from etcd_cluster.components.cluster.cluster import Cluster
 from etcd_cluster.components.component import short_stack_traces
 from etcd_cluster.components.hosts.hosts import Hosts
 from etcd_cluster.components.hosts.preflight import Preflight
-from etcd_cluster.components.members.member import MemberFiles
+from etcd_cluster.components.members.member import member_files
 from etcd_cluster.components.monitoring import for_prometheus
 from etcd_cluster.components.operation import cluster_input, network_input, preflight_input, rollout_input
 from etcd_cluster.components.pki import renewal
@@ -70,7 +70,7 @@ class EtcdCluster:
         password: pulumi.Output[str] = pulumi.Output.secret(
             hosts.operator.private_key_pem.apply(outputs.backup_password)
         )
-        members = {m.name: MemberFiles(spec, m, ready[m.name], pki.issuers, password) for m in spec.etcd_members}
+        members = member_files(spec, ready, pki.issuers, password)
         live = hosts.cluster | network_input(spec) | rollout_input(spec, pki.renewal) | preflight_input(spec)
         cluster = Cluster(spec.name, live, hosts.hosts, hosts.lifecycles, members, sentinel=sentinel, probe=spec.probe)
         cluster.preview(name)

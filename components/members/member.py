@@ -1,6 +1,7 @@
 """Installs the files of a member on its host. The running member does not change."""
 
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 import pulumi
@@ -9,7 +10,7 @@ from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.members import backup, timers
 from etcd_cluster.components.members.credentials import Credentials
-from etcd_cluster.components.members.release import Software
+from etcd_cluster.components.members.release import Software, files_to_upload
 from etcd_cluster.components.pki.certificates import Issuers
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import files, paths
@@ -34,6 +35,7 @@ class MemberFiles(Component):
         host: Host,
         issuers: Issuers,
         password: pulumi.Output[str],
+        local: Mapping[str, Path],
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -42,8 +44,8 @@ class MemberFiles(Component):
         plain = files.files(spec.etcd_settings, member, spec.version)
         digest = files.digest(plain)
         credentials = Credentials(f"{name}-credentials", member, issuers, spec.certificates.leaf, opts=self.child())
-        software = Software(f"{name}-software", host, spec.release, opts=self.child())
-        restic = Software(f"{name}-restic", host, spec.backup.restic, opts=self.child()) if spec.backup else None
+        software = Software(f"{name}-software", host, spec.release.store, local, opts=self.child())
+        restic = spec.backup and Software(f"{name}-restic", host, spec.backup.restic.store, local, opts=self.child())
         uploads = [*software.resources, *(restic.resources if restic else ())]
         backups = backup.installation(spec, member, restic.uploaded if restic else "", password)
         install = commands.run(
@@ -66,6 +68,14 @@ class MemberFiles(Component):
             }
         }
         self.register_outputs({})
+
+
+def member_files(
+    spec: ClusterSpec, hosts: Mapping[str, Host], issuers: Issuers, password: pulumi.Output[str]
+) -> dict[str, MemberFiles]:
+    """The files of all members, by name."""
+    local = files_to_upload(spec)  # once for all members, because it reads each file to check it
+    return {one.name: MemberFiles(spec, one, hosts[one.name], issuers, password, local) for one in spec.etcd_members}
 
 
 def installation(

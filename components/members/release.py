@@ -1,5 +1,6 @@
 """Brings a release to a host: uploaded from this machine, or downloaded by the host. Its checksum is always checked."""
 
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -7,7 +8,7 @@ import pulumi
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
-from etcd_cluster.config.spec import ReleaseSpec, SoftwareSpec
+from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredMember, Limits
@@ -24,12 +25,18 @@ class Software(Component):
     resources: list[pulumi.Resource]  # resources that must exist before it is installed
 
     def __init__(
-        self, name: str, host: Host, release: SoftwareSpec, *, opts: pulumi.ResourceOptions | None = None
+        self,
+        name: str,
+        host: Host,
+        store: str,
+        files: Mapping[str, Path],
+        *,
+        opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("members", name, opts)
         self.uploaded, self.resources = "", list(host.resources)
-        if release.pushed:
-            name_there, file = f".etcd-cluster-{release.store}.archive", artifact(release)
+        if file := files.get(store):
+            name_there = f".etcd-cluster-{store}.archive"
             hooks = on_error(f"{name}-upload", host, file, name_there)
             opts = self.child(depends_on=self.resources, hooks=hooks)
             self.resources = [commands.upload(f"{name}-upload", host, file, name_there, opts=opts)]
@@ -37,7 +44,13 @@ class Software(Component):
         self.register_outputs({})
 
 
-def artifact(release: SoftwareSpec) -> Path:
+def files_to_upload(spec: ClusterSpec) -> dict[str, Path]:
+    """The checked files of etcd and restic, by the names of their directories on hosts; none that hosts download."""
+    programs = [spec.release, *([spec.backup.restic] if spec.backup else [])]
+    return {one.store: _artifact(one) for one in programs if one.pushed}
+
+
+def _artifact(release: SoftwareSpec) -> Path:
     """The file that is uploaded; RunError if it is not available."""
     target = CACHE / release.store
     try:

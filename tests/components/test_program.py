@@ -3,8 +3,9 @@
 import json
 from typing import Any
 
-from tests.components.stacks import RELEASE
-from tests.program import Program
+from etcd_cluster.remote import artifacts
+from tests.components.stacks import RELEASE, existing
+from tests.program import Program, run
 
 
 def test_the_rollout_waits_for_every_membership(on_hosts: Program) -> None:
@@ -76,3 +77,23 @@ def _plain(value: Any) -> Any:
             return "secret"
         return {key: _plain(inner) for key, inner in value.items()}
     return [_plain(inner) for inner in value] if isinstance(value, list) else value
+
+
+COUNTS_CHECKS = """
+from unittest.mock import patch
+from etcd_cluster import EtcdCluster
+from etcd_cluster.remote import artifacts
+
+with patch.object(artifacts, "digest", wraps=artifacts.digest) as digest:
+    EtcdCluster()
+assert digest.call_count == 1, digest.call_count
+"""
+
+
+def test_an_archive_is_checked_once_for_all_uploads(tmp_path) -> None:
+    archive, main = tmp_path / "etcd.tar.gz", tmp_path / "main.py"
+    archive.write_text("etcd")
+    main.write_text(COUNTS_CHECKS)
+    release = {"version": "3.6.16", "archive": str(archive), "sha256": artifacts.digest(archive)}
+    program = run({"name": "c", "release": release, "members": existing("m1", "m2", "m3")}, program=main)
+    assert {f"c-m{n}-software-upload" for n in (1, 2, 3)} <= set(program)
