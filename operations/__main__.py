@@ -26,7 +26,9 @@ def main() -> int:
     """The exit code."""
     asked = arguments.read()
     gc.freeze()  # as in `_importing`: most commands of a `pulumi up` import nothing else
-    return detach(lambda: _main(asked)) if asked.command in arguments.CHANGES else _main(asked)
+    if asked.command in arguments.CHANGES:
+        detach(lambda: _main(asked))
+    return _main(asked)
 
 
 def _main(asked: Arguments) -> int:
@@ -81,7 +83,7 @@ def _known(asked: Arguments, wanted: str) -> Result | None:
 
     def find() -> dict[str, Result]:
         with _importing():
-            from etcd_cluster.operations.commands.run import found  # noqa: PLC0415
+            from etcd_cluster.operations.commands.preflight import found  # noqa: PLC0415
         return found(asked, wanted)
 
     question = " ".join([asked.command, *(["again"] if asked.again else [])])

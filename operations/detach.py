@@ -6,12 +6,13 @@ import sys
 from collections.abc import Callable
 from contextlib import suppress
 from threading import Thread
+from typing import NoReturn
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 
-def detach(work: Callable[[], int]) -> int:
-    """Runs `work` in a child process and returns its exit code. If this process dies, the child gets a SIGTERM.
+def detach(work: Callable[[], int]) -> NoReturn:
+    """Runs `work` in a child process and exits with its exit code. If this process dies, the child gets a SIGTERM.
 
     Pulumi kills its commands when it is interrupted. The child keeps their output open, so Pulumi still waits for it.
     """
@@ -20,7 +21,7 @@ def detach(work: Callable[[], int]) -> int:
     child = os.fork()
     if child:
         os.close(alive)
-        return _forward_signals(child, mine)
+        os._exit(_forward_signals(child, mine))  # this process has printed nothing, and needs no cleanup
     os.close(mine)
     os.setsid()  # a terminal interrupts the whole process group
     Thread(target=_stop_without_parent, args=[alive], daemon=True).start()

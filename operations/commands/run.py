@@ -1,9 +1,6 @@
 """Takes the locks that a command needs, and runs the command."""
 
 import asyncio
-import json
-from collections.abc import Collection
-from dataclasses import replace
 
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.commands.arguments import (
@@ -18,22 +15,19 @@ from etcd_cluster.operations.commands.arguments import (
 )
 from etcd_cluster.operations.commands.diagnostics import warn
 from etcd_cluster.operations.commands.former_clients import with_former_clients
+from etcd_cluster.operations.commands.inputs import read_input
 from etcd_cluster.operations.commands.machine import guard, shutdown
 from etcd_cluster.operations.commands.membership import join, leave
 from etcd_cluster.operations.commands.rejections import warn_of_rejections
 from etcd_cluster.operations.commands.uninstall import uninstall
-from etcd_cluster.operations.errors import InvalidInputError, RefusalError
-from etcd_cluster.operations.preflight.run import passed, preflight
+from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.cache import Result
 from etcd_cluster.operations.stack.former import former_members
 from etcd_cluster.operations.stack.lock import alone, signature
 from etcd_cluster.operations.stack.no_cluster import forget
-from etcd_cluster.operations.stack.previous_output import remembered
 from etcd_cluster.operations.stack.refreshed import refreshed
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.names import spelled
 
 VERBS = {"join": join, "leave": leave, "shutdown": shutdown, "vacate": uninstall}
 ONE_LOOK = {
@@ -105,57 +99,17 @@ async def _check_unchanged(stack: str, desired: Desired, hosts: Connections) -> 
         )
 
 
-def _understood(asked: Arguments, wanted: str) -> tuple[Arguments, Desired]:
-    """The arguments with the configured spelling of names, and the desired state; OperationError if one is wrong."""
-    if asked.stack:
-        desired = export.read(asked.stack)
-    else:
-        known = {"known_cluster": remembered("cluster_id"), "last_machine": remembered("host_identity")}
-        desired = export.understood(wanted).model_copy(update=known)
-    member = None if asked.member is None else _member(asked.member, desired)
-    return replace(asked, member=member, members=tuple(sorted({_member(n, desired) for n in asked.members}))), desired
-
-
-def _member(typed: str, desired: Desired) -> str:
-    names = sorted(target.name for target in desired.members)
-    if (name := spelled(typed, names)) not in names:
-        raise InvalidInputError(
-            f"{typed} is not a member of {desired.cluster}. Use one of these names: {', '.join(names) or 'none'}"
-        )
-    return name
-
-
-def found(asked: Arguments, wanted: str) -> dict[str, Result]:
-    """The output of `preflight` for each member that passes without waiting for any host. Reports all warnings once."""
-    asked, desired = _understood(asked, wanted)
-    results = passed(desired, asked.member or "", again=asked.again)
-    for one in list(results.values())[:1]:  # each has the findings of all hosts
-        _report(one.text, results)
-    return results
-
-
-def _report(findings: str, names: Collection[str]) -> None:
-    """Reports the findings on these hosts that do not stop the run, in lines that a terminal can wrap."""
-    lines = [
-        f"{one['host']}: {one['found']}. What to do: {one['way_out']}"
-        for one in json.loads(findings)
-        if one["host"] in names and one["level"] != "ok"
-    ]
-    if lines:
-        warn("\n".join(["these findings of the preflight do not stop the run:", *lines]))
-
-
 def run(asked: Arguments, wanted: str) -> Answer:
     """The output and exit code of the command; OperationError if it fails."""
     if asked.command in SECOND_STACK:
         from etcd_cluster.operations.commands import compare, promote  # noqa: PLC0415  slow to import
 
         return {"compare": compare.answer, "promote": promote.answer}[asked.command](asked)
-    asked, desired = _understood(asked, wanted)
+    asked, desired = read_input(asked, wanted)
     if asked.command == "preflight":
-        findings = preflight(desired, asked.member, again=asked.again)
-        _report(findings, [asked.member] if asked.member else [target.name for target in desired.members])
-        return Answer(findings)
+        from etcd_cluster.operations.commands import preflight  # noqa: PLC0415  slow to import
+
+        return preflight.answer(asked, desired)
     if asked.command == RESTORE:
         from etcd_cluster.operations.commands import restore  # noqa: PLC0415  slow to import
 

@@ -128,6 +128,12 @@ def test_the_imports_of_every_run_start_no_process_and_do_not_include_rich() -> 
     assert done.stdout == "asyncssh\n", done.stderr
 
 
+def test_the_preflight_imports_no_planner() -> None:
+    code = "import sys, etcd_cluster.operations.commands.preflight; print(*sys.modules)"
+    done = subprocess.run([sys.executable, "-c", code], cwd=PROJECT, capture_output=True, text=True, check=True)
+    assert "operations.plan" not in done.stdout
+
+
 def test_an_unknown_member_is_named() -> None:
     done = run('{"cluster": "c", "stack": "s", "members": []}', "leave", "m7")
     assert done.returncode == 2

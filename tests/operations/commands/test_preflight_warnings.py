@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from etcd_cluster.operations.commands import run
+from etcd_cluster.operations.commands import preflight
 from etcd_cluster.operations.commands.arguments import Arguments
 from etcd_cluster.operations.stack.cache import Result
 
@@ -20,14 +20,16 @@ def asked(member: str) -> Arguments:
 @pytest.fixture
 def reported(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     warnings: list[str] = []
-    monkeypatch.setattr(run, "warn", warnings.append)
-    monkeypatch.setattr(run, "_understood", lambda asked, _: (asked, None))
+    monkeypatch.setattr(preflight, "warn", warnings.append)
+    monkeypatch.setattr(preflight, "read_input", lambda asked, _: (asked, None))
     return warnings
 
 
 def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, reported) -> None:
-    monkeypatch.setattr(run, "passed", lambda *_, **__: {name: Result("", FINDINGS) for name in ("m1", "m2", "m3")})
-    run.found(asked("m1"), "")
+    monkeypatch.setattr(
+        preflight, "passed", lambda *_, **__: {name: Result("", FINDINGS) for name in ("m1", "m2", "m3")}
+    )
+    preflight.found(asked("m1"), "")
     assert [warning.splitlines() for warning in reported] == [
         [
             "these findings of the preflight do not stop the run:",
@@ -38,7 +40,7 @@ def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, repor
 
 
 def test_a_member_that_waited_for_its_host_reports_only_the_warnings_of_this_host(monkeypatch, reported) -> None:
-    monkeypatch.setattr(run, "preflight", lambda *_, **__: FINDINGS)
-    run.run(asked("m2"), "")
-    run.run(asked("m3"), "")
+    monkeypatch.setattr(preflight, "preflight", lambda *_, **__: FINDINGS)
+    preflight.answer(asked("m2"), None)
+    preflight.answer(asked("m3"), None)
     assert [warning.splitlines()[1:] for warning in reported] == [["m2: p99 is 68 ms. What to do: use a faster disk"]]
