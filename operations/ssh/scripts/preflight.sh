@@ -53,14 +53,14 @@ processes() {
 }
 
 holders() {
-  local port
-  for port in $PORTS; do
-    { ss -Hltnp "sport = :$port" 2>/dev/null || true; } | awk -v port="$port" '{ print "holder", port, $4, $6 }'
-  done
+  local bound users
+  while read -r _ _ _ bound _ users _; do
+    report holder "${bound##*:} $bound $users"
+  done < <(exec ss -Hltnp "( sport = :${PORTS// / or sport = :} )" 2>/dev/null)
 }
 
 leftovers() {
-  local place
+  local place packages
   # systemd calls a unit masked if its file is empty or a link to /dev/null.
   if [[ -e "$UNIT" && ! -s "$UNIT" ]]; then
     report masked yes
@@ -70,9 +70,10 @@ leftovers() {
   for place in /usr/lib/systemd/system/etcd.service /lib/systemd/system/etcd.service; do
     if [[ -e "$place" ]]; then report package_unit "$place" && break; fi
   done
+  # shellcheck disable=SC2016  # dpkg's own variables
+  packages=$(dpkg-query -W -f '<${Package} ${db:Status-Status}>' etcd etcd-server 2>/dev/null) || true
   for place in etcd etcd-server; do
-    # shellcheck disable=SC2016  # dpkg's own variables
-    if [[ "$(dpkg-query -W -f '${db:Status-Status}' "$place" 2>/dev/null)" == installed ]] || rpm -q "$place" &>/dev/null; then
+    if [[ "$packages" == *"<$place installed>"* ]] || { type -P rpm && rpm -q "$place"; } &>/dev/null; then
       report package "$place"
     fi
   done
