@@ -115,12 +115,12 @@ def program_traceback(mistake: Exception, entry: Path) -> str:
 
 def forget_modules_under(directory: Path) -> None:
     """Unload the modules of the program, so that a second run in this process reads their source again."""
-    environment = Path(sys.prefix)
+    ours, installed = f"{directory}{os.sep}", f"{Path(sys.prefix)}{os.sep}"
     for name, module in list(sys.modules.items()):
         origin = getattr(module, "__file__", None)
         if origin is None or name == "__main__":
             continue
-        if Path(origin).is_relative_to(directory) and not Path(origin).is_relative_to(environment):
+        if origin.startswith(ours) and not origin.startswith(installed):
             del sys.modules[name]
 
 
