@@ -14,7 +14,7 @@ from etcd_cluster.operations.ssh.auth import NoWayError, chain, exists, keys, no
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import BEGUN, Script
-from etcd_cluster.operations.ssh.session import ERROR_LENGTH, Session, within
+from etcd_cluster.operations.ssh.session import ERROR_LENGTH, Session, start, within
 from etcd_cluster.operations.state.desired import Access, DesiredMember, Limits
 
 ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until a new one after it failed
@@ -88,7 +88,9 @@ class Connections:
         text = (script.signed(self._host_locks.run) if name in self._host_locks else script).sent
         limit, key = (self._limits.step, "limits.step") if seconds is None else (seconds, "")
         async with self._answering(name) as connection, within(limit, script, key):
-            done = await connection.run(self._shell(name), input=text, check=False, encoding="utf-8", errors="replace")
+            process = await start(connection, self._shell(name), text)
+            process.stdin.write_eof()
+            done = await process.wait()
         login, begun, output = str(done.stdout or "").partition(BEGUN)
         if done.exit_status != 0 or not begun:
             raise await self._failed(name, script, done, login)
@@ -97,8 +99,7 @@ class Connections:
     async def open_session(self, name: str, script: Script) -> Session:
         """Starts the script as root on the member's host and waits for its first line; raises the errors of `run`."""
         async with self._answering(name) as connection, within(ANSWER, script):
-            process = await connection.create_process(self._shell(name), encoding="utf-8", errors="replace")
-            process.stdin.write(script.sent)
+            process = await start(connection, self._shell(name), script.sent)
             login = ""
             try:
                 await process.stdout.readuntil(BEGUN)

@@ -23,6 +23,14 @@ async def within(seconds: float, script: Script, limit: str = "") -> AsyncIterat
         raise TimeoutError(f"'{script.name}' did not end within {f'{limit}, ' if limit else ''}{seconds:g} s") from None
 
 
+async def start(connection: asyncssh.SSHClientConnection, shell: str, text: str) -> "asyncssh.SSHClientProcess[str]":
+    """Starts the shell, and sends the text to it."""
+    process = await connection.create_process(shell, encoding="utf-8", errors="replace")
+    with suppress(BrokenPipeError):  # sudo or the login has already failed, and its output has the reason
+        process.stdin.write(text)
+    return process
+
+
 class Session:
     """A script that runs on a member's host until its connection closes."""
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Coroutine
 from pathlib import Path
 from typing import Any
 
+import asyncssh
 import pytest
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
@@ -13,7 +14,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredMember, Limits
 from tests.operations.ssh.test_auth import access, server
-from tests.operations.ssh.test_connections import HOST, USER, private
+from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public
 
 FAILING = Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"})
 GREETING = "#!/bin/sh\nprintf 'Welcome to prod\\nMind the gap ' | tee /dev/stderr\n"
@@ -79,3 +80,35 @@ def test_a_login_without_a_shell_is_reported_with_its_output(there: Path) -> Non
     for code in (0, 1):
         put(there / "bash", f"#!/bin/sh\necho 'This account is currently not available.'\nexit {code}\n")
         with_host(use)
+
+
+class EndsAtOnce(asyncssh.SSHServer, asyncssh.SSHServerSession):
+    """Its sessions end before the client can send a script, as with a fast host and a busy client."""
+
+    def session_requested(self) -> "EndsAtOnce":
+        return self
+
+    def connection_made(self, channel) -> None:
+        self.channel = channel
+
+    def exec_requested(self, _: str) -> bool:
+        return True
+
+    def session_started(self) -> None:
+        self.channel.write_stderr("sudo: a password is required\n")
+        self.channel.exit(1)
+
+
+@pytest.mark.parametrize("start", [Connections.run, Connections.open_session])
+def test_a_sudo_that_fails_before_the_script_is_sent_is_not_reported_as_an_unreachable_host(start) -> None:
+    async def run() -> None:
+        keys = {"server_host_keys": [HOST], "authorized_client_keys": asyncssh.import_authorized_keys(public(USER))}
+        async with asyncssh.listen(LOOPBACK, 0, server_factory=EndsAtOnce, **keys) as listener:
+            way = access(listener.get_port(), HOST, private(USER)).model_copy(update={"user": "admin"})
+            target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
+            async with Connections((target,), Limits(), patience=0) as hosts:
+                await start(hosts, "m1", Script("clock"))
+
+    with pytest.raises(UnreachableError, match=r"admin cannot use sudo.*a password is required") as failed:
+        asyncio.run(run())
+    assert failed.value.refused
