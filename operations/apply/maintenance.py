@@ -54,7 +54,7 @@ async def _after_backups(name: str, seen: Observation, desired: Desired, hosts: 
         printed = await asyncio.gather(*(hosts.run(one, Script("is_busy")) for one in seen.reached))
         words = "a backup, a drill or a defragmentation runs on its host"
         return tuple(
-            HealthIssue(member=one, words=words) for one, busy in zip(seen.reached, printed, strict=True) if busy
+            HealthIssue(member=one, words=words) for one, text in zip(seen.reached, printed, strict=True) if text
         )
 
     if not await busy():

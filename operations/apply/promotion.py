@@ -30,9 +30,8 @@ async def promote(entry: Entry, name: str, through: Host, desired: Desired, host
             if not any(words in error.stderr for words in etcdctl.NOT_NOW):
                 raise
             reason = f"{await received(name, hosts)} of {size} MiB received"
-            if (
-                BEHIND not in error.stderr
-            ):  # only the last line: the others have the time, which would look like progress
+            if BEHIND not in error.stderr:
+                # Only the last line: the others have the time, which would look like progress.
                 reason += f"; {error.stderr.splitlines()[-1].removeprefix('Error: ')}"
             return (HealthIssue(member=name, words=reason),)
         reason = ""

@@ -116,8 +116,8 @@ def refuse_restoring(seen: Observation, desired: Desired) -> Refusal | None:
 def _started(seen: Observation, desired: Desired, replaced: set[str]) -> Plan:
     names = tuple(target.name for target in desired.members)
     idle = tuple(name for name in names if name not in replaced or not seen[name].unit.started)
-    last_good = all(host.last_good == host.current and not (host.status and raised(host.status)) for host in seen.hosts)
-    healthy = not idle and last_good and not health_issues(seen, desired)
+    recorded = all(host.last_good == host.current and not (host.status and raised(host.status)) for host in seen.hosts)
+    healthy = not idle and recorded and not health_issues(seen, desired)
     return (
         *([StartRestored(members=idle)] if idle else []),
         *([] if healthy else [CheckRestored(members=names)]),
