@@ -6,6 +6,7 @@ variable of 128 KiB. Releases before 0.2.0 did not limit what their commands pri
 
 import pulumi
 
+from etcd_cluster.components import stack_state
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 
 COMMAND = "command:local:Command"
@@ -14,10 +15,8 @@ LIMIT = 120_000  # bytes
 
 def leave_out() -> None:
     """Gives such a command only its former standard output, which is short. Then it records a short output."""
-    stack = {"stackName": pulumi.get_stack()}
-    read = pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", stack).value or {}
     long = {}
-    for urn, resource in (read.get("outputs") or {}).items():
+    for urn, resource in stack_state.recorded_resources().items():
         recorded = resource["outputs"]
         if resource["type"] == COMMAND and len((recorded.get("stderr") or "").encode()) > LIMIT:
             long[urn.rpartition("::")[2]] = {PREVIOUS: recorded["stdout"]}

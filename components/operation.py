@@ -10,6 +10,7 @@ from typing import Any
 import pulumi
 import pulumi_command as command
 
+from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.authorities import Renewal
@@ -102,7 +103,7 @@ def cluster_input(spec: ClusterSpec) -> dict[str, Any]:
     """The fields of Desired that do not depend on a member."""
     return {
         "cluster": spec.name,
-        "stack": f"{pulumi.get_organization()}/{pulumi.get_project()}/{pulumi.get_stack()}",
+        "stack": own_name(),
         "client_port": spec.ports.client,
         "peer_port": spec.ports.peer,
         "metrics_port": spec.ports.metrics,

@@ -9,9 +9,10 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components.cluster.cluster import Cluster
-from etcd_cluster.components.protection import last_outputs
+from etcd_cluster.components.stack_state import UnreadableStackError, last_outputs, own_name
 from etcd_cluster.config.promotion import Promotion, is_file
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.stack_names import backend_name
 from etcd_cluster.operations.environments import gate
 from etcd_cluster.operations.environments.history import OUTPUT, History, of_stack, recorded, timestamp
 from etcd_cluster.operations.environments.values import values
@@ -82,7 +83,7 @@ def _changes(spec: ClusterSpec, promotion: Promotion, last: Mapping[str, Any]) -
 
 def _reasons(other: str, promotion: Promotion, changes: list[gate.Change]) -> list[str]:
     """Why the changes have to wait. Without changes, why the next one would have to."""
-    if stacks := circle(pulumi.get_stack(), other):
+    if stacks := circle(own_name(), other):
         order = " waits for ".join(stacks)
         problem = f"promotion.from makes a circle, in which no stack can change first: {order}"
         return [f"{problem}; remove promotion from one of these stacks"]
@@ -100,11 +101,9 @@ def _outputs(other: str) -> Mapping[str, Any]:
         return from_file(other)
     try:
         return last_outputs(other)
-    except Exception as error:  # the SDK raises no other class
-        reason = str(error).rpartition("returned an error: ")[2]
-        if reason.startswith("unknown stack"):
-            reason = f"the stack {other} does not exist; correct promotion.from, or create the stack"
-        raise OperationError(reason) from None
+    except UnreadableStackError as error:
+        missing = f"the stack {error.stack} does not exist; correct promotion.from, or create the stack"
+        raise OperationError(missing if error.is_missing else str(error)) from None
 
 
 def _unhealthy(other: str) -> list[str]:
@@ -112,7 +111,7 @@ def _unhealthy(other: str) -> list[str]:
     from etcd_cluster.components.cluster.probe import issues  # noqa: PLC0415  slow to import
 
     with ThreadPoolExecutor(1) as thread:  # this thread has an event loop, which cannot wait for another one
-        found, unread = thread.submit(asyncio.run, issues(other)).result()
+        found, unread = thread.submit(asyncio.run, issues(backend_name(other, own_name()))).result()
     if unread:
         pulumi.log.info(f"the members of {other} were not checked: {unread}")
     return found

@@ -6,7 +6,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster import VERSION
-from etcd_cluster.components import long_output
+from etcd_cluster.components import long_output, stack_state
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.operations.stack import version
 
@@ -15,9 +15,7 @@ Resources = list[pulumi.Input[pulumi.Resource]]
 
 def last_outputs(stack: str) -> Mapping[str, Any]:
     """The outputs of the last run of a stack; empty if there was none."""
-    read = pulumi.runtime.invoke("pulumi:pulumi:readStackOutputs", {"name": stack}).value or {}
-    outputs: Mapping[str, Any] = read.get("outputs") or {}
-    return outputs
+    return stack_state.last_outputs(stack)
 
 
 def record_version(outputs: Mapping[str, Any]) -> None:

@@ -1,12 +1,11 @@
 """The Pulumi project of this folder: the configuration files of its stacks."""
 
-from collections.abc import Iterator
-from itertools import chain
 from pathlib import Path
 from typing import Any
 
 import yaml
 
+from etcd_cluster.config.stack_names import full_name
 from etcd_cluster.operations.errors import OperationError
 
 NAMES = ("Pulumi.yaml", "Pulumi.yml")
@@ -28,34 +27,32 @@ def configuration_file(stack: str) -> Path:
     return project.parent / str(settings.get("stackConfigDir") or "") / f"Pulumi.{name}{project.suffix}"
 
 
-def circle(stack: str, source: str) -> tuple[str, ...]:
-    """The stacks that follow each other in a circle, if this stack follows `source`; empty if there is no circle."""
-    seen = [stack]
-    for name in chain([source], _followed(source)):
-        seen.append(_short(name))
-        if seen[-1] in seen[:-1]:
-            return tuple(seen)
+def circle(own: str, source: str) -> tuple[str, ...]:
+    """The stacks that follow each other in a circle, if the stack with the full name `own` follows `source`.
+
+    Empty if there is no circle.
+    """
+    seen = [own]
+    while source:
+        stack = full_name(source, seen[-1])
+        if stack in seen:
+            neighbours = f"{own.rpartition('/')[0]}/"
+            return tuple(name.removeprefix(neighbours) for name in [*seen, stack])
+        seen.append(stack)
+        source = _followed(stack, own)
     return ()
 
 
-def _short(stack: str) -> str:
-    """The name without organization and project. A stack of another project keeps them: it can have the same name."""
+def _followed(stack: str, own: str) -> str:
+    """What this stack follows, as the files of this project have it; empty if they do not show it."""
+    if stack.rpartition("/")[0] != own.rpartition("/")[0]:
+        return ""  # a file with the name of this stack belongs to the own organization and project
     try:
-        return configuration_file(stack).name.removeprefix("Pulumi.").rpartition(".")[0]
+        configuration = mapping(configuration_file(stack)).get("config")
     except OperationError:
-        return stack
-
-
-def _followed(stack: str) -> Iterator[str]:
-    """The stacks that this stack follows, the nearest first, as the files of this project have it. Can be endless."""
-    while stack:
-        try:
-            configuration = mapping(configuration_file(stack)).get("config")
-        except OperationError:
-            return
-        promotion = configuration.get("etcd-cluster:promotion") if isinstance(configuration, dict) else None
-        stack = str(promotion.get("from") or "").strip() if isinstance(promotion, dict) else ""
-        yield from [stack] if stack else []
+        return ""
+    promotion = configuration.get("etcd-cluster:promotion") if isinstance(configuration, dict) else None
+    return str(promotion.get("from") or "").strip() if isinstance(promotion, dict) else ""
 
 
 def mapping(path: Path) -> dict[str, Any]:

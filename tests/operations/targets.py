@@ -30,4 +30,4 @@ def desired(size: int, wanted: Revision | None = None) -> Desired:
         for number in range(1, size + 1)
     )
     limits = Limits(connect=1, observe=5, bootstrap=6, step=6)
-    return Desired(cluster="c", stack="o/p/s", members=members, limits=limits)
+    return Desired(cluster="c", stack="organization/p/s", members=members, limits=limits)

@@ -9,6 +9,8 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack.project import circle, configuration_file
 from etcd_cluster.operations.stack.text_file import read, write
 
+OWN = "organization/etcd/production"
+
 
 @pytest.fixture
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
@@ -37,18 +39,24 @@ def test_a_stack_of_another_project_has_no_file_here(project: Path) -> None:
 
 def test_stacks_that_wait_for_each_other_are_a_circle(project: Path) -> None:
     follow(project, "staging", "dev")
-    assert not circle("production", "staging")
+    assert not circle(OWN, "staging")
     follow(project, "dev", "organization/etcd/production")
-    assert circle("production", "staging") == ("production", "staging", "dev", "production")
+    assert circle(OWN, "staging") == ("production", "staging", "dev", "production")
     follow(project, "dev", "staging")
-    assert circle("production", "staging") == ("production", "staging", "dev", "staging")
-    assert circle("production", "production") == ("production", "production")
+    assert circle(OWN, "staging") == ("production", "staging", "dev", "staging")
+    assert circle(OWN, "production") == ("production", "production")
+
+
+def test_a_stack_of_another_organization_can_have_the_same_name(project: Path) -> None:
+    follow(project, "production", "trials/production")
+    assert not circle("acme/etcd/production", "trials/production")
+    assert circle("acme/etcd/production", "acme/production") == ("production", "production")
 
 
 def test_a_stack_of_another_project_can_have_the_same_name(project: Path) -> None:
-    assert not circle("production", "organization/staging/production")
+    assert not circle(OWN, "organization/staging/production")
     follow(project, "dev", "organization/staging/production")
-    assert not circle("production", "dev")
+    assert not circle(OWN, "dev")
 
 
 @pytest.mark.parametrize(
