@@ -95,12 +95,18 @@ class Stack:
         """The output of `pulumi up`. The command must succeed."""
         return self.pulumi("up", "--yes", "--skip-preview")
 
+    def operation(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        """Runs `python -m operations` for this stack. The command must succeed."""
+        argv = [str(PROJECT / "lab/run"), ".venv/bin/python", "-m", "operations", *arguments, "--stack", self.name]
+        done = subprocess.run(
+            argv, cwd=self.program, env=self._environment(), capture_output=True, text=True, timeout=self.timeout
+        )
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done
+
     def converge(self) -> str:
         """The progress lines of `python -m operations converge`. The command must succeed."""
-        argv = [str(PROJECT / "lab/run"), ".venv/bin/python", "-m", "operations", "converge", "--stack", self.name]
-        done = subprocess.run(argv, cwd=PROJECT, env=self._environment(), capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr
-        return done.stderr
+        return self.operation("converge").stderr
 
     def output(self, name: str) -> Any:
         """One output of the stack."""
@@ -117,9 +123,10 @@ class Stack:
         self.pulumi("stack", "rm", "--yes", "--preserve-config")
 
     def forget(self) -> None:
-        """Removes only the stack and its client files. The machines are deleted later, with all their data."""
+        """Removes only the stack and its files on this machine. The machines are deleted later, with all their data."""
         self.pulumi("stack", "rm", "--force", "--yes", "--preserve-config")
-        shutil.rmtree(PROJECT / ".clients" / self.name, ignore_errors=True)
+        for folder in (".clients", ".recovery"):
+            shutil.rmtree(PROJECT / folder / self.name, ignore_errors=True)
 
 
 def kill_up_at(stack: Stack, text: str, times: int = 1) -> str:
