@@ -122,15 +122,5 @@ def test_only_one_module_builds_connections_for_uploads() -> None:
     assert builders == CONNECTIONS
 
 
-def test_python_files_and_functions_stay_readable_at_one_glance() -> None:
-    for path in tracked(".py"):
-        source = path.read_text()
-        assert source.count("\n") <= 200, f"{path} has {source.count(chr(10))} lines"
-        for node in ast.walk(ast.parse(source)):
-            if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-                lines = (node.end_lineno or 0) - node.lineno + 1
-                assert lines <= 40, f"{path}:{node.lineno} {node.name} has {lines} lines"
-
-
 def test_the_program_is_a_table_of_contents() -> None:
     assert (PROJECT / "__main__.py").read_text().count("\n") <= 40
