@@ -2,8 +2,8 @@
 config:
   etcd-cluster:name: dev
   etcd-cluster:release:
-    version: 3.6.16
-    directory: .cache/release/3.6.16
+    version: 3.6.18
+    directory: .cache/release/3.6.18
   etcd-cluster:hypervisors:
     lab:
       uri: qemu:///system

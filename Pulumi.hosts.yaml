@@ -4,8 +4,8 @@
 config:
   etcd-cluster:name: hosts
   etcd-cluster:release:
-    version: 3.6.16
-    directory: .cache/release/3.6.16
+    version: 3.6.18
+    directory: .cache/release/3.6.18
   etcd-cluster:members:
     m1:
       kind: ssh

@@ -36,7 +36,7 @@ class EtcdCluster:
 
     Without arguments the cluster is the one that the stack's configuration describes (`etcd-cluster:name` and so on).
     Arguments replace this configuration. They have the same keys and values: `EtcdCluster(name="production",
-    release={"version": "3.6.16", "url": ..., "sha256": ...}, members={"m1": {"kind": "ssh", ...}})`.
+    release={"version": "3.6.18", "url": ..., "sha256": ...}, members={"m1": {"kind": "ssh", ...}})`.
     """
 
     cluster_id: pulumi.Output[str]

@@ -20,7 +20,7 @@ The configuration of a stack is in `Pulumi.<stack>.yaml`, under the namespace `{
 here is an error. All errors of a file are reported at once, before Pulumi changes anything. Sizes and durations need a
 unit: `512MiB`, `8GiB`; `100ms`, `15s`, `8h`, `365d`.
 
-Other spellings with the same meaning are accepted too, for example `2 Gi`, `1h30m`, `v3.6.16`, or one value instead of
+Other spellings with the same meaning are accepted too, for example `2 Gi`, `1h30m`, `v3.6.18`, or one value instead of
 a list. They change nothing on the hosts. A value with two meanings, such as `2G`, is an error that names both.
 
 Complete examples are [Pulumi.dev.yaml](../Pulumi.dev.yaml) and [Pulumi.hosts.yaml](../Pulumi.hosts.yaml).

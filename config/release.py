@@ -11,22 +11,22 @@ from etcd_cluster.etcd.model import Strict
 class ReleaseSource(Strict):
     """The release of etcd that every member runs, and the source of its binaries."""
 
-    version: Release = Field(description="The version of etcd.", examples=["3.6.16"])
+    version: Release = Field(description="The version of etcd.", examples=["3.6.18"])
     directory: Text | None = Field(
         default=None,
         description="A local directory with etcd, etcdctl, etcdutl and a SHA256SUMS file. Set only one of "
         "`directory`, `archive` and `url`.",
-        examples=[".cache/release/3.6.16"],
+        examples=[".cache/release/3.6.18"],
     )
     archive: Text | None = Field(
         default=None,
         description="A local archive from the etcd project, or a local Debian package with etcd and etcdctl.",
-        examples=["etcd-v3.6.16-linux-amd64.tar.gz"],
+        examples=["etcd-v3.6.18-linux-amd64.tar.gz"],
     )
     url: WebUrl | None = Field(
         default=None,
         description="The URL of such an archive or package.",
-        examples=["https://example.org/etcd-v3.6.16-linux-amd64.tar.gz"],
+        examples=["https://example.org/etcd-v3.6.18-linux-amd64.tar.gz"],
     )
     sha256: Sha256 | None = Field(
         default=None,

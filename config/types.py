@@ -35,7 +35,7 @@ def parse_version(text: object) -> Version:
     try:
         return Version.parse(text.removeprefix("v") if isinstance(text, str) else "")
     except ValueError:
-        raise Malformed("is not a version of etcd", 'write all three numbers, for example "3.6.16"') from None
+        raise Malformed("is not a version of etcd", 'write all three numbers, for example "3.6.18"') from None
 
 
 def parse_sha256(text: str) -> str:

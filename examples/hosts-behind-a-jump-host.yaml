@@ -2,7 +2,7 @@
 # your SSH agent. Copy this file to Pulumi.<stack>.yaml, and write your own addresses, host keys and release.
 config:
   etcd-cluster:name: prod
-  etcd-cluster:release: {version: 3.6.16, directory: releases/3.6.16}
+  etcd-cluster:release: {version: 3.6.18, directory: releases/3.6.18}
   etcd-cluster:ssh:
     jump: {address: 198.51.100.9, user: ops, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
   etcd-cluster:members:

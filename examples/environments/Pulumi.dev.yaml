@@ -2,8 +2,8 @@
 config:
   etcd-cluster:name: dev
   etcd-cluster:release:
-    version: 3.6.16
-    directory: releases/3.6.16 # yours: etcd, etcdctl, etcdutl and SHA256SUMS
+    version: 3.6.18
+    directory: releases/3.6.18 # yours: etcd, etcdctl, etcdutl and SHA256SUMS
   etcd-cluster:hypervisors:
     here: {uri: "qemu:///system", network: default, subnet: 192.168.122.0/24, gateway: 192.168.122.1}
   etcd-cluster:image:

@@ -2,8 +2,8 @@
 config:
   etcd-cluster:name: staging
   etcd-cluster:release:
-    version: 3.6.16
-    directory: releases/3.6.16 # yours: etcd, etcdctl, etcdutl and SHA256SUMS
+    version: 3.6.18
+    directory: releases/3.6.18 # yours: etcd, etcdctl, etcdutl and SHA256SUMS
   etcd-cluster:settings:
     watch_progress_notify_interval: 5s # for Kubernetes
   etcd-cluster:members:

@@ -1,7 +1,7 @@
 # m1 gets new data on the same host, because its `rebuild` is raised: m1 leaves the cluster, and joins again without data.
 config:
   etcd-cluster:name: prod
-  etcd-cluster:release: {version: 3.6.16, directory: releases/3.6.16}
+  etcd-cluster:release: {version: 3.6.18, directory: releases/3.6.18}
   etcd-cluster:members:
     m1: {kind: ssh, address: 10.30.0.11, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv, rebuild: 1}
     m2: {kind: ssh, address: 10.30.0.12, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIpP+R8VSXEGnoHTRHJk47GW+bpMuzk8Oyj+EDRCYL6m}

@@ -1,7 +1,7 @@
 # The host of m2 was reinstalled, so it has a new host key. m2 is removed, its host is prepared, and m2 joins again.
 config:
   etcd-cluster:name: prod
-  etcd-cluster:release: {version: 3.6.16, directory: releases/3.6.16}
+  etcd-cluster:release: {version: 3.6.18, directory: releases/3.6.18}
   etcd-cluster:members:
     m1: {kind: ssh, address: 10.30.0.11, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
     m2: {kind: ssh, address: 10.30.0.12, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIpP+R8VSXEGnoHTRHJk47GW+bpMuzk8Oyj+EDRCYL6m}

@@ -2,7 +2,7 @@
 # with the date in its name. To delete the data too, set `on_leave: delete_data` and run `pulumi up` before you remove members.
 config:
   etcd-cluster:name: prod
-  etcd-cluster:release: {version: 3.6.16, directory: releases/3.6.16}
+  etcd-cluster:release: {version: 3.6.18, directory: releases/3.6.18}
   etcd-cluster:members:
     m1: {kind: ssh, address: 10.30.0.11, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
     m2: {kind: ssh, address: 10.30.0.12, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDlIW4qOEWSIU91uQRCjHEcMjeo7AULrJRUp0o6lNzDc}

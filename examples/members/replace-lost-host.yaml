@@ -1,7 +1,7 @@
 # The host of m3 in remove.yaml is lost, and m4 replaces it: m3 is removed, then m4 joins.
 config:
   etcd-cluster:name: prod
-  etcd-cluster:release: {version: 3.6.16, directory: releases/3.6.16}
+  etcd-cluster:release: {version: 3.6.18, directory: releases/3.6.18}
   etcd-cluster:members:
     m1: {kind: ssh, address: 10.30.0.11, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
     m2: {kind: ssh, address: 10.30.0.12, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDlIW4qOEWSIU91uQRCjHEcMjeo7AULrJRUp0o6lNzDc}

@@ -2,8 +2,8 @@
 config:
   etcd-cluster:name: prod
   etcd-cluster:release:
-    version: 3.6.16
-    url: https://github.com/etcd-io/etcd/releases/download/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz
+    version: 3.6.18
+    url: https://github.com/etcd-io/etcd/releases/download/v3.6.18/etcd-v3.6.18-linux-amd64.tar.gz
     delivery: push # this machine downloads it: the VMs have no name servers
     sha256: 2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881 # yours: from SHA256SUMS of the release
   etcd-cluster:hypervisors:

@@ -14,7 +14,7 @@ import pytest
 
 from tests.engine.stack import PROJECT, Stack
 
-VERSION = "3.6.16"
+VERSION = "3.6.18"
 NEWER = "13"  # a second Debian release, besides the default
 MEMBERS = 3
 PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"

@@ -83,7 +83,7 @@ def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(c
 
 
 def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
-    bad = cluster.with_changed_copy(wanted, "release", "3.6.16-torn", "truncate -s 1M etcd", restarts=True)
+    bad = cluster.with_changed_copy(wanted, "release", "3.6.18-torn", "truncate -s 1M etcd", restarts=True)
     output = expect_rollback(cluster, bad)
     assert "etcd does not answer clients (unit activating/auto-restart" in output
     assert "Failed to start etcd.service" in output
@@ -92,7 +92,7 @@ def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wan
 def test_a_binary_that_hangs_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     change = f"rm etcd && printf '{HANGS}' >etcd && chmod 755 etcd"
     output = expect_rollback(
-        cluster, cluster.with_changed_copy(wanted, "release", "3.6.16-hangs", change, restarts=True)
+        cluster, cluster.with_changed_copy(wanted, "release", "3.6.18-hangs", change, restarts=True)
     )
     assert f"not all members became healthy within limits.step, {STEP} s" in output
     assert "etcd does not answer clients (unit activating/start" in output

@@ -12,7 +12,7 @@ from tests.engine.stack import Stack, kill_up_at
 from tests.engine.test_preview import plan
 from tests.engine.writes import writing
 
-FIRST, LAST = "3.5.35", "3.7.3"
+FIRST, LAST = "3.5.37", "3.7.5"
 STATUS = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints) endpoint status -w json"
 
 

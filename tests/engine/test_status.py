@@ -41,7 +41,7 @@ def test_status_shows_the_state_of_each_healthy_member(cluster: Stack) -> None:
     by_name = members(cluster)
     assert [member["leader"] for member in by_name.values()].count(True) == 1
     for member in by_name.values():
-        assert (member["health"], member["version"], member["unit"]) == ("healthy", "3.6.16", "active/running")
+        assert (member["health"], member["version"], member["unit"]) == ("healthy", "3.6.18", "active/running")
         assert member["revision"] == member["running"] == member["wanted"]
         assert not member["changed"]
         assert member["lag"] < 100

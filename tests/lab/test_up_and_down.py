@@ -76,4 +76,4 @@ def test_without_a_lab_the_error_names_the_command_that_creates_it(checkout: Che
 def test_the_error_for_an_unknown_release_lists_all_releases(checkout: Checkout) -> None:
     code, said = checkout.attempt("release", "3.4.1")
     assert code == 1
-    assert "etcd 3.4.1 cannot be built here: use one of 3.5.35 3.6.16 3.7.3" in said
+    assert "etcd 3.4.1 cannot be built here: use one of 3.5.37 3.6.18 3.7.5" in said
