@@ -6,7 +6,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import client_files, outputs
+from etcd_cluster.components import client_files, outputs, stack_state
 from etcd_cluster.components.cluster.cluster import Cluster
 from etcd_cluster.components.pki import company
 from etcd_cluster.components.pki.authority import authority_name
@@ -72,9 +72,7 @@ def _last_phase(spec: ClusterSpec, last: Mapping[str, Any]) -> Renewal:
 
 def _recorded_outputs(kind: str) -> list[dict[str, Any]]:
     """The outputs of all resources of this type in the state of the stack."""
-    stack = {"stackName": pulumi.get_stack()}
-    read = pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", stack).value or {}
-    return [one["outputs"] for one in (read.get("outputs") or {}).values() if one["type"] == kind]
+    return [one["outputs"] for one in stack_state.recorded_resources().values() if one["type"] == kind]
 
 
 def _has_signed(spec: ClusterSpec, generation: int) -> bool:
