@@ -143,6 +143,7 @@ class Desired(Strict):
     clients: Mapping[str, datetime] = Field(default={})  # when the certificate of each client expires
     renewal: Renewal | None = None  # of the certificate authorities; None if there is none
     recovery_page: SecretStr = SecretStr("")  # how to get a backup from the store when the stack is gone
+    store_login: SecretStr = SecretStr("")  # the configured login to the backup store; hosts may have a former one
     limits: Limits = Limits()
     preflight: Preflight = Preflight()
 
