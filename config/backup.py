@@ -35,6 +35,17 @@ def parse_store(text: str) -> str:
     return store
 
 
+def s3_login(credentials: str) -> str:
+    """The file with the login to an S3 server."""
+    key, secret = map(_quoted, credentials.strip().split(":", 1))
+    return f"[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret}\n"
+
+
+def _quoted(value: str) -> str:
+    """A value in the file of the login. Without quotes, a comment begins at each # and ;."""
+    return value if re.fullmatch(r"[\w/+=.:-]*", value) else f"`{value}`"
+
+
 def whole_minutes(every: timedelta) -> timedelta:
     """An interval for a timer; Malformed for anything else."""
     if every % SHORTEST:

@@ -8,7 +8,7 @@ from typing import Literal
 
 from pydantic import SecretStr
 
-from etcd_cluster.config.backup import Keep
+from etcd_cluster.config.backup import Keep, s3_login
 from etcd_cluster.config.certificates import ADMIN, Certificates
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember, MachineSpec, SshMember
 from etcd_cluster.config.limits import Limits
@@ -116,6 +116,14 @@ class BackupSpec:
     every: timedelta
     keep: Keep
     before_destroy: Literal["optional", "required"]
+
+    @property
+    def login_file(self) -> str:
+        """The credentials as restic or ssh read them; empty if the store needs none."""
+        if self.credentials is None:
+            return ""
+        text = self.credentials.get_secret_value()
+        return s3_login(text) if self.store.startswith("s3:") else text
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -3,6 +3,7 @@
 import base64
 import re
 import shlex
+import zlib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
@@ -18,7 +19,6 @@ from etcd_cluster.remote.bundle import File, pack
 
 SCRIPTS = Path(__file__).parents[2] / "etcd" / "backup"
 UNITS = (".service", ".timer")
-CREDENTIALS = "[default]\naws_access_key_id = {}\naws_secret_access_key = {}\n"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -38,7 +38,7 @@ def installation(spec: ClusterSpec, member: Member, uploaded: str, password: pul
         return Installation()
     return Installation(
         script="backup.sh",
-        variables={"SCRIPTS": pack(scripts(backup))},
+        variables={"SCRIPTS": pack(scripts(backup, drill_time(spec.name, member.name)))},
         arguments=[
             str(paths.RELEASES / backup.restic.store),
             uploaded,
@@ -54,14 +54,23 @@ def installation(spec: ClusterSpec, member: Member, uploaded: str, password: pul
     )
 
 
-def scripts(backup: BackupSpec) -> dict[str, File]:
-    """The scripts, and the units with the interval of the backups."""
-    texts = {path.name: path.read_text() for path in SCRIPTS.iterdir() if path.is_file()}
-    units = {name: text for name, text in texts.items() if name.endswith(UNITS)}
-    return {
-        **{f"bin/{name}": File(content=texts[name], mode="0755") for name in texts.keys() - units.keys()},
-        **{f"units/{name}": File(content=text.replace("@EVERY@", _seconds(backup))) for name, text in units.items()},
-    }
+def scripts(backup: BackupSpec, drill_at: str) -> dict[str, File]:
+    """The scripts, and the units with the interval of the backups and the time of the drill."""
+    files = {}
+    for path in filter(Path.is_file, SCRIPTS.iterdir()):
+        text = path.read_text()
+        if path.name.endswith(UNITS):
+            unit = text.replace("@EVERY@", _seconds(backup)).replace("@DRILL_TIME@", drill_at)
+            files[f"units/{path.name}"] = File(content=unit)
+        else:
+            files[f"bin/{path.name}"] = File(content=text, mode="0755")
+    return files
+
+
+def drill_time(cluster: str, member: str) -> str:
+    """The time of day at which this host checks whether a drill is due. Each host has its own, and it never changes."""
+    hour, minute = divmod(zlib.crc32(f"{cluster}/{member}".encode()) % (24 * 60), 60)
+    return f"{hour:02}:{minute:02}"
 
 
 def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[str, File]:
@@ -86,17 +95,8 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
 
 def secret_files(backup: BackupSpec, password: str) -> dict[str, File]:
     """The password of the repository, and the login to the store."""
-    files = {"password": f"{password}\n"}
-    if backup.credentials is not None:
-        text = backup.credentials.get_secret_value()
-        is_s3 = backup.store.startswith("s3:")
-        files["credentials"] = CREDENTIALS.format(*map(_quoted, text.strip().split(":", 1))) if is_s3 else text
-    return {name: File(content=content, mode="0600") for name, content in files.items()}
-
-
-def _quoted(value: str) -> str:
-    """A value in the file of the login. Without quotes, a comment begins at each # and ;."""
-    return value if re.fullmatch(r"[\w/+=.:-]*", value) else f"`{value}`"
+    files = {"password": f"{password}\n", "credentials": backup.login_file}
+    return {name: File(content=content, mode="0600") for name, content in files.items() if content}
 
 
 def repository(store: str) -> str:

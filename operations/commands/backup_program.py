@@ -24,12 +24,15 @@ class Result:
     cause: str  # the last line of its progress: the cause, if the program failed
 
 
-async def run(name: str, program: str, hosts: Hosts, *arguments: str) -> Result:
+async def run(name: str, program: str, hosts: Hosts, *arguments: str, login: str = "") -> Result:
     """Runs it on the host of this member and prints its progress; raises UnreachableError or ScriptError.
 
-    If this command is interrupted or the connection is lost, the host interrupts the program.
+    If this command is interrupted or the connection is lost, the host interrupts the program. With `login`, the
+    program reads this text in place of the file `credentials` of the host.
     """
     values = {"PROGRAM": program, "ARGUMENTS": "\n".join(filter(None, arguments)), "SILENCE": str(SILENCE)}
+    if login:
+        values["LOGIN"] = login
     session = await hosts.open_session(name, Script("backup_program", values))
     began = reported = hosts.clock()
     pause, last = FIRST, ""

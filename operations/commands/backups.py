@@ -72,12 +72,12 @@ def _member(asked: str | None, names: Sequence[str], seen: Observation) -> str:
     return asked
 
 
-async def stored(names: Sequence[str], hosts: Hosts) -> list[Backup]:
-    """All backups in the store, from the first host that can read it."""
+async def stored(names: Sequence[str], hosts: Hosts, login: str = "") -> list[Backup]:
+    """All backups in the store, the one made last first, from the first host that can read it."""
     problems = []
     for name in names:
         try:
-            done = await backup_program.run(name, "list", hosts)
+            done = await backup_program.run(name, "list", hosts, login=login)
             if done.code == 0:
                 return LIST.validate_json(done.output)
             problem = f"{name}: {done.cause}"

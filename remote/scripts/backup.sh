@@ -66,6 +66,9 @@ replace_files() {
         [ -e "$STAGING/$file" ] || rm -f "$backup/$file"
     done
     mv -f "$STAGING"/bin/* "$backup/bin/" # first: bin/check shows that the directory and the units are ours
+    # The time of this file is since when the host has backups. Each run replaces the settings.
+    [ -e "$backup/since" ] || touch "$STAGING/since"
+    [ -e "$backup/since" ] || [ ! -e "$backup/settings" ] || touch -r "$backup/settings" "$STAGING/since"
     find "$STAGING" -maxdepth 1 ! -type d ! -name backup -exec mv -ft "$backup" {} +
     mv -f "$STAGING"/units/* "$units/"
 }

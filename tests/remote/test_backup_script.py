@@ -3,6 +3,7 @@
 import base64
 import bz2
 import hashlib
+import os
 import subprocess
 from pathlib import Path
 
@@ -70,7 +71,7 @@ def files(host: Path) -> dict[str, str]:
 def test_all_files_are_installed_and_the_timers_are_started(host: Path) -> None:
     done = install(host, credentials="key")
     assert done.returncode == 0, done.stderr
-    assert sorted(files(host)) == ["bin/check", "credentials", "password", "repository", "restic", "settings"]
+    assert sorted(files(host)) == ["bin/check", "credentials", "password", "repository", "restic", "settings", "since"]
     assert files(host)["password"] == "secret\n"
     place = host / "etcd/backup"
     assert [path.stat().st_mode & 0o777 for path in (place, place / "credentials", place / "restic")] == [
@@ -88,7 +89,16 @@ def test_a_second_run_keeps_the_results_of_former_backups_and_removes_an_old_log
     install(host, credentials="key")
     (host / "etcd/backup/backup.json").write_text("{}")
     assert install(host).returncode == 0
-    assert sorted(files(host)) == ["backup.json", "bin/check", "password", "repository", "restic", "settings"]
+    assert sorted(files(host)) == ["backup.json", "bin/check", "password", "repository", "restic", "settings", "since"]
+
+
+def test_a_host_remembers_since_when_it_has_backups_also_from_an_earlier_release(host: Path) -> None:
+    install(host)
+    (host / "etcd/backup/since").unlink()
+    os.utime(host / "etcd/backup/settings", (1000, 1000))
+    for _ in range(2):
+        install(host)
+        assert (host / "etcd/backup/since").stat().st_mtime == 1000
 
 
 def test_a_new_store_that_cannot_be_used_is_an_error_and_the_former_one_stays(host: Path) -> None:

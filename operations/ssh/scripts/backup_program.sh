@@ -22,10 +22,19 @@ interrupt() { # restic needs some time to remove its lock from the store
 }
 trap interrupt EXIT
 
+command=("$file")
+if [[ -n "${LOGIN:-}" && -e "$ROOT/backup/credentials" ]] && ! cmp -s "$ROOT/backup/credentials" <(printf %s "$LOGIN"); then
+  # Only this program sees the login of the configuration. The files of the host do not change.
+  (umask 077 && printf %s "$LOGIN" >"$scratch/login")
+  # shellcheck disable=SC2016  # for the inner shell
+  command=(unshare --mount bash -c 'mount --bind "$1" "$2" && exec "${@:3}"' login "$scratch/login"
+    "$ROOT/backup/credentials" "$file")
+fi
+
 : >"$scratch/progress"
 exec 4<"$scratch/progress"
 set -m # a process group of its own, which does not ignore interrupts
-"$file" "${arguments[@]}" >"$scratch/output" 2>>"$scratch/progress" 3<&- 4<&- &
+"${command[@]}" "${arguments[@]}" >"$scratch/output" 2>>"$scratch/progress" 3<&- 4<&- &
 work=$!
 set +m
 echo started
