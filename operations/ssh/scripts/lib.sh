@@ -70,6 +70,15 @@ mount_data() {
   if grep -qsF " $ROOT/data " /etc/fstab && ! mountpoint -q "$REAL/data"; then mount "$ROOT/data"; fi
 }
 
+enter_new_directory() { # PATH: creates it for root alone, and makes it the working directory
+  # The data directory belongs to the user etcd, who can put a link in the place of PATH at any time. So root writes there
+  # only with paths that are relative to this directory.
+  mkdir -m 0700 "$1"
+  cd "$1"
+  [[ -O . && .. -ef "${1%/*}" && "$(stat -c %a .)" == *700 ]] ||
+    stop_with 66 "another program has replaced $1. Find out which one, then run the command again"
+}
+
 sha256_of() { # FILE. openssl is several times faster than sha256sum, but some hosts do not have it
   { openssl dgst -sha256 -r "$1" || sha256sum "$1"; } 2>/dev/null | cut -c-64
 }
