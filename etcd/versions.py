@@ -1,4 +1,4 @@
-"""Releases of etcd: which are supported, and which lack security fixes."""
+"""Releases of etcd: which are supported, and which lack important fixes."""
 
 import re
 from dataclasses import dataclass
@@ -38,6 +38,12 @@ FLOORS = {
     "3.7": Version(3, 7, 1),
 }
 MINORS = tuple(FLOORS)
+# The first patch of each minor that syncs the directory of its database after a defragmentation (backend.go).
+DURABLE_DEFRAGMENTATION = {
+    "3.5": Version(3, 5, 37),
+    "3.6": Version(3, 6, 18),
+    "3.7": Version(3, 7, 5),
+}
 LAST_END_OF_LIFE = Version(3, 4, 0)  # 3.4 has had no fixes since 2026-06-01, older ones for longer
 
 
@@ -54,3 +60,14 @@ def is_known(version: Version) -> bool:
 def is_below_floor(version: Version) -> bool:
     """Whether it lacks a security fix of its minor version; KeyError for a minor version that is not supported."""
     return version < FLOORS[version.minor]
+
+
+def known_fault(version: Version) -> str:
+    """A warning if a later patch repairs a loss of data; otherwise empty. KeyError for an unsupported minor version."""
+    repaired = DURABLE_DEFRAGMENTATION[version.minor]
+    if version >= repaired:
+        return ""
+    return (
+        f"etcd {version} can lose writes if its host crashes after 'etcdctl defrag'. The defragmentation of this "
+        f"program is not affected. Change release to {repaired} or a later release of {version.minor}"
+    )

@@ -9,6 +9,7 @@ import pulumi
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
+from etcd_cluster.etcd.versions import Version, known_fault
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredMember, Limits
@@ -42,6 +43,12 @@ class Software(Component):
             self.resources = [commands.upload(f"{name}-upload", host, file, name_there, opts=opts)]
             self.uploaded = f"~/{name_there}"
         self.register_outputs({})
+
+
+def warn_of_known_faults(version: Version) -> None:
+    """Prints one warning if a later patch of etcd repairs a loss of data."""
+    if fault := known_fault(version):
+        pulumi.log.warn(fault)
 
 
 def files_to_upload(spec: ClusterSpec) -> dict[str, Path]:

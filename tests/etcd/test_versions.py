@@ -1,6 +1,6 @@
 import pytest
 
-from etcd_cluster.etcd.versions import Version, is_below_floor, is_end_of_life, is_known
+from etcd_cluster.etcd.versions import Version, is_below_floor, is_end_of_life, is_known, known_fault
 
 
 def test_releases_are_sorted_by_number_and_not_as_text() -> None:
@@ -36,3 +36,9 @@ def test_the_first_release_with_the_fix_is_safe_and_the_one_before_is_not(text: 
 def test_a_future_minor_version_is_not_supported() -> None:
     assert is_known(Version.parse("3.7.3"))
     assert not is_known(Version.parse("3.8.0"))
+
+
+@pytest.mark.parametrize(("earlier", "repaired"), [("3.5.36", "3.5.37"), ("3.6.14", "3.6.18"), ("3.7.4", "3.7.5")])
+def test_a_patch_that_can_lose_writes_after_a_defragmentation_has_a_warning(earlier: str, repaired: str) -> None:
+    assert f"Change release to {repaired} or a later" in known_fault(Version.parse(earlier))
+    assert known_fault(Version.parse(repaired)) == ""
