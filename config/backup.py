@@ -21,6 +21,7 @@ FORMS = "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or the absolute path of a
 OWN = "/opt/etcd"
 SHORTEST = timedelta(minutes=1)
 HOUR = timedelta(hours=1)
+SHORTEST_PASSWORD = 16
 
 
 def parse_store(text: str) -> str:
@@ -58,6 +59,19 @@ def whole_hours(within: timedelta) -> timedelta:
     if within % HOUR:
         raise Malformed("is not a whole number of hours", 'write for example "30d" or "12h"')
     return within
+
+
+def parse_password(written: SecretStr) -> SecretStr:
+    """The password without the blanks or backticks that a copy from a page has; Malformed if it cannot be one."""
+    password = written.get_secret_value().lstrip("\ufeff").strip()
+    if copied := re.fullmatch("`([0-9a-f]{64})`", password):
+        return SecretStr(copied[1])
+    if len(password) < SHORTEST_PASSWORD or not password.isprintable():
+        raise Malformed(
+            f"is not one line with at least {SHORTEST_PASSWORD} characters",
+            "copy the whole password from the recovery page, or remove backup.password",
+        )
+    return SecretStr(password)
 
 
 class Restic(Strict):
@@ -109,6 +123,12 @@ class Backup(Strict):
         description="The login to the store. S3: `ACCESS_KEY_ID:SECRET_ACCESS_KEY`. SFTP: a private key in OpenSSH "
         "format, without a passphrase. A directory needs none. Set it as a secret: `pulumi config set --secret --path "
         "'etcd-cluster:backup.credentials' < FILE`.",
+    )
+    password: Annotated[SecretStr, AfterValidator(parse_password), Kind("secret text")] | None = Field(
+        default=None,
+        description="The password of the backups. If not set, the stack creates one. Set it to go on with the backups "
+        "of a lost stack that had the same `name`. Set it as a secret: `pulumi config set --secret --path "
+        "'etcd-cluster:backup.password'`.",
     )
     host_key: HostKey | None = Field(
         default=None,

@@ -128,6 +128,7 @@ def backup_spec(source: Backup, files: Files) -> BackupSpec:
     return BackupSpec(
         store=source.store,
         credentials=source.credentials,
+        password=source.password,
         host_key=source.host_key,
         ca=backup.certificate(source.ca, files) if source.ca else "",
         restic=SoftwareSpec(

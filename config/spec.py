@@ -110,6 +110,7 @@ class BackupSpec:
 
     store: str
     credentials: SecretStr | None
+    password: SecretStr | None  # None: the stack creates one
     host_key: str | None
     ca: str  # in PEM format; empty: the hosts know the authority
     restic: SoftwareSpec

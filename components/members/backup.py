@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.components import outputs
 from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd import paths
@@ -29,6 +30,13 @@ class Installation:
     variables: Mapping[str, str] = field(default_factory=dict)
     arguments: Sequence[str] = ()
     stdin: pulumi.Input[str] = ""
+
+
+def backup_password(spec: ClusterSpec, operator_key: pulumi.Output[str]) -> pulumi.Output[str]:
+    """The password of the backups, as a secret: `backup.password`, or the stack's own one."""
+    if spec.backup and spec.backup.password:
+        return pulumi.Output.secret(spec.backup.password.get_secret_value())
+    return pulumi.Output.secret(operator_key.apply(outputs.backup_password))
 
 
 def installation(spec: ClusterSpec, member: Member, uploaded: str, password: pulumi.Output[str]) -> Installation:

@@ -65,6 +65,17 @@ def credentials(draft: Draft) -> Iterator[Refusal]:
         )
 
 
+def password(draft: Draft) -> Iterator[Refusal]:
+    """The password is stored as a secret."""
+    if draft.backup is not None and draft.backup.password is not None and "backup" not in draft.secrets:
+        yield Refusal(
+            key="backup.password",
+            value=HIDDEN,
+            problem="is not a secret: everyone who can read the stack's file and the store can read all data",
+            fix=f"set it with `pulumi config set --secret --path '{NAMESPACE}:backup.password'`",
+        )
+
+
 def authority(draft: Draft) -> Iterator[Refusal]:
     """The certificate of the authority exists."""
     if draft.backup is None or draft.backup.ca is None or certificate(draft.backup.ca, draft.files):
@@ -107,4 +118,4 @@ def _kind(backup: Backup) -> str:
     return next(kind for kind in KINDS if backup.store.startswith(kind))
 
 
-RULES = (login, credentials, authority, restic)
+RULES = (login, credentials, password, authority, restic)

@@ -66,3 +66,25 @@ def test_credentials_are_never_printed() -> None:
 def test_a_store_that_restic_would_read_in_another_way_is_refused(store: str) -> None:
     with pytest.raises(Refused, match="is not a store for backups"):
         backup(store=store)
+
+
+@pytest.mark.parametrize("typed", ["{}", "{}\n", " {}\r\n", "\ufeff{}", "`{}`"])
+def test_the_password_of_a_lost_stack_is_accepted_as_people_copy_it(typed: str) -> None:
+    password = backup(store="/srv/backups", password=typed.format(SHA256)).password
+    assert password is not None
+    assert password.get_secret_value() == SHA256
+
+
+@pytest.mark.parametrize(
+    ("password", "secrets", "problem"),
+    [
+        (SHA256[:15], {"backup"}, "at least 16"),
+        (f"{SHA256}\nmore", {"backup"}, "one line"),
+        (SHA256, (), "not a secret"),
+    ],
+)
+def test_a_wrong_or_readable_password_is_refused_and_not_printed(password, secrets, problem) -> None:
+    written = {"store": "/srv/backups", "restic": RESTIC, "password": password}
+    with pytest.raises(Refused, match=problem) as refused:
+        parse(base() | {"backup": written}, secrets=secrets, files=FakeFiles())
+    assert SHA256[:15] not in str(refused.value)

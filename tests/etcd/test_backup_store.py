@@ -15,7 +15,8 @@ MISSING = (
 )
 CAUSES = {
     "Fatal: wrong password or no key found": "the repository in the backup store has another password than this stack. "
-    "Set backup.store to a new path for new backups, and read the former ones with their own password",
+    "To go on with its backups, set backup.password to the password on their recovery page. Otherwise, set "
+    "backup.store to a new path",
     "Fatal: unable to open config file: Stat: The specified bucket does not exist\n"
     "Is there a repository at the following location?\ns3:http://s3.example/b": MISSING,
     "Fatal: repository does not exist: unable to open config file: stat /b/config: no such file or directory": MISSING,
