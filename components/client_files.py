@@ -1,18 +1,22 @@
 """The credentials of clients as files on this machine: readable only by their owner, ignored by git."""
 
+import re
 import shlex
+import shutil
 from collections.abc import Collection, Mapping
 from functools import partial
 from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.components import operation
+from etcd_cluster.components import operation, private_files
 from etcd_cluster.components.pki.certificates import KeyPair
-from etcd_cluster.components.private_files import write
+from etcd_cluster.components.private_files import Gate
+from etcd_cluster.operations.stack import recovery_files
 
 ROOT = Path(".clients")
 CA, CERTIFICATE, KEY = FILES = ("ca.crt", "client.crt", "client.key")
+PEM = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 
 
 def remove_others(folder: Path, clients: Collection[str]) -> None:
@@ -25,11 +29,19 @@ def remove_others(folder: Path, clients: Collection[str]) -> None:
                 directory.rmdir()
 
 
-def remove_with_stack(cluster: str, stack: str) -> pulumi.Resource:
-    """Makes `pulumi destroy` remove the files of all clients."""
+def remove_with_stack(cluster: str, stack: str, *, after: pulumi.Resource) -> pulumi.Resource:
+    """Makes `pulumi destroy` remove the files of all clients, but only if `after` was created.
+
+    A stack that was refused has written no files, and those with its name belong to another stack.
+    """
     place, names = shlex.quote(str(ROOT / stack)), " -o ".join(f"-name {name}" for name in FILES)
     found = f"find {place} -type f \\( {names} \\) -delete && find {place} -type d -empty -delete"
-    return operation.run(f"{cluster}-client-files", stdin="", delete=f"[ ! -d {place} ] || {{ {found}; }}")
+    return operation.run(
+        f"{cluster}-client-files",
+        stdin="",
+        delete=f"[ ! -d {place} ] || {{ {found}; }}",
+        opts=pulumi.ResourceOptions(depends_on=[after]),
+    )
 
 
 def directory(stack: str, client: str) -> Path:
@@ -37,12 +49,41 @@ def directory(stack: str, client: str) -> Path:
     return ROOT / stack / client
 
 
-def keep(stack: str, ca_certificate: pulumi.Output[str], clients: Mapping[str, KeyPair]) -> dict[str, Path]:
-    """The directory of each client. Every `pulumi up` writes the files, so that another checkout gets them too."""
-    directories = {name: directory(stack, name) for name in clients}
+def keep(
+    stack: str, ca_certificate: pulumi.Output[str], clients: Mapping[str, KeyPair], gate: Gate, *, former_ca: str = ""
+) -> dict[str, Path]:
+    """The directory of each client. Every `pulumi up` writes the files, so that another checkout gets them too.
+
+    `former_ca` is the `ca_certificate` of the last run.
+    """
+
+    def replace(files: Mapping[str, Mapping[str, str]]) -> None:
+        own_authorities = files["admin"][CA] + former_ca
+        foreign = of_other_clusters(ROOT / stack, own_authorities)
+        gate.run(partial(_write, stack, files, foreign), replaces_other_secrets=bool(foreign))
+
     if not pulumi.runtime.is_dry_run():
-        remove_others(ROOT / stack, clients)
-        for name, pair in clients.items():
-            files = {CA: ca_certificate, CERTIFICATE: pair.certificate, KEY: pair.key}
-            pulumi.Output.all(**files).apply(partial(write, directories[name]))
-    return directories
+        texts = {
+            name: {CA: ca_certificate, CERTIFICATE: one.certificate, KEY: one.key} for name, one in clients.items()
+        }
+        pulumi.Output.all(**texts).apply(replace)
+    return {name: directory(stack, name) for name in clients}
+
+
+def of_other_clusters(folder: Path, own_authorities: str) -> list[Path]:
+    """The directories of clients that have a key, and trust none of these certificates."""
+    own = set(PEM.findall(own_authorities))
+    with_keys = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
+    return [client for client in with_keys if own.isdisjoint(PEM.findall(private_files.read(client / CA)))]
+
+
+def _write(stack: str, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]) -> None:
+    if foreign:  # with a lost state, they are the only copy
+        archive = recovery_files.dated(stack, "clients")
+        recovery_files.create_private_folder(archive)
+        for client in foreign:
+            shutil.move(client, archive)
+        pulumi.log.warn(f"{ROOT / stack} had keys for another certificate authority. They are now in {archive}")
+    remove_others(ROOT / stack, files)
+    for name, texts in files.items():
+        private_files.write(directory(stack, name), texts)

@@ -19,7 +19,7 @@ def on_destroy(
         return []
     required = ["--required"] if backup.before_destroy == "required" else []
     members = [operation.target(host) for _, host in sorted(hosts.hosts.items())]
-    # The next `pulumi up` after `pulumi destroy` creates another password, and replaces the page that has this one.
+    # The machine that runs `pulumi destroy` may have no page, and the password is deleted with the stack.
     page = password.apply(lambda known: recovery_sheet.page(spec, backup, stack, known))
     return [
         operation.run(

@@ -15,17 +15,22 @@ from etcd_cluster.components import (
     promotion,
     protection,
     recovery_sheet,
+    stack_state,
 )
 from etcd_cluster.components.cluster.cluster import Cluster
 from etcd_cluster.components.component import short_stack_traces
 from etcd_cluster.components.hosts.hosts import Hosts
+from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
+from etcd_cluster.components.members.backup import backup_password
 from etcd_cluster.components.members.member import member_files
+from etcd_cluster.components.members.release import warn_of_known_faults
 from etcd_cluster.components.monitoring import for_prometheus
 from etcd_cluster.components.operation import cluster_input, network_input, preflight_input, rollout_input
 from etcd_cluster.components.pki import renewal
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.pki.pki import Pki
+from etcd_cluster.components.private_files import Gate
 from etcd_cluster.config.load import load
 
 _stacks: WeakSet[pulumi.Resource] = WeakSet()  # that have a cluster; one process can run several stacks
@@ -57,29 +62,34 @@ class EtcdCluster:
     def __init__(self, **arguments: Any) -> None:  # noqa: ANN401  what a configuration can have
         _only_one()
         end_without_traceback()
-        last = protection.last_outputs(pulumi.get_stack())
+        last = stack_state.last_outputs(pulumi.get_stack())
         protection.record_version(last)
         spec = default_profile.applied(load(arguments or None), last)
+        warn_of_known_faults(spec.version)
         promotion.check(spec, last)
         common = cluster_input(spec)
         sentinel = protection.sentinel(spec)
         name = protection.same_name(spec, sentinel)
         hosts = Hosts(spec, common, sentinel=sentinel)
-        ready = Preflight(spec, common, hosts.hosts).hosts
+        checked = Preflight(spec, common, hosts.hosts).hosts
+        ready = Ownership(spec, hosts.cluster, checked).hosts
         pki = Pki(spec, renewal.phase(spec, last))
-        password: pulumi.Output[str] = pulumi.Output.secret(
-            hosts.operator.private_key_pem.apply(outputs.backup_password)
-        )
+        password = backup_password(spec, hosts.operator.private_key_pem)
         members = member_files(spec, ready, pki.issuers, password)
         live = hosts.cluster | network_input(spec) | rollout_input(spec, pki.renewal) | preflight_input(spec)
         cluster = Cluster(spec.name, live, hosts.hosts, hosts.lifecycles, members, sentinel=sentinel, probe=spec.probe)
         cluster.preview(name)
         promotion.record(spec, last, cluster)
         renewal.record(last, pki.renewal, cluster)
-        removal = client_files.remove_with_stack(spec.name, pulumi.get_stack())
+        removal = client_files.remove_with_stack(spec.name, pulumi.get_stack(), after=cluster)
         everything: protection.Resources = [sentinel, hosts, hosts.complete, pki, *members.values(), cluster, removal]
         protection.protect(spec, *everything, *last_backup.on_destroy(spec, hosts, password, *everything))
-        files = client_files.keep(pulumi.get_stack(), pki.issuers.client.trusted, pki.clients)
+        gate = Gate(has_cluster="cluster_id" in last, cluster_id=cluster.cluster_id)
+        former_ca = last.get("ca_certificate", "")
+        files = client_files.keep(
+            pulumi.get_stack(), pki.issuers.client.trusted, pki.clients, gate, former_ca=former_ca
+        )
+        recovery_sheet.keep(spec, password, gate)
 
         self.cluster_id, self.waiting = cluster.cluster_id, cluster.waiting
         self.endpoints = [member.client_url for member in spec.etcd_members]
@@ -91,7 +101,6 @@ class EtcdCluster:
         self.control_plane = pki.control_plane(spec, files[kubernetes])
         self.etcdctl = outputs.etcdctl(spec.release.etcdctl, spec.etcd_members, files["admin"])
         self.backup_password, self.monitoring = password if spec.backup else None, for_prometheus(spec)
-        recovery_sheet.keep(spec, password)
         self.certificates = pki.not_after | {k: v for m in members.values() for k, v in m.not_after.items()}
 
     def export(self) -> None:

@@ -1,5 +1,7 @@
 """A page for the day on which this program and its stack are gone: how to restore a backup by hand."""
 
+import shlex
+from functools import partial
 from pathlib import Path
 
 import pulumi
@@ -16,18 +18,32 @@ TEMPLATE = Path(__file__).with_suffix(".md")
 SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
 
 
-def keep(spec: ClusterSpec, password: pulumi.Output[str]) -> None:
+def keep(spec: ClusterSpec, password: pulumi.Output[str], gate: private_files.Gate) -> None:
     """Every `pulumi up` writes the page. `pulumi destroy` keeps it, because the backups stay too."""
     backup, stack = spec.backup, pulumi.get_stack()
     if backup is None or pulumi.runtime.is_dry_run():
         return
 
-    def write(known: str) -> None:
-        own = recovery_files.folder(stack)
-        recovery_files.create(own)
-        private_files.write(own, {PAGE: page(spec, backup, stack, known)})
+    def replace(known: str) -> None:
+        text = page(spec, backup, stack, known)
+        gate.run(partial(write, stack, text, known), replaces_other_secrets=_has_another_password(stack, known))
 
-    password.apply(write)
+    password.apply(replace)
+
+
+def write(stack: str, text: str, password: str) -> None:
+    """Writes the page. A page with another password gets a dated name: it may be the only copy of that password."""
+    own = recovery_files.folder(stack)
+    if _has_another_password(stack, password):
+        archive = (own / PAGE).rename(recovery_files.dated(stack, PAGE))
+        pulumi.log.warn(f"{own / PAGE} had another password for backups. That page is now {archive}")
+    private_files.write(own, {PAGE: text})
+
+
+def _has_another_password(stack: str, password: str) -> bool:
+    former = private_files.read(recovery_files.folder(stack) / PAGE)
+    # The pages of 0.2.0 have the password between backticks.
+    return bool(former) and f"`{password}`" not in former and f"\n{password}\n" not in former
 
 
 def page(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> str:
@@ -39,7 +55,7 @@ def page(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> st
         version=spec.version,
         minor=spec.version.minor,
         members=", ".join(f"{member.name} ({member.address})" for member in spec.etcd_members),
-        repository=repository(backup.store),
+        repository=shlex.quote(repository(backup.store)),
         password=password,
         login=_login(backup),
         options=" --cacert ca.crt" if backup.ca else "",
@@ -51,7 +67,7 @@ def _login(backup: BackupSpec) -> str:
     secret = backup.credentials.get_secret_value().strip() if backup.credentials else ""
     if backup.store.startswith("s3:"):
         key, _, value = secret.partition(":")
-        text = f"```\nexport AWS_ACCESS_KEY_ID='{key}' AWS_SECRET_ACCESS_KEY='{value}'\n```"
+        text = f"```\nexport AWS_ACCESS_KEY_ID={shlex.quote(key)} AWS_SECRET_ACCESS_KEY={shlex.quote(value)}\n```"
         return f"{text}\nSave this certificate as `ca.crt`:\n```\n{backup.ca.strip()}\n```" if backup.ca else text
     if secret:
         return (

@@ -42,7 +42,7 @@ def _proxy(host: Host, jump: Jump) -> command.remote.ProxyConnectionArgs:
     )
 
 
-def _options(opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
+def _options(host: Host, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
     """The options of a resource that connects to a host. If its connection cannot work, a hook reports the reason.
 
     pulumi-command connects to the SSH agent of its environment even if the host has a private key, and the environment
@@ -53,7 +53,8 @@ def _options(opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
     async def refuse(_: pulumi.ResourceHookArgs) -> None:
         raise ConnectionError(words)
 
-    hooks = pulumi.ResourceHookBinding(before_create=[refuse], before_update=[refuse]) if words else None
+    before: list[pulumi.ResourceHook | pulumi.ResourceHookFunction] = [refuse] if words else [*host.before_write]
+    hooks = pulumi.ResourceHookBinding(before_create=before, before_update=before)
     return pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(delete_before_replace=True, hooks=hooks))
 
 
@@ -121,7 +122,7 @@ def run(
         triggers=[host.identity],
         add_previous_output_in_env=False,
         logging=command.remote.Logging.STDERR if shown else command.remote.Logging.NONE,
-        opts=_options(opts),
+        opts=_options(host, opts),
     )
 
 
@@ -135,5 +136,5 @@ def upload(
         source=pulumi.FileAsset(str(file)),
         remote_path=remote_path,
         triggers=[host.identity],
-        opts=_options(opts),
+        opts=_options(host, opts),
     )

@@ -35,6 +35,7 @@ class Host:
     data_device: str = ""  # the block device of the data directory, if it has its own
     patience: int = 60  # seconds until the host must answer
     resources: tuple[pulumi.Resource, ...] = field(default=())  # resources that must exist first
+    before_write: tuple[pulumi.ResourceHook, ...] = ()  # each of them can refuse an upload or a script
 
     @property
     def dial_error_limit(self) -> int:

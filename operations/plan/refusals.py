@@ -72,8 +72,10 @@ def foreign_cluster(names: Iterable[str]) -> Refusal:
     """Another stack bootstrapped a cluster on these hosts."""
     return refusal(
         f"these hosts belong to a cluster that another stack bootstrapped: {listed(names)}. They are not changed.",
-        "Correct the addresses in the configuration. If the other cluster is not needed any more, destroy its stack,",
-        "or run 'systemctl disable --now etcd' on these hosts and move /opt/etcd/identity.json, /opt/etcd/initial.yml",
+        "If their addresses are wrong, correct the configuration. If the other cluster is not needed any more, destroy",
+        "its stack. If the state of that stack is lost, import a copy with 'pulumi stack import'. Without a copy, save",
+        "the data with '/opt/etcd/check/snapshot /root/etcd.db' on one of these hosts, for the command 'restore'. Then",
+        "run 'systemctl disable --now etcd' on each of them, and move /opt/etcd/identity.json, /opt/etcd/initial.yml",
         f"and {DATA} away. Then run the command again.",
     )
 

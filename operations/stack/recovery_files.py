@@ -7,6 +7,7 @@ import hashlib
 import os
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import BinaryIO
 
@@ -62,11 +63,25 @@ def _private(path: Path) -> BinaryIO:
 
 
 def create(own: Path) -> None:
-    """Creates the directory of a stack. git ignores it: nobody should commit the password by mistake."""
-    for directory in (ROOT, own):
+    """Creates the directory of a stack, without the incomplete files of a command that was killed."""
+    create_private_folder(own)
+    for left in own.glob("*.part"):
+        left.unlink()
+
+
+def create_private_folder(path: Path) -> None:
+    """Creates a directory below the project, with mode 0700. Its first part ignores itself in git."""
+    for directory in (*reversed(path.parents), path):
         directory.mkdir(mode=0o700, exist_ok=True)
-    ignored = ROOT / ".gitignore"
+    ignored = Path(path.parts[0], ".gitignore")
     if not ignored.exists():
         ignored.write_text("*\n")
-    for left in own.glob("*.part"):  # from a command that was killed
-        left.unlink()
+
+
+def dated(stack: str, name: str) -> Path:
+    """A path in the directory of the stack that does not exist yet: the name, with the current time."""
+    plain = Path(name)
+    now = datetime.now(UTC)
+    while (path := folder(stack) / f"{plain.stem}-{now:%Y%m%dT%H%M%SZ}{plain.suffix}").exists():
+        now += timedelta(seconds=1)
+    return path

@@ -11,6 +11,7 @@ import pytest
 from etcd_cluster.components import client_files, outputs
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.etcd.members import Member, Ports
+from tests.components.stacks import rollout_gate
 from tests.program import Program
 
 PORTS = Ports(client=2379, peer=2380, metrics=2381)
@@ -21,8 +22,15 @@ def pair(client: str) -> KeyPair:
     return KeyPair(**dict(zip(("certificate", "key", "not_after"), texts, strict=True)))
 
 
-async def kept(*names: str) -> dict[str, Path]:
-    directories = client_files.keep("prod", pulumi.Output.from_input("authority"), {name: pair(name) for name in names})
+def authority(name: str) -> str:
+    return f"-----BEGIN CERTIFICATE-----\n{name}\n-----END CERTIFICATE-----\n"
+
+
+async def kept(*names: str, ca="own", former_ca="", has_cluster=True, is_refused=False) -> dict[str, Path]:
+    clients = {name: pair(name) for name in {"admin", *names}}
+    trusted = pulumi.Output.from_input(authority(ca))
+    gate = rollout_gate(has_cluster=has_cluster, is_refused=is_refused)
+    directories = client_files.keep("prod", trusted, clients, gate, former_ca=authority(former_ca))
     await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
     return directories
 
@@ -32,7 +40,7 @@ def test_every_client_has_its_files_and_only_their_owner_can_read_them(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     asyncio.run(kept("admin", "apiserver"))
-    written = {str(path.relative_to(tmp_path)): path for path in tmp_path.rglob("*")}
+    written = {str(path.relative_to(tmp_path)): path for path in tmp_path.rglob("*") if path.name != ".gitignore"}
     assert written[".clients/prod/admin/client.key"].read_text() == "key of admin"
     assert written[".clients/prod/apiserver/client.key"].read_text() == "key of apiserver"
     assert {path.stat().st_mode & 0o077 for path in written.values()} == {0}
@@ -55,7 +63,7 @@ def test_the_files_of_a_removed_client_are_deleted_but_other_files_stay(
     asyncio.run(kept("admin", "backup", "old"))
     (tmp_path / ".clients/prod/backup/notes").write_text("mine")
     asyncio.run(kept("admin"))
-    left = [str(path.relative_to(tmp_path / ".clients/prod")) for path in tmp_path.rglob("*") if path.is_file()]
+    left = [str(path.relative_to(tmp_path / ".clients/prod")) for path in tmp_path.glob(".clients/prod/*/*")]
     assert sorted(left) == ["admin/ca.crt", "admin/client.crt", "admin/client.key", "backup/notes"]
 
 
@@ -72,3 +80,41 @@ def test_a_destroy_deletes_the_files_of_all_clients(
     assert subprocess.run(["sh", "-c", remove], capture_output=True).stderr == b""
     assert [directory.exists() for directory in directories] == [False, True]
     assert not (tmp_path / ".clients/test").exists()
+
+
+def test_git_ignores_the_files_in_a_project_without_a_gitignore(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    subprocess.run(["git", "init", "--quiet"], check=True)
+    asyncio.run(kept("admin"))
+    subprocess.run(["git", "add", "."], check=True)
+    assert subprocess.run(["git", "ls-files"], capture_output=True, check=True).stdout == b""
+
+
+def test_a_new_stack_that_is_refused_writes_no_file(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    asyncio.run(kept("admin", has_cluster=False, is_refused=True))
+    assert not list(tmp_path.iterdir())
+
+
+def test_a_stack_with_a_cluster_writes_renewed_files_although_its_rollout_fails(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    asyncio.run(kept("admin", ca="g1"))
+    asyncio.run(kept("admin", ca="g2", former_ca="g1", is_refused=True))
+    assert (tmp_path / ".clients/prod/admin/ca.crt").read_text() == authority("g2")
+    assert not (tmp_path / ".recovery").exists()
+
+
+@pytest.mark.parametrize("has_cluster", [True, False])
+def test_the_keys_of_another_cluster_move_only_after_a_rollout_and_are_kept(tmp_path, monkeypatch, has_cluster) -> None:
+    monkeypatch.chdir(tmp_path)
+    asyncio.run(kept("admin", "apiserver", ca="lost"))
+    asyncio.run(kept("admin", has_cluster=has_cluster, is_refused=True))
+    assert {path.read_text() for path in tmp_path.glob(".clients/prod/*/ca.crt")} == {authority("lost")}
+    asyncio.run(kept("admin", has_cluster=has_cluster))
+    assert [path.read_text() for path in tmp_path.glob(".clients/prod/*/ca.crt")] == [authority("own")]
+    archived = sorted(path.read_text() for path in tmp_path.glob(".recovery/prod/clients-2*/*/client.key"))
+    assert archived == ["key of admin", "key of apiserver"]
+
+
+def test_a_refused_stack_has_no_resource_that_deletes_the_files(on_hosts: Program) -> None:
+    assert "c-rollout" in on_hosts["c-client-files"].depends_on

@@ -1,5 +1,7 @@
 """The page with which a backup can be restored without this program."""
 
+import re
+import subprocess
 from typing import Any
 
 import pytest
@@ -31,13 +33,35 @@ def page(backup: dict[str, Any]) -> str:
 @pytest.mark.parametrize("backup", [S3, SFTP], ids=["S3", "SFTP"])
 def test_the_page_has_all_that_restic_needs(backup: dict[str, Any]) -> None:
     text = page(backup)
-    assert "| password of the backups | `pa55` |" in text
+    assert "The password of the backups:\n```\npa55\n```" in text
     # Without --path, the latest snapshot in the store can be the result of a drill.
     assert "--host prod --path /opt/etcd/backup/snapshot latest /opt/etcd/backup/snapshot/etcd.db >etcd.db" in text
     assert "Use etcd 3.6." in text
 
 
 def test_the_page_has_the_login_to_the_store() -> None:
-    assert "export AWS_ACCESS_KEY_ID='ID' AWS_SECRET_ACCESS_KEY='SECRET'" in page(S3)
+    assert "export AWS_ACCESS_KEY_ID=ID AWS_SECRET_ACCESS_KEY=SECRET" in page(S3)
     assert KEY in page(SFTP)
-    assert "-r 'sftp://backup@store:2222//data'" in page(SFTP)
+    assert "-r sftp://backup@store:2222//data " in page(SFTP)
+
+
+def test_the_commands_on_the_page_pass_each_character_of_a_secret_and_a_path() -> None:
+    [export] = re.findall("^export .*", page(S3 | {"credentials": "I'D:a'b$c\\d"}), re.MULTILINE)
+    [command, _] = re.findall("^restic -r .*", page({"store": "/srv/it's$here", "restic": RESTIC}), re.MULTILINE)
+    script = f'restic() {{ echo "$2"; }}\n{export}\nprintenv AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY\n{command}'
+    printed = subprocess.run(["bash", "-c", script], capture_output=True, text=True).stdout
+    assert printed.splitlines() == ["I'D", "a'b$c\\d", "/srv/it's$here"]
+
+
+@pytest.mark.parametrize("former", ["| password of the backups | `{}` |\n", "```\n{}\n```\n"], ids=["0.2.0", "now"])
+def test_only_a_page_with_another_password_is_kept_under_a_dated_name(tmp_path, monkeypatch, former) -> None:
+    monkeypatch.chdir(tmp_path)
+    folder = tmp_path / ".recovery/prod"
+    recovery_sheet.write("prod", former.format("first"), "first")
+    recovery_sheet.write("prod", former.format("first") + "another member", "first")
+    assert [path.name for path in folder.iterdir()] == ["recovery.md"]
+    for password in ("second", "third"):
+        recovery_sheet.write("prod", former.format(password), password)
+    kept = [path.read_text() for path in sorted(folder.glob("recovery-2*.md"))]
+    assert kept == [former.format("first") + "another member", former.format("second")]
+    assert (folder / "recovery.md").read_text() == former.format("third")

@@ -1,6 +1,6 @@
 """Domains that conflict with a new VM.
 
-Either a killed run created the domain, but did not record it, or another member has the same MAC address.
+Either a killed run created the domain, but did not record it, or another member or stack has the same MAC address.
 """
 
 import asyncio
@@ -90,6 +90,25 @@ async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> Non
             )
 
 
+async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, mac: str) -> None:
+    """HypervisorError if a VM of another stack runs with this MAC address on this network.
+
+    That stack may have lost its state. A second VM with the same addresses would disturb its running cluster.
+    """
+    _, running, _ = await virsh(uri, "list", "--name")
+    for name in running.split():
+        if name.startswith(f"{prefix}-") or not name.endswith("-vm"):
+            continue
+        gone, xml, _ = await virsh(uri, "dumpxml", name)
+        if not gone and mac.lower() in macs_of(xml) and f" on {network}, " in description_of(xml):
+            raise HypervisorError(
+                f"the VM {name} of another stack runs on {uri} with the MAC address {mac}, so no VM is created for "
+                f"{member}. Write another `mac` and `address` for {member}. Or, if the other cluster is not needed any "
+                f"more, save a snapshot of it and run 'virsh --connect {uri} shutdown {name}'. "
+                "Then run 'pulumi up' again"
+            )
+
+
 def before_create(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
     """The hook before a domain is created."""
 
@@ -102,11 +121,13 @@ def before_create(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding
     return pulumi.ResourceHookBinding(before_create=[hook])
 
 
-def before_data(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
+def before_data(uri: str, member: str, network: str, mac: str) -> pulumi.ResourceHookBinding:
     """The hook before a data volume is created: if the domain failed later, the protected volume would have to stay."""
 
     async def hook(arguments: pulumi.ResourceHookArgs) -> None:
         name = str((arguments.new_inputs or {})["name"])
-        await refuse_shared_mac(uri, name.removesuffix(f"-{member}-data"), member, mac)
+        prefix = name.removesuffix(f"-{member}-data")
+        await refuse_shared_mac(uri, prefix, member, mac)
+        await refuse_other_stack(uri, prefix, member, network, mac)
 
     return pulumi.ResourceHookBinding(before_create=[hook])

@@ -91,7 +91,7 @@ class Machine(Component):
                 protect=self.spec.machine.protect_data,
                 depends_on=after,
                 ignore_changes=["xml"],
-                hooks=conflicts.before_data(self.hypervisor.spec.uri, self.member, self.declared.mac),
+                hooks=conflicts.before_data(self.hypervisor.spec.uri, self.member, self._network, self.declared.mac),
             ),
             xml=closed(),
         )
@@ -150,6 +150,10 @@ class Machine(Component):
         )
 
     @property
+    def _network(self) -> str:
+        return str(self.hypervisor.spec.network or self.hypervisor.spec.bridge)
+
+    @property
     def _instance(self) -> str:
         return cloud_init.instance(f"{self.spec.name}-{self.member}", self.spec.machine.user, self._interface)
 
@@ -163,7 +167,7 @@ class Machine(Component):
             description=pulumi.Output.concat(
                 f"etcd-cluster {self.member} of ",
                 self.hypervisor.prefix,
-                f" on {network.network or network.bridge}, told as {self._instance}",
+                f" on {self._network}, told as {self._instance}",
             ),
             type=network.domain_type,
             cpu=libvirt.DomainCpuArgs(mode=CPU_MODE[network.domain_type]),
