@@ -48,13 +48,19 @@ async def last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None
         problems.append(f"no member answers. {seen.unreachable_text}".rstrip(". "))
     if not saved:
         problems = [f"{desired.cluster} has no last backup: {'; '.join(problems)}"]
-        if (names or required) and not os.environ.get(WAIVER):
-            raise RefusalError(f"{problems[0]}. {FIX}")
+        if (names or required) and os.environ.get(WAIVER) != "yes":
+            raise RefusalError(f"{problems[0]}. {FIX}{_other_waiver()}")
     try:
         saved.append(_page(Path(f"{path}.md"), desired))
     except OperationError as error:
         problems.append(str(error))
     (warn if problems else inform)("\n".join([*problems, *saved, "'pulumi destroy' keeps these files and backups"]))
+
+
+def _other_waiver() -> str:
+    """The end of the refusal, for a user who has set the variable to another value."""
+    value = os.environ.get(WAIVER)
+    return f". Its value {value!r} does not allow this" if value else ""
 
 
 def sources(seen: Observation, desired: Desired) -> list[str]:

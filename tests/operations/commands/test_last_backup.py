@@ -109,6 +109,14 @@ def test_if_no_member_answers_only_a_required_backup_stops_the_end(end, capsys, 
     end(GONE, required=True)
 
 
+@pytest.mark.usefixtures("etcdctl")
+@pytest.mark.parametrize("value", ["no", "false", "0", "1", "yes, but not today"])
+def test_only_yes_waives_the_last_backup(end, monkeypatch, value: str) -> None:
+    monkeypatch.setenv(last_backup.WAIVER, value)
+    with pytest.raises(RefusalError, match=f"{last_backup.WAIVER}=yes. Its value '{value}' does not allow this"):
+        end(GONE, required=True)
+
+
 def test_data_that_could_be_saved_are_not_given_up_because_of_an_error(end, etcdctl: Path, programs) -> None:
     etcdctl.write_text("#!/bin/bash\necho 'the disk is full' >&2; exit 1\n")
     programs("backup", "echo 'the backup store is away' >&2; exit 1")
