@@ -3,7 +3,7 @@
 from functools import cached_property
 from statistics import median_low
 
-from pydantic import Field
+from pydantic import Field, computed_field
 
 from etcd_cluster.operations.state.backups import Backups, HostBackups, judged
 from etcd_cluster.operations.state.desired import Strict
@@ -101,6 +101,24 @@ class Host(Strict):
     backups: HostBackups | None = Field(default=None, exclude_if=lambda known: known is None)
     restore: Restore | None = Field(default=None, exclude_if=lambda known: known is None)
 
+    @computed_field  # type: ignore[prop-decorator]
+    @property
+    def proved(self) -> str | None:
+        """The key under which version 0.1.0 printed `last_good`."""
+        return self.last_good
+
+    @computed_field  # type: ignore[prop-decorator]
+    @property
+    def proved_release(self) -> str | None:
+        """The key under which version 0.1.0 printed `last_good_release`."""
+        return self.last_good_release
+
+    @computed_field  # type: ignore[prop-decorator]
+    @property
+    def admission(self) -> str:
+        """The key under which version 0.1.0 printed `files`."""
+        return self.files
+
     @property
     def touched(self) -> bool:
         """Whether the host has files of a member: data or an identity."""
@@ -132,6 +150,12 @@ class Observation(Strict):
     hosts: tuple[Host, ...]
     unreachable: tuple[Unreachable, ...] = ()
     failed: tuple[str, ...] = ()  # peer URLs of leaving members that do not answer
+
+    @computed_field  # type: ignore[prop-decorator]
+    @property
+    def silent(self) -> tuple[Unreachable, ...]:
+        """The key under which version 0.1.0 printed `unreachable`."""
+        return self.unreachable
 
     def __getitem__(self, name: str) -> Host:
         """The host of that member; KeyError if it is unreachable."""
