@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import os
 import re
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
@@ -43,7 +44,7 @@ class LocalFiles:
 
     def exists(self, path: str) -> bool:
         """Whether this file or directory exists."""
-        return Path(path).exists()
+        return os.path.exists(path)  # Path.exists raises if the name is too long, or its folder cannot be entered
 
     def text(self, path: str) -> str:
         """The text of a file; empty if it cannot be read."""

@@ -10,6 +10,7 @@ from etcd_cluster.config.backup import Backup
 from etcd_cluster.config.errors import Refusal, Refused
 from etcd_cluster.config.files import Files, LocalFiles, checksum_beside
 from etcd_cluster.config.hosts import Image
+from etcd_cluster.config.lengths import too_long
 from etcd_cluster.config.partial import Draft, check, draft
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.rules import access, backup, images, membership, names, network, releases, settings
@@ -48,12 +49,18 @@ def parse(
     `raw` has the keys without their namespace. `secrets` has the names of the keys that the stack's file encrypts.
     """
     raw, files, encrypted = usual_keys(raw, Configuration), files or LocalFiles(), frozenset(secrets)
+    if errors := list(too_long(raw)):
+        raise _refused(stack, errors)
     configuration, errors = _validated(raw, hidden=[*ALWAYS_HIDDEN, *((key,) for key in encrypted)])
     parts = draft(raw, files=files, secrets=encrypted)
     errors += [refusal for rule in RULES for refusal in check(rule, parts)]
     if configuration is None or errors:
-        raise Refused(stack, [replace(one, key=f"{NAMESPACE}:{one.key}") for one in errors])
+        raise _refused(stack, errors)
     return _spec(configuration, files)
+
+
+def _refused(stack: str, errors: Iterable[Refusal]) -> Refused:
+    return Refused(stack, [replace(one, key=f"{NAMESPACE}:{one.key}") for one in errors])
 
 
 def keys(written: Mapping[str, str]) -> dict[str, object]:
@@ -65,7 +72,7 @@ def decoded(value: str) -> object:
     """The value of a key, from the JSON that Pulumi passes on. Text that is not JSON stays text."""
     try:
         return json.loads(value)
-    except ValueError:
+    except (ValueError, RecursionError):
         return value
 
 

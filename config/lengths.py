@@ -1,0 +1,50 @@
+"""Limits on the length of keys and texts. They are checked first, so no other check has to read a huge text."""
+
+from collections.abc import Iterator, Mapping
+
+from etcd_cluster.config.errors import LONGEST_VALUE, Refusal
+from etcd_cluster.config.schema_walk import Place, path
+
+LONGEST_KEY = 253  # a member can have the name of its host
+LONGEST_TEXT = 65_536  # enough for every private key, and for a URL with a token
+LONGEST_PATH = 4096  # Linux opens no longer one
+LONGEST_BUNDLE = 1_048_576  # enough for all authorities that a distribution trusts
+LONGEST = {  # by the last part of the key
+    "archive": LONGEST_PATH,
+    "bridge": LONGEST_PATH,
+    "company_folder": LONGEST_PATH,
+    "directory": LONGEST_PATH,
+    "from": LONGEST_PATH,
+    "metrics_textfile": LONGEST_PATH,
+    "network": LONGEST_PATH,
+    "pool": LONGEST_PATH,
+    "store": LONGEST_PATH,
+    "ca": LONGEST_BUNDLE,
+}
+
+
+def too_long(value: object, place: Place = ()) -> Iterator[Refusal]:
+    """An error for each key and each text that is too long. No error shows its text, which can be a secret."""
+    if isinstance(value, str):
+        limit = LONGEST.get(str(place[-1]), LONGEST_TEXT)
+        if len(value) > limit:
+            yield _refusal(path(place), f"has {len(value):,} characters", limit)
+    elif isinstance(value, Mapping):
+        for key, inner in value.items():
+            yield from _entry_too_long(str(key), inner, place)
+    elif isinstance(value, list):
+        for index, inner in enumerate(value):
+            yield from too_long(inner, (*place, index))
+
+
+def _entry_too_long(key: str, value: object, place: Place) -> Iterator[Refusal]:
+    if len(key) <= LONGEST_KEY:
+        yield from too_long(value, (*place, key))
+    elif place:
+        yield _refusal(path(place), f"has a key of {len(key):,} characters", LONGEST_KEY)
+    else:
+        yield _refusal(f"{key[:LONGEST_VALUE]}...", f"is a key of {len(key):,} characters", LONGEST_KEY)
+
+
+def _refusal(key: str, problem: str, limit: int) -> Refusal:
+    return Refusal(key=key, value=None, problem=problem, fix=f"write at most {limit:,}")
