@@ -11,10 +11,7 @@ from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Duration
 from etcd_cluster.etcd.settings import Settings
 
-
-def is_file(source: str) -> bool:
-    """Whether this is the name of a file with the outputs of a stack, not the name of a stack."""
-    return source.lower().endswith(".json")
+NO_REASONS = {"no", "n", "false", "off", "0", "none", "null"}  # what people write to switch a key off
 
 
 def parse_promoted(text: str) -> str:
@@ -34,7 +31,8 @@ class Promotion(Strict):
 
     source: Text = Field(
         alias="from",
-        description="The stack that runs changes first. If its backend cannot be reached from here: a `.json` file "
+        description="The stack that runs changes first: a stack of the same organization and project, or "
+        "`organization/project/stack`. If its backend cannot be reached from here: a `.json` file "
         "with its outputs (`pulumi stack output --json`).",
         examples=["staging"],
     )
@@ -51,6 +49,12 @@ class Promotion(Strict):
     override: Text | None = Field(
         default=None,
         description="The reason why a change cannot wait. This allows one change. The next change needs another "
-        "reason.",
+        "reason. `no`, `false` and `off` allow nothing.",
         examples=["CVE-2026-1234: cannot wait"],
     )
+
+    @property
+    def reason(self) -> str:
+        """Why a change cannot wait; empty if `override` is not set, or is switched off."""
+        text = self.override or ""
+        return "" if text.lower() in NO_REASONS else text

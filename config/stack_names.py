@@ -6,6 +6,11 @@ In Pulumi Cloud, a name without an organization means the default organization o
 SELF_MANAGED = "organization"  # the only organization of a backend in files or in a bucket
 
 
+def is_file(source: str) -> bool:
+    """Whether this is the name of a file with the outputs of a stack, not the name of a stack."""
+    return source.lower().endswith(".json")
+
+
 def full_name(name: str, own: str) -> str:
     """The full name of a stack that the stack with the full name `own` refers to."""
     organization, project, _ = own.split("/")
@@ -28,11 +33,17 @@ def backend_name(name: str, own: str) -> str:
 
 def typed_name(full: str) -> str:
     """The shortest name that selects this stack for every user in the folder of its project."""
-    return with_organization(full.rpartition("/")[2], full)
+    return _with_organization(full.rpartition("/")[2], full)
 
 
-def with_organization(name: str, other: str) -> str:
-    """The name with the organization of the other name, if only the other name has one."""
+def in_one_organization(one: str, other: str) -> tuple[str, str]:
+    """Two names on one command line. If only one of them has an organization, the other one gets it too."""
+    if is_file(one) or is_file(other):
+        return one, other
+    return _with_organization(one, other), _with_organization(other, one)
+
+
+def _with_organization(name: str, other: str) -> str:
     organization, qualified, _ = other.partition("/")
     if "/" in name or not qualified or organization == SELF_MANAGED:
         return name

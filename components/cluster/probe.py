@@ -69,12 +69,7 @@ async def look(output: pulumi.Output[dict[str, Any]]) -> Seen | None:
 async def issues(stack: str) -> tuple[list[str], str]:
     """The health issues of another stack's members, and why they were not checked, if no host can be reached."""
     try:
-        desired = await asyncio.to_thread(export.read, stack)
-        # A host that hangs is an issue like any other: its own limit has to end first.
-        async with asyncio.timeout(SECONDS + desired.limits.observe):
-            seen = await observed(desired)
-    except TimeoutError:
-        return [], "not every host answered in time"
+        desired, seen = await _observe_stack(stack)
     except OperationError as error:
         return [], str(error)
     if not seen.hosts:
@@ -82,6 +77,26 @@ async def issues(stack: str) -> tuple[list[str], str]:
     return [
         f"{issue.headline}; repair this member, then run the command again" for issue in health_issues(seen, desired)
     ], ""
+
+
+async def cluster_ids(stack: str) -> tuple[str, ...]:
+    """The IDs of the clusters on the hosts of the stack's last run; none if these hosts cannot be checked."""
+    try:
+        _, seen = await _observe_stack(stack)
+    except OperationError:
+        return ()
+    return seen.cluster_ids
+
+
+async def _observe_stack(stack: str) -> tuple[Desired, Observation]:
+    """The desired state of the stack's last run, and what its hosts report now."""
+    desired = await asyncio.to_thread(export.read, stack)
+    try:
+        # A host that hangs is an issue like any other: its own limit has to end first.
+        async with asyncio.timeout(SECONDS + desired.limits.observe):
+            return desired, await observed(desired)
+    except TimeoutError:
+        raise OperationError("not every host answered in time") from None
 
 
 async def observed(desired: Desired) -> Observation:

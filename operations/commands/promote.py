@@ -9,17 +9,21 @@ from pydantic import ValidationError
 
 from etcd_cluster.config.files import LocalFiles
 from etcd_cluster.config.partial import draft
-from etcd_cluster.config.promotion import Promotion, is_file
+from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.schema import NAMESPACE, Configuration
 from etcd_cluster.config.spelling import usual_keys
+from etcd_cluster.config.stack_names import in_one_organization, is_file
 from etcd_cluster.operations.commands.arguments import Answer, Arguments
+from etcd_cluster.operations.commands.histories import whole_history
 from etcd_cluster.operations.environments import copied, gate
 from etcd_cluster.operations.environments.edit import NotEditableError, edited
 from etcd_cluster.operations.environments.history import OUTPUT, History, newest, of_stack
+from etcd_cluster.operations.environments.values import DEFAULT, PROFILE, PROFILE_KEYS
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.stack import text_file
 from etcd_cluster.operations.stack.configured import without_secrets
+from etcd_cluster.operations.stack.default_profile import default_profile
 from etcd_cluster.operations.stack.outputs import outputs
 from etcd_cluster.operations.stack.project import configuration_file, mapping
 
@@ -28,10 +32,11 @@ PROMOTED = ("release", "settings")
 
 def answer(asked: Arguments) -> Answer:
     """Changes the file, and returns its difference."""
-    stack, other = asked.stack or "", asked.other
+    stack, other = in_one_organization(asked.stack or "", asked.other)
     if stack == other:
         raise InvalidInputError(f"--from and --to name the same stack, {stack}")
-    path, history = configuration_file(stack), of_stack(other, outputs(other))
+    path = configuration_file(stack)
+    history = whole_history(other, of_stack(other, outputs(other)))
     if not path.exists():
         raise OperationError(f"{path} does not exist. Correct --to, or create the stack: pulumi stack init {stack}")
     text, encoding = text_file.read(path)
@@ -46,13 +51,15 @@ def answer(asked: Arguments) -> Answer:
             f"'etcd-cluster compare --stack {stack} --with {other}'. Then change {key} yourself"
         )
         exceptions = (*exceptions, key)
-    changes = _changes(configuration, other, newest(history), exceptions, image=asked.image)
+    runs = newest(history)
+    profile = _profile(stack, configuration) if {PROFILE, *PROFILE_KEYS} & runs.keys() else None
+    changes = _changes(configuration, other, runs, exceptions, profile=profile, image=asked.image)
     changes = copied.with_inherited(changes, configuration, {key.partition(":")[2] for key in written})
     new = _edited(path.name, text, changes)
     if new == text:
         return Answer("{}" if asked.json else f"nothing to promote: {path.name} was not changed")
     waiting: list[str] = []
-    if promotion and promotion.source == other:
+    if promotion and in_one_organization(promotion.source, stack)[0] == other:
         waiting = _waiting(stack, promotion.model_copy(update={"exceptions": exceptions}), history)
     text_file.write(path, new, encoding)
     say(f"{path.name} was changed. 'pulumi preview --stack {stack}' shows what this changes in the cluster")
@@ -75,6 +82,12 @@ def _promotion(stack: str, configuration: Mapping[str, object]) -> Promotion | N
         ) from None
 
 
+def _profile(stack: str, configuration: Mapping[str, object]) -> str | None:
+    """The profile that the next run of the stack has."""
+    written = configuration.get(PROFILE)
+    return str(written) if written else default_profile(outputs(stack))
+
+
 def _encrypted(written: Mapping[str, object], keys: Iterable[str]) -> dict[str, str]:
     """Those of the keys that have an encrypted value, each with the place of this value."""
     places = {key: next(_secure(key, written.get(f"{NAMESPACE}:{key}")), "") for key in keys}
@@ -94,12 +107,13 @@ def _changes(
     runs: Mapping[str, str],
     exceptions: tuple[str, ...],
     *,
+    profile: str | None,
     image: bool,
 ) -> copied.Changes:
     files = LocalFiles()
     theirs = {} if is_file(other) else usual_keys(without_secrets(other), Configuration)
     now, there = (draft(one, files=files, secrets=frozenset()) for one in (configuration, theirs))
-    changes = copied.settings(now, runs, exceptions)
+    changes = copied.settings(now, runs, exceptions, profile)
     if not gate.excepted("release", exceptions):
         changes |= copied.release(now, there, runs, files)
     if image and not gate.excepted("image", exceptions):
@@ -123,6 +137,10 @@ def _edited(name: str, text: str, changes: copied.Changes) -> str:
 
 def _waiting(stack: str, promotion: Promotion, history: History) -> list[str]:
     """The changes that `pulumi preview` will refuse, and until when."""
-    own = outputs(stack).get(OUTPUT)
-    changes = gate.changes(own, newest(history), promotion.exceptions) if own else []
+    own = whole_history(stack, outputs(stack).get(OUTPUT) or {})
+    if not own:
+        return []
+    wanted = copied.promoted_values(newest(history), promotion.exceptions)
+    wanted[PROFILE] = newest(own).get(PROFILE, DEFAULT)
+    changes = gate.changes(own, wanted, promotion.exceptions)
     return gate.waiting(changes, promotion, history, datetime.now(UTC))

@@ -10,17 +10,39 @@ from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.operations.environments import values
 from etcd_cluster.operations.environments.gate import excepted
-from etcd_cluster.operations.environments.values import RELEASE, RELEASE_SHA256, SETTINGS
+from etcd_cluster.operations.environments.profiles import effective_values, profile_value
+from etcd_cluster.operations.environments.values import (
+    NOT_SET,
+    PROFILE,
+    PROFILE_KEYS,
+    RELEASE,
+    RELEASE_SHA256,
+    SETTINGS,
+)
 from etcd_cluster.operations.errors import OperationError
 
 Changes = dict[str, str | None]  # key of the configuration -> value; None: the key is removed
 SOURCES = ("directory", "archive", "url")
 
 
-def settings(now: Draft, runs: Mapping[str, str], exceptions: tuple[str, ...]) -> Changes:
-    """The changes of `settings`. `runs` has the values that the other stack runs."""
+def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dict[str, str]:
+    """What a promotion takes from the values that the other stack runs: not its profile, but the values of it."""
+    of_profile = values.profile_settings(runs.get(PROFILE))
+    promoted = {key: value for key, value in (of_profile | dict(runs)).items() if key != PROFILE and value != NOT_SET}
+    if excepted(PROFILE, exceptions):
+        return {key: value for key, value in promoted.items() if value != of_profile.get(key)}
+    return promoted
+
+
+def settings(now: Draft, runs: Mapping[str, str], exceptions: tuple[str, ...], profile: str | None = None) -> Changes:
+    """The changes of `settings`. `runs` has the values that the other stack runs, and `profile` is the own one."""
     own = values.settings(now.settings) if now.settings else {}
-    wanted = {key: value for key, value in runs.items() if key.startswith(SETTINGS)}
+    wanted = {key: value for key, value in promoted_values(runs, exceptions).items() if key.startswith(SETTINGS)}
+    for key in PROFILE_KEYS:
+        if own.get(key) == effective_values(runs)[key]:
+            wanted[key] = own[key]
+        elif wanted.get(key) == profile_value(key, profile):
+            del wanted[key]
     different = sorted(key for key in {*own, *wanted} if own.get(key) != wanted.get(key))
     return {key: wanted.get(key) for key in different if not excepted(key, exceptions)}
 

@@ -2,27 +2,39 @@
 
 import json
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
-from typing import NamedTuple
 
-from etcd_cluster.config.promotion import Promotion, is_file
+from etcd_cluster.config.promotion import Promotion
+from etcd_cluster.config.stack_names import is_file
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.environments.history import History, Period, changed, newest, periods
-from etcd_cluster.operations.environments.values import DEFAULT, PROFILE, RELEASE, SETTINGS, pair, same_version
+from etcd_cluster.operations.environments.profiles import effective_history, effective_values, profile_value
+from etcd_cluster.operations.environments.values import (
+    DEFAULT,
+    PROFILE,
+    PROFILE_KEYS,
+    RELEASE,
+    SETTINGS,
+    pair,
+    same_version,
+)
 
 ALMOST_A_MINUTE = timedelta(seconds=59)  # times are printed without seconds
 
 
-class Change(NamedTuple):
+@dataclass(frozen=True)
+class Change:
     """A value that this run changes."""
 
     key: str
     former: str
     value: str
+    settings: tuple["Change", ...] = ()  # of a profile: what it changes. These are checked instead of its name
 
     def __str__(self) -> str:
         """The key with both values."""
-        return f"{self.key}: {' -> '.join(pair(*self))}"
+        return f"{self.key}: {' -> '.join(pair(self.key, self.former, self.value))}"
 
 
 def waits(key: str, exceptions: Iterable[str] = ()) -> bool:
@@ -36,14 +48,29 @@ def excepted(key: str, exceptions: Iterable[str]) -> bool:
 
 
 def changes(own: History, values: Mapping[str, str], exceptions: Iterable[str]) -> list[Change]:
-    """The changes that wait for the other stack. A return to an earlier value of this stack does not wait."""
-    now, exceptions = newest(own), tuple(exceptions)
-    found = (
-        Change(key, now.get(key, DEFAULT), values.get(key, DEFAULT))
-        for key in changed(own, values)
-        if waits(key, exceptions)
-    )
-    return [one for one in found if one.value not in own.get(one.key, {}).values()]
+    """The changes of effective values that wait for the other stack.
+
+    A return to an earlier value of this stack does not wait.
+    """
+    own, values, exceptions = effective_history(own), effective_values(values), tuple(exceptions)
+    now = newest(own)
+    found = {key: Change(key, now.get(key, DEFAULT), values.get(key, DEFAULT)) for key in changed(own, values)}
+    profile = found.pop(PROFILE, None)
+    new = [one for one in found.values() if one.value not in own.get(one.key, {}).values()]
+    by_profile = [one for one in new if profile and _is_caused_by(one, profile)]
+    direct = [one for one in new if one not in by_profile]
+    if profile and by_profile:
+        checked = tuple(one for one in by_profile if waits(one.key, exceptions))
+        direct.insert(0, replace(profile, settings=checked))
+    return [one for one in direct if waits(one.key, exceptions)]
+
+
+def _is_caused_by(change: Change, profile: Change) -> bool:
+    """Whether the setting changes from the value of the former profile to that of the new one."""
+    if change.key not in PROFILE_KEYS:
+        return False
+    is_former = change.former == profile_value(change.key, profile.former)
+    return is_former and change.value == profile_value(change.key, profile.value)
 
 
 def named(source: str) -> str:
@@ -53,8 +80,15 @@ def named(source: str) -> str:
 
 def waiting(changes: Iterable[Change], promotion: Promotion, history: History, now: datetime) -> list[str]:
     """The changes that have to wait for the other stack, which has this history. Each has the reason below it."""
-    problems = {one: problem(one, promotion.source, history, promotion.healthy_for, now) for one in changes}
-    return [f"{change}\n    {reason}" for change, reason in problems.items() if reason]
+    history, found = effective_history(history), []
+    for change in changes:
+        reasons = []
+        for part in change.settings or (change,):
+            if reason := problem(part, promotion.source, history, promotion.healthy_for, now):
+                reasons.append(reason if part is change else f"{part}: {reason}")
+        if reasons:
+            found.append("\n    ".join([str(change), *reasons]))
+    return found
 
 
 def problem(change: Change, source: str, history: History, healthy_for: timedelta, now: datetime) -> str:

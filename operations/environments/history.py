@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
 
-from etcd_cluster.config.promotion import is_file
+from etcd_cluster.config.stack_names import is_file
 from etcd_cluster.operations.environments.values import DEFAULT
 from etcd_cluster.operations.errors import OperationError
 

@@ -11,20 +11,22 @@ from etcd_cluster.config.spec import ClusterSpec, ImageSpec
 from etcd_cluster.etcd.settings import Settings
 
 DEFAULT = "default"  # the value of a setting that is not set
+NOT_SET = "not set"  # the value of one of PROFILE_KEYS that is left to etcd
 RELEASE = "release"  # the version, and a digest that identifies the files
 RELEASE_SHA256 = "release.sha256"
 PROFILE = "profile"  # only if it has values: clusters of earlier versions have not recorded it
 SETTINGS = "settings."
+PROFILE_KEYS = tuple(sorted({f"{SETTINGS}{name}" for profile in VALUES.values() for name in profile}))
 OF_VMS = ("image.", "machine.")
 SIZES = ("vcpus", "memory", "root_disk", "data_disk")
 
 
 def values(spec: ClusterSpec) -> dict[str, str]:
-    """The values by their keys, as text. Settings with their default have no key."""
+    """The values by their keys, as text. A setting that neither the profile nor the configuration sets has no key."""
     found = {RELEASE: spec.release.store}
     if spec.release.sha256:
         found[RELEASE_SHA256] = spec.release.sha256
-    found |= settings(spec.settings)
+    found |= settings(spec.etcd_settings)
     if VALUES.get(spec.profile or ""):
         found[PROFILE] = str(spec.profile)
     if spec.image and spec.used_hypervisors:
@@ -34,8 +36,16 @@ def values(spec: ClusterSpec) -> dict[str, str]:
 
 
 def settings(model: BaseModel) -> dict[str, str]:
-    """The settings of etcd that differ from their default. Attributes that a draft does not have are left out."""
+    """The settings of etcd that differ from their default, and those of PROFILE_KEYS that are set to their default.
+
+    Attributes that a draft does not have are left out.
+    """
     return dict(_set(model, SETTINGS))
+
+
+def profile_settings(profile: str | None) -> dict[str, str]:
+    """The settings that this profile sets."""
+    return settings(Settings().model_copy(update=VALUES.get(profile or "", {})))
 
 
 def _set(model: BaseModel, prefix: str) -> Iterator[tuple[str, str]]:
@@ -45,12 +55,16 @@ def _set(model: BaseModel, prefix: str) -> Iterator[tuple[str, str]]:
             yield from _set(value, f"{prefix}{name}.")
         elif value is not None and value != field.get_default():
             yield f"{prefix}{name}", as_text(model, name)
+        elif f"{prefix}{name}" in PROFILE_KEYS and name in model.model_fields_set and hasattr(model, name):
+            yield f"{prefix}{name}", NOT_SET if value is None else as_text(model, name)
 
 
 def different(one: Mapping[str, str], other: Mapping[str, str]) -> list[str]:
-    """The keys with different values. VMs are only compared if both clusters have some."""
+    """The keys with different effective values. VMs are only compared if both clusters have some."""
     virtual = all(any(key.startswith(OF_VMS) for key in side) for side in (one, other))
     keys = {*one, *other} - {RELEASE_SHA256}  # the release already has a digest of it
+    if all(one.get(key) == other.get(key) for key in PROFILE_KEYS):
+        keys.discard(PROFILE)
     return sorted(key for key in keys if one.get(key) != other.get(key) and (virtual or not key.startswith(OF_VMS)))
 
 
@@ -74,7 +88,7 @@ def _with_default(key: str, value: str | None) -> str:
     if value not in {None, DEFAULT}:
         return str(value)
     default = effective(key, value)
-    return f"{DEFAULT} ({default})" if default else "not set"
+    return f"{DEFAULT} ({default})" if default else NOT_SET
 
 
 def effective(key: str, value: str | None) -> str | None:
@@ -82,7 +96,7 @@ def effective(key: str, value: str | None) -> str | None:
     name = key.removeprefix(SETTINGS)
     if name == PROFILE:
         return "etcd" if value in {None, DEFAULT} else value
-    if value not in {None, DEFAULT} or name not in Settings.model_fields:
+    if value not in {None, DEFAULT, NOT_SET} or name not in Settings.model_fields:
         return value
     return as_text(Settings(), name) if Settings.model_fields[name].get_default() is not None else None
 

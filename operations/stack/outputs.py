@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from etcd_cluster.config.promotion import is_file
+from etcd_cluster.config.stack_names import is_file
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.text_file import read

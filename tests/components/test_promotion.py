@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from contextlib import nullcontext
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
@@ -20,6 +21,7 @@ from tests.program import Program, run
 
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1"), "promotion": {"from": "staging"}}
 CHANGED = CONFIG | {"release": RELEASE | {"version": "3.6.17"}}
+ROLLOUT = "urn:pulumi:test::etcd-cluster::etcd:cluster:Cluster$command:local:Command::c-rollout"
 HISTORY = {"release": {"2026-12-01T08:00:00Z": "3.6.16-7c2a1f8e"}}
 
 
@@ -51,6 +53,24 @@ def test_a_restored_cluster_does_not_wait_until_it_is_accepted() -> None:
     assert last(outputs, CHANGED | {"restored_cluster": "c2"})["c-rollout"]
     with pytest.raises(AssertionError, match="has to wait for staging"):
         last(outputs, CHANGED | {"restored_cluster": "c1"})
+
+
+@pytest.mark.parametrize(("written", "waits"), [("c1", True), ("c3", False)], ids=["left over", "new"])
+def test_after_the_next_restore_only_a_new_restored_cluster_does_not_wait(written: str, waits: bool) -> None:
+    rollout = {"type": "command:local:Command", "outputs": {"stdin": json.dumps({"restored_cluster": "c1"})}}
+    recorded = {
+        "pulumi:pulumi:readStackOutputs": {"outputs": {"cluster_id": "c2", "healthy_since": HISTORY}},
+        "pulumi:pulumi:readStackResourceOutputs": {"outputs": {ROLLOUT: rollout}},
+    }
+    with pytest.raises(AssertionError, match="has to wait for staging") if waits else nullcontext():
+        run(CHANGED | {"restored_cluster": written}, recorded)
+
+
+@pytest.mark.parametrize("word", ["no", "False"])
+def test_an_override_that_is_switched_off_allows_nothing(word: str) -> None:
+    switched_off = CHANGED | {"promotion": {"from": "staging", "override": word}}
+    with pytest.raises(AssertionError, match=r"write the reason into promotion\.override"):
+        last({"cluster_id": "c1", "healthy_since": HISTORY}, switched_off)
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 import pytest
 
-from etcd_cluster.config.stack_names import backend_name, with_organization
+from etcd_cluster.config.stack_names import backend_name, in_one_organization
 from etcd_cluster.operations.invocation import command_line
 
 
@@ -32,8 +32,11 @@ def test_a_printed_command_selects_the_stack_whatever_the_default_organization_i
         ("staging", "acme/production", "acme/staging"),
         ("trials/staging", "acme/production", "trials/staging"),
         ("staging", "production", "staging"),
+        ("staging", "outputs/production.json", "staging"),
+        ("staging.json", "acme/production", "staging.json"),
         ("staging", "organization/etcd/production", "staging"),
     ],
 )
 def test_a_name_without_an_organization_gets_that_of_the_other_name(name: str, other: str, meant: str) -> None:
-    assert with_organization(name, other) == meant
+    assert in_one_organization(name, other) == (meant, other)
+    assert in_one_organization(other, name) == (other, meant)

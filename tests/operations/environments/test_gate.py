@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from etcd_cluster.operations.environments.gate import Change, changes, problem, refusal
-from tests.operations.environments.test_history import RUNS, after, run
+from tests.operations.environments.histories import RUNS, after, run
 
 DAY = timedelta(days=1)
 NEWER = {"release": "3.6.17-bbbbbbbb"}

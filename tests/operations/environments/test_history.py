@@ -1,26 +1,12 @@
 """A stack records since when it runs each value. A run that changes nothing records nothing."""
 
-from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
 
-from etcd_cluster.operations.environments.history import KEPT, History, newest, of_stack, periods, recorded
+from etcd_cluster.operations.environments.history import KEPT, newest, of_stack, periods
 from etcd_cluster.operations.errors import OperationError
-
-START = datetime(2026, 12, 1, 8, tzinfo=UTC)
-RUNS = {"release": "3.6.16-aaaaaaaa"}
-
-
-def after(hours: float) -> datetime:
-    return START + timedelta(hours=hours)
-
-
-def run(*steps: tuple[float, dict[str, str]]) -> History:
-    history: History = {}
-    for hours, values in steps:
-        history = recorded(history, values, after(hours))
-    return history
+from tests.operations.environments.histories import RUNS, START, after, run
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,56 @@
+"""The effective values of the settings that profiles set. Pure.
+
+A stack records such a setting if its configuration or its profile sets it. Version 0.2.0 recorded only the name of the
+profile. So a missing value means the value of the profile that the stack had at that time.
+"""
+
+from collections.abc import Mapping
+
+from etcd_cluster.operations.environments.history import History, began
+from etcd_cluster.operations.environments.values import (
+    DEFAULT,
+    NOT_SET,
+    PROFILE,
+    PROFILE_KEYS,
+    effective,
+    profile_settings,
+)
+
+
+def profile_value(key: str, profile: str | None) -> str:
+    """The value of one of PROFILE_KEYS with this profile, if the configuration does not set it."""
+    return profile_settings(profile).get(key) or effective(key, None) or NOT_SET
+
+
+def effective_values(values: Mapping[str, str]) -> dict[str, str]:
+    """The values, with a value for each of PROFILE_KEYS."""
+    return {key: profile_value(key, values.get(PROFILE)) for key in PROFILE_KEYS} | dict(values)
+
+
+def effective_history(history: History) -> History:
+    """The history, with the values that each of PROFILE_KEYS really had."""
+    if not history:
+        return history
+    return {**history, **{key: _effective_times(history, key) for key in PROFILE_KEYS}}
+
+
+def _effective_times(history: History, key: str) -> dict[str, str]:
+    written = history.get(key) or {began(history): DEFAULT}
+    profiles = history.get(PROFILE, {})
+    times: dict[str, str] = {}
+    former = None
+    for time in sorted({*written, *profiles}):
+        if time < min(written):
+            continue  # the history no longer has the value of that time
+        value = _value_at(written, time)
+        if value == DEFAULT:
+            value = profile_value(key, _value_at(profiles, time))
+        if value != former:
+            times[time] = value
+        former = value
+    return times
+
+
+def _value_at(times: Mapping[str, str], time: str) -> str:
+    earlier = [start for start in times if start <= time]
+    return times[max(earlier)] if earlier else DEFAULT
