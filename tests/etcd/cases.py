@@ -6,7 +6,7 @@ from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.etcd.quantities import SIZES
 from etcd_cluster.etcd.settings import RevisionCompaction, Settings
 
-RELEASES = ("3.5.35", "3.6.16", "3.7.3")
+RELEASES = ("3.5.37", "3.6.18", "3.7.5")
 
 TYPICAL = (Settings(), Member(name="m1", address="192.0.2.11"))
 CUSTOMISED = (
