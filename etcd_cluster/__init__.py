@@ -6,7 +6,7 @@ if TYPE_CHECKING:
     from etcd_cluster.components.program import EtcdCluster
 
 __all__ = ["VERSION", "EtcdCluster"]
-VERSION = "0.2.0"
+VERSION = "0.3.0"
 
 
 def __getattr__(name: str) -> Any:  # noqa: ANN401  what a module can have
