@@ -1,4 +1,4 @@
-"""When the timer takes a defragmentation for worth it."""
+"""When the timer takes a defragmentation for worth it, and how the timer and the commands do one."""
 
 import json
 import subprocess
@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.etcd.cases import RELEASES
+from tests.operations.directory import Place
 from tests.operations.ssh.real_member import running
 
 RULE = Path(__file__).parents[2] / "etcd/defrag/members.awk"
@@ -35,3 +36,23 @@ def test_every_minor_version_reports_what_the_rule_needs(version, tmp_path):
         _, role, worth, size, used = judged(member.etcdctl("endpoint", "status", "--write-out=json"))
     assert (role, worth) == ("leader", "no")
     assert 0 < int(used) <= int(size)
+
+
+def defragment(place, sync):
+    place.upload("current/bin/etcdctl", f'#!/bin/bash\necho "${{@: -1}}" >>{place.root}/log\n')
+    (place.bin / "sync").write_text(f"#!/bin/bash\n{sync}\n")
+    for program in (place.root / "current/bin/etcdctl", place.bin / "sync"):
+        program.chmod(0o755)
+    return place.run("defrag", "defragment", MAINTENANCE=f"{place.root}/lock", ENDPOINT="", USED="1", SECONDS_EACH="9")
+
+
+def test_the_directory_of_the_new_database_is_synced_after_a_defragmentation(tmp_path):
+    place = Place(tmp_path)
+    assert defragment(place, f'echo "sync $*" >>{place.root}/log').returncode == 0
+    assert (place.root / "log").read_text().splitlines() == ["defrag", f"sync {place.root}/data/member/snap"]
+
+
+def test_a_defragmentation_that_does_not_reach_the_disk_is_no_success(tmp_path):
+    done = defragment(Place(tmp_path), "echo 'Input/output error' >&2; exit 1")
+    assert done.returncode == 66
+    assert done.stderr.startswith("the new database may not be on the disk yet: Input/output error. Check the disk")
