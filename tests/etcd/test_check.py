@@ -39,7 +39,7 @@ def saved(root: Path, tmp_path: Path, snapshot: bytes) -> None:
 
 
 def check(root: Path, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
-    environment = {"PATH": "/usr/bin:/bin", "ETCD_ROOT": str(root)}
+    environment = {"PATH": f"{root}/path:/usr/bin:/bin", "ETCD_ROOT": str(root)}
     return subprocess.run([CHECK / name, *arguments], env=environment, capture_output=True, text=True)
 
 
@@ -80,3 +80,22 @@ def test_a_second_compact_is_harmless_but_any_other_error_is_reported(root: Path
         done = check(root, "compact")
         assert done.returncode == code
         assert done.stderr == (f"{answer}\ncompact: the database was not compacted\n" if code else "")
+
+
+def test_snapshot_does_not_write_through_a_link_beside_its_file(root: Path) -> None:
+    other = root / "other"
+    other.write_text("of another program")
+    (root / "s.db.part").symlink_to(other)
+    etcdctl(root, 'echo data >"${@: -1}.part"; exit 1')  # as etcdctl, which renames this file at the end
+    check(root, "snapshot", f"{root}/s.db")
+    assert other.read_text() == "of another program"
+
+
+def test_defrag_syncs_the_directory_of_the_new_database(root: Path) -> None:
+    (root / "data/member/snap").mkdir(parents=True)
+    (root / "path").mkdir()
+    (root / "path/sync").write_text(f'#!/bin/bash\necho "sync $*" >>{root}/log\n')
+    (root / "path/sync").chmod(0o755)
+    etcdctl(root, f'[[ "$*" != *defrag ]] || echo defrag >>{root}/log')
+    assert check(root, "defrag").returncode == 0
+    assert (root / "log").read_text().splitlines() == ["defrag", f"sync {root}/data/member/snap"]

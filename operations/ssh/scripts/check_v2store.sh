@@ -10,9 +10,10 @@ checker="/proc/$(systemctl show -p MainPID --value etcd.service)/cwd/bin/etcdutl
 links="$ROOT/data/left-v2-check" # a name that preflight and uninstall know
 rm -rf "$links"
 trap 'rm -rf "$links"' EXIT
-mkdir -p "$links/member/"{wal,snap}
-ln -t "$links/member/wal" "$ROOT"/data/member/wal/*.wal
-find "$ROOT/data/member/snap" -name '*.snap' -exec ln -t "$links/member/snap" {} +
+enter_new_directory "$links"
+mkdir -p member/{wal,snap}
+ln -t member/wal "$ROOT"/data/member/wal/*.wal
+find "$ROOT/data/member/snap" -name '*.snap' -exec ln -t member/snap {} +
 
 # etcdutl holds the whole log in memory, but the member beside it is more important. With GOGC=100, the default, it needs
 # nearly twice as much.
@@ -22,7 +23,7 @@ code=0
 output=$(
   echo 1000 >/proc/self/oom_score_adj
   exec nice -n 19 systemd-run --scope --quiet -p "MemoryMax=${memory}M" -p MemorySwapMax=0 \
-    "$checker" check v2store --data-dir "$links" 2>&1
+    "$checker" check v2store --data-dir . 2>&1
 ) || code=$?
 last=${output##*$'\n'}
 case "$code $last" in

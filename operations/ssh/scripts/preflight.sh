@@ -96,14 +96,17 @@ directory() {
 # Writes as etcd writes its log: small synchronous writes, one at a time, into a file that already has its full size.
 measure() { # DIRECTORY
   local scratch
-  rm -f "$1"/.preflight.* # from a preflight that was killed
-  scratch=$(mktemp "$1/.preflight.XXXXXX")
-  fallocate -l 262144 "$scratch" 2>/dev/null || true
-  # After two seconds no more writes begin. With --foreground the last one still ends, and it may be the slowest.
-  printf 'seek=%s\n' {0..99} |
-    LC_ALL=C timeout --foreground 2 xargs -n 1 dd if=/dev/zero of="$scratch" bs=2300 count=1 conv=notrunc oflag=dsync 2>&1 |
-    sed -n 's/^2300 .*copied, \([^ ]*\) s.*/write \1/p' || true
-  rm -f "$scratch"
+  rm -rf "$1"/.preflight.* # from a preflight that was killed
+  scratch=$(mktemp -u "$1/.preflight.XXXXXX")
+  (
+    enter_new_directory "$scratch" 2>/dev/null
+    fallocate -l 262144 log 2>/dev/null
+    # After two seconds no more writes begin. With --foreground the last one still ends, and it may be the slowest.
+    printf 'seek=%s\n' {0..99} |
+      LC_ALL=C timeout --foreground 2 xargs -n 1 dd if=/dev/zero of=log bs=2300 count=1 conv=notrunc oflag=dsync 2>&1 |
+      sed -n 's/^2300 .*copied, \([^ ]*\) s.*/write \1/p'
+  ) || true # another fact shows a full disk
+  rm -rf "$scratch"
 }
 
 # Prints one fact on each line: a word, then its value.
