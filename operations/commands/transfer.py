@@ -38,7 +38,7 @@ async def snapshot(name: str, desired: Desired, seen: Observation, hosts: Hosts)
         }
         save = Script("snapshot", values, parts=("checksum",))
     else:
-        save = Script("rescue_snapshot", {"NAME": name, "SECONDS_EACH": str(int(limit))})
+        save = Script("rescue_snapshot", {"NAME": name, "SECONDS_EACH": str(int(limit))}, parts=("sandbox",))
     file = (await hosts.run(name, save, limit)).strip()
     sent = {"FILE": file, "PART": str(PART), "SILENCE": str(SILENCE)}
     session = await hosts.open_session(name, Script("send_snapshot", sent))

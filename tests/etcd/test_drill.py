@@ -1,74 +1,13 @@
 """The drill, with stand-ins for restic, systemd and etcd."""
 
 import json
-import subprocess
 from datetime import timedelta
 from pathlib import Path
 
 import pytest
 
-from tests.etcd.backup_host import SCRIPTS, Host, stored, time
-
-RESTIC = """#!/bin/bash
-cd "${0%/*}/store"
-echo "$*" >>calls
-case " $* " in
-  *" dump "*"/etcd.db ") cat etcd.db && { [[ ! -e broken ]] || { cat broken >&2; exit 1; }; } ;;
-  *" dump "*) cat "$(basename "${@: -1}")" ;;
-  *" snapshots "*) cat snapshots ;;
-  *" backup "*) cat >drill.json ;;
-esac
-"""
-SANDBOX = """#!/bin/bash
-cd "${0%/*}/.."
-while [[ "$1" != bash ]]; do echo "$1" >>options; shift; done
-export INTERFACES=$PWD/interfaces PATH=$PWD/current/bin:$PATH
-cd scratch
-code=0
-timeout 20 bash SCRIPTS/drill-inside "${@:3}" || code=$?
-echo "Finished with result: success" >&2
-exit "$code"
-"""
-ETCDCTL = """#!/bin/bash
-case "$*" in
-  *hashkv*--rev=60*) echo '[{"HashKV":{"header":{"revision":70},"hash":12,"compact_revision":5,"hash_revision":60}}]' ;;
-  *count-only*--rev=60*) echo '"Count" : 3' ;;
-esac
-"""
-LOOPBACK = "Inter-|   Receive\n face |bytes\n    lo:       0       0\n"
-RECORD = {"cluster": "prod", "revision": 60, "hashkv": 12, "compact_revision": 5, "count": 3}
-
-
-class Drilled(Host):
-    """A host with one backup in the store."""
-
-    def __init__(self, path: Path) -> None:
-        super().__init__(path)
-        (path / "path/sleep").unlink()
-        (path / "scratch").mkdir()
-        (path / "interfaces").write_text(LOOPBACK)
-        self.program(path / "backup/restic", RESTIC)
-        self.program(path / "path/systemd-run", SANDBOX.replace("SCRIPTS", str(SCRIPTS)))
-        self.program(path / "path/systemctl", '#!/bin/bash\necho "$*" >>"${0%/*}/systemctl.log"\n')
-        self.program(self.bin / "etcd", "#!/bin/bash\nexec /usr/bin/sleep 60\n")
-        self.program(self.bin / "etcdctl", ETCDCTL)
-        self.program(self.bin / "etcdutl", "#!/bin/bash\n")
-        self.backup()
-        (self.store / "etcd.db").write_text("snapshot")
-        self.record()
-
-    def backup(self, **values: object) -> None:
-        backup = stored(1, timedelta(hours=1))
-        self.has(backup | {"tags": [*(f"{name}={value}" for name, value in values.items()), *backup["tags"]]})
-
-    def record(self, **values: int) -> None:
-        (self.store / "record.json").write_text(json.dumps(RECORD | values))
-
-    def drill(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        variables = {"PATH": f"{self.root}/path:/usr/bin:/bin", "ETCD_ROOT": str(self.root)}
-        variables |= {"ETCD_MAINTENANCE_LOCK": f"{self.root}/lock", "ETCD_HELD": f"{self.root}/held"}
-        variables["ETCD_DRILL_SCRATCH"] = f"{self.root}/scratch"
-        return subprocess.run([SCRIPTS / "drill", *arguments], env=variables, capture_output=True, text=True)
+from tests.etcd.backup_host import SCRIPTS, stored, time
+from tests.etcd.drill_host import ETCDCTL, Drilled
 
 
 @pytest.fixture
@@ -92,21 +31,40 @@ def test_a_restored_backup_with_the_recorded_data_passes(host: Drilled) -> None:
     result = json.loads(done.stdout)
     assert result == host.state()["drill"]
     assert (result["id"], result["ended"], result["reason"]) == ("00000001", "passed", "")
-    assert (host.root / "path/systemctl.log").read_text() == 2 * "stop etcd-drill-sandbox\n", (
-        "a sandbox that a killed drill left ends first"
-    )
+
+
+def test_a_sandbox_that_a_killed_drill_left_is_removed_and_no_drill_leaves_one(host: Drilled) -> None:
+    left = host.root / "etcd-drill-sandbox"
+    (left / "files").mkdir(parents=True)
+    assert host.drill().returncode == 0
+    assert (host.root / "path/systemctl.log").read_text().count("stop etcd-drill-sandbox.service\n") == 2
+    assert not left.exists()
 
 
 def test_the_sandbox_has_no_network_and_of_the_member_only_its_programs(host: Drilled) -> None:
     host.drill()
     options = (host.root / "options").read_text()
     assert "--property=PrivateNetwork=yes\n" in options
-    assert "--property=PrivateTmp=yes\n--property=WorkingDirectory=/var/tmp\n" in options, "systemd removes the data"
+    assert "--property=PrivateTmp=yes\n" in options
+    assert "--property=WorkingDirectory=/var/tmp\n" in options, "systemd removes the data"
     assert f"--property=TemporaryFileSystem={host.root}:ro\n" in options
     assert [line.split("=")[2] for line in options.splitlines() if "Bind" in line] == [
         f"{host.bin}:{host.root}/bin",
-        f"{SCRIPTS}/drill-inside:{host.root}/drill-inside",
+        f"{host.root}/etcd-drill-sandbox/files",
     ]
+
+
+def test_the_sandbox_needs_no_bus_and_gets_no_descriptor(host: Drilled) -> None:
+    assert host.drill().returncode == 0
+    options = (host.root / "options").read_text().splitlines()
+    assert [one for one in options if not one.startswith("--property=")] == ["--quiet", "--unit=etcd-drill-sandbox"]
+    assert not [one for one in options if one.startswith("--property=Standard")]
+
+
+def test_no_other_user_can_reach_the_backup_on_its_way_into_the_sandbox(host: Drilled) -> None:
+    host.program(host.bin / "etcdutl", f"#!/bin/bash\nstat -c %a {host.root}/etcd-drill-sandbox >mode\n")
+    host.drill()
+    assert (host.root / "scratch/mode").read_text() == "700\n"
 
 
 FAILURES = {
@@ -139,9 +97,9 @@ def test_a_backup_of_a_later_version_fails(host: Drilled) -> None:
 
 
 def test_nothing_is_restored_if_the_sandbox_has_a_network(host: Drilled) -> None:
-    (host.root / "interfaces").write_text(LOOPBACK + "  eth0:       0       0\n")
+    (host.bin / "readlink").unlink()
     host.program(host.bin / "etcdutl", "#!/bin/bash\ntouch restored\n")
-    failed(host, "the sandbox has a network (lo eth0), because this host cannot create network namespaces")
+    failed(host, "the sandbox did not work: this host cannot create network namespaces")
     assert not list(host.root.glob("scratch/restored"))
 
 
@@ -150,17 +108,20 @@ def test_nothing_is_restored_if_the_sandbox_has_a_network(host: Drilled) -> None
     [
         ("oom-kill", "the drill needs more than half of the memory that is available on this host"),
         ("timeout", "the drill did not end within 50 minutes"),
-        ("success", "the sandbox did not work: "),  # of a unit that was stopped
+        ("exit-code", "the sandbox did not work: 'journalctl -u etcd-drill-sandbox' on the host prints the reason"),
     ],
 )
 def test_a_drill_without_a_verdict_fails(host: Drilled, ended: str, reason: str) -> None:
-    host.program(host.root / "path/systemd-run", f"#!/bin/bash\ncat >/dev/null\necho 'Finished with result: {ended}'\n")
+    host.program(host.root / "path/systemd-run", "#!/bin/bash\nexit 1\n")
+    (host.root / "path/systemctl.result").write_text(ended)
     failed(host, reason)
 
 
 def test_a_backup_that_the_store_delivers_only_in_part_fails_with_the_error_of_restic(host: Drilled) -> None:
     (host.store / "broken").write_text("Fatal: ciphertext verification failed\n")
     failed(host, "the backup cannot be read from the store: ciphertext verification failed")
+    assert f"run '{host.root}/backup/bin/repair' on this host" in host.state()["drill"]["reason"]
+    assert all("--no-cache" in call for call in host.calls("dump")), "the cache would hide files that the store lost"
 
 
 def test_a_drill_needs_free_space(host: Drilled) -> None:
@@ -178,6 +139,33 @@ def test_one_member_does_the_drill_of_a_week(host: Drilled, age: timedelta | Non
     assert len(host.calls("backup")) == drills
     assert host.drill("due").returncode == 0
     assert len(host.calls("backup")) == drills, "the first drill is in the store"
+
+
+def test_a_host_reports_the_drill_of_another_host_which_may_be_replaced(host: Drilled) -> None:
+    passed = {"time": time(timedelta(days=2)), "ended": "passed", "reason": "", "id": "00000001"}
+    (host.store / "drill.json").write_text(json.dumps(passed))
+    (host.root / "backup/drill.json").write_text(json.dumps({"time": time(timedelta(days=3)), "ended": "failed"}))
+    assert host.drill("due").returncode == 0
+    assert host.state()["drill"] == passed
+
+
+def test_a_host_whose_drill_failed_after_the_last_good_one_tries_again(host: Drilled) -> None:
+    (host.store / "drill.json").write_text(json.dumps({"time": time(timedelta(days=2)), "ended": "passed"}))
+    (host.root / "backup/drill.json").write_text(json.dumps({"time": time(timedelta(days=1)), "ended": "failed"}))
+    assert json.loads(host.drill("due").stdout)["ended"] == "passed"
+
+
+def test_the_timer_reports_no_failure_before_the_first_backup_but_the_command_does(host: Drilled) -> None:
+    host.has()
+    assert host.drill("due").returncode == 0
+    assert host.state()["drill"] is None
+    failed(host, "the backup store has no backup of prod yet")
+
+
+def test_the_timer_has_no_delay_that_begins_again_at_each_boot() -> None:
+    lines = (SCRIPTS / "etcd-drill.timer").read_text().partition("[Timer]")[2].partition("[Install]")[0].splitlines()
+    settings = [line for line in lines if line and not line.startswith("#")]
+    assert settings == ["OnCalendar=*-*-* @DRILL_TIME@ UTC", "Persistent=yes"]
 
 
 def test_a_drill_of_another_backup_does_not_count_for_the_week(host: Drilled) -> None:

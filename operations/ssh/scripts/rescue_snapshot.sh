@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Saves a snapshot of a member that does not answer, and prints its path. Starts a copy of the data as a cluster of one
 # member, in a sandbox without network: the last writes of the former cluster can be missing. The data of the member do
-# not change, and its etcd stops only while they are copied. Needs NAME of the member and SECONDS_EACH.
+# not change, and its etcd stops only while they are copied. Needs NAME of the member, SECONDS_EACH and sandbox.sh.
 copy="$REAL/data/rescue"
 file="$ROOT/snapshots/rescued.db"
 sandbox=etcd-rescue-sandbox
@@ -9,7 +9,7 @@ stopped=""
 
 clean() {
   [[ ! "$stopped" ]] || systemctl start --no-block etcd.service
-  systemctl stop "$sandbox.service" 2>/dev/null || true
+  remove_sandbox "$sandbox"
   rm -rf "$copy" "$file.new"
 }
 
@@ -25,8 +25,9 @@ copy_data() {
     stopped=yes
     systemctl stop etcd.service
   fi
-  install -d -m 0700 --owner="$(stat -c %u "$ROOT/data/member")" "$copy"
-  cp -a --reflink=auto "$ROOT/data/member" "$copy"
+  enter_new_directory "$copy"
+  cp -a --reflink=auto "$ROOT/data/member" .
+  chown --reference=member .
   [[ ! "$stopped" ]] || systemctl start --no-block etcd.service
   stopped=""
 }
@@ -35,11 +36,6 @@ copy_data() {
 start_copy() { # RELEASE NAME DATA: starts etcd until it has applied its whole log. Prints the reason if that fails
   local client=http://127.0.0.1:12379 peer=http://127.0.0.1:12380 answer
   unset "${!ETCD_@}" "${!ETCDCTL_@}" {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
-  # systemd ignores PrivateNetwork= if it cannot create a network namespace.
-  if [[ "$(sed -nE 's/^ *([^ :|]+):.*/\1/p' /proc/self/net/dev)" != lo ]]; then
-    echo "the sandbox has a network"
-    exit 1
-  fi
   "$1/etcd" --name "$2" --data-dir "$3" --force-new-cluster --unsafe-no-fsync --listen-client-urls "$client" \
     --advertise-client-urls "$client" --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
     --initial-cluster "$2=$peer" >"$3/log" 2>&1 &
@@ -56,25 +52,24 @@ start_copy() { # RELEASE NAME DATA: starts etcd until it has applied its whole l
 }
 
 run_copy() {
-  local property options=() why
-  for property in User=etcd UMask=0077 PrivateNetwork=yes PrivateTmp=yes PrivateDevices=yes ProtectHome=yes \
-    ProtectSystem=strict "ReadWritePaths=$copy" "InaccessiblePaths=$REAL/data/member" NoNewPrivileges=yes \
-    CapabilityBoundingSet= "RuntimeMaxSec=$SECONDS_EACH" TimeoutStopSec=10; do
-    options+=(--property="$property")
-  done
-  why=$(systemd-run --quiet --wait --collect --pipe --unit="$sandbox" "${options[@]}" \
-    bash -c "$(declare -f start_copy); start_copy \"\$@\"" copy "$REAL/current/bin" "$NAME" "$copy" 2>&1) ||
-    stop_with 66 "etcd did not start with a copy of the data of $NAME: ${why:-it did not end within $SECONDS_EACH s}. \
-Use another member or a backup"
+  local why code=0
+  why=$(run_sandbox "$sandbox" "$SECONDS_EACH" "$(declare -f start_copy); start_copy \"\$@\"" User=etcd \
+    "ReadWritePaths=$copy" "InaccessiblePaths=$REAL/data/member" -- "$REAL/current/bin" "$NAME" "$copy") || code=$?
+  ((code)) || return 0
+  ((code != SANDBOX_TIMEOUT)) || why="it did not end within $SECONDS_EACH s"
+  ((code != SANDBOX_OUT_OF_MEMORY)) || why="this host has too little memory"
+  stop_with 66 "etcd did not start with a copy of the data of $NAME: $why. Use another member or a backup"
 }
 
 save() {
   # The database of a member that was stopped is a snapshot without its last 32 bytes, the checksum. `etcdctl snapshot
   # save` would need a user if the cluster has authentication.
   local sum
-  mv -T "$copy/member/snap/db" "$file.new"
-  "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null 2>&1 ||
+  mv -T member/snap/db "$file.new"
+  # The user etcd could have left a link, and root would change the file that it leads to.
+  if [[ -L "$file.new" ]] || ! "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null 2>&1; then
     stop_with 66 "the data of $NAME are damaged. Use another member or a backup"
+  fi
   sum=$(sha256_of "$file.new")
   # shellcheck disable=SC2001  # two characters at a time
   printf %b "$(sed 's/../\\x&/g' <<<"$sum")" >>"$file.new"

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.etcd.cases import RELEASES
+from tests.etcd.drill_host import NEW_NETWORK
 from tests.etcd.test_start import release
 from tests.operations.directory import Place
 from tests.operations.ssh.real_member import PEER_URL, running
@@ -21,9 +22,9 @@ case "$*" in
   "stop etcd.service" | "start --no-block etcd.service") echo "$1" >>"$0.log" ;;
 esac
 """
-SYSTEMD_RUN = """#!/bin/bash
+SYSTEMD_RUN = f"""#!/bin/bash
 while [[ "$1" != bash ]]; do shift; done
-exec unshare --net bash -c 'ip link set lo up && exec "$@"' sandbox "$@"
+exec {NEW_NETWORK} "$@"
 """
 
 
@@ -40,7 +41,7 @@ def rescue(place: Place, version: str = "", state: str = "inactive") -> subproce
     if version:
         (place.root / "current").mkdir()
         (place.root / "current/bin").symlink_to(release(version))
-    return place.run("rescue_snapshot", NAME="m1", SECONDS_EACH="60")
+    return place.run("rescue_snapshot", "sandbox", NAME="m1", SECONDS_EACH="60")
 
 
 def contents(folder: Path) -> dict[str, str]:
@@ -134,3 +135,15 @@ def test_a_member_that_may_serve_clients_is_not_stopped(place: Place) -> None:
         "etcd on m1 runs and may still serve clients, so it is not stopped. If it hangs, run "
     )
     assert not asked(place)
+
+
+def test_root_changes_no_file_to_which_the_sandbox_leaves_a_link(place: Place, tmp_path: Path) -> None:
+    for file in ("data/member/wal/0.wal", "data/member/snap/db", "current/bin/etcdutl"):
+        place.upload(file, "#!/bin/bash\n")
+    (place.root / "current/bin/etcdutl").chmod(0o755)
+    other = tmp_path / "other"
+    other.write_text("of another program")
+    program(place, "unshare", "#!/bin/bash\n")
+    program(place, "systemd-run", f"#!/bin/bash\nln -sf {other} {place.root}/data/rescue/member/snap/db\n")
+    assert rescue(place).stderr.startswith("the data of m1 are damaged")
+    assert other.read_text() == "of another program"

@@ -1,0 +1,1 @@
+../../../etcd/backup/sandbox.sh
