@@ -150,6 +150,18 @@ groups:
           description: >-
             The newest backup is {{ $value | humanizeDuration }} old, which is more than twice the interval.
           runbook: docs/alerts.md#etcdbackuplate
+      - alert: EtcdBackupStoreProblem
+        expr: >-
+          max by (cluster) (etcdcluster_backup_problem) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backup store of {{ $labels.cluster }} has a problem"
+          description: >-
+            The last backup is in the store, but the store is damaged, or old backups were not removed. 'status' prints
+            the reason.
+          runbook: docs/alerts.md#etcdbackupstoreproblem
       - alert: EtcdDrillFailed
         expr: >-
           max by (cluster) (etcdcluster_drill_timestamp_seconds{result="failed"}) > max by (cluster)
@@ -163,6 +175,18 @@ groups:
           description: >-
             The last drill could not restore a backup, or it was more than three weeks ago.
           runbook: docs/alerts.md#etcddrillfailed
+      - alert: EtcdDrillNeverRan
+        expr: >-
+          time() - min by (cluster) (etcdcluster_backup_configured_timestamp_seconds) > 3 * 86400 unless on (cluster)
+          etcdcluster_drill_timestamp_seconds
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No backup of {{ $labels.cluster }} was ever tested"
+          description: >-
+            Backups have been configured for {{ $value | humanizeDuration }}, but no host reports a drill.
+          runbook: docs/alerts.md#etcddrillneverran
       - alert: EtcdCertificateExpiresVerySoon
         expr: >-
           min by (cluster, member, certificate) (etcdcluster_certificate_not_after_timestamp_seconds) - time() < 7 *

@@ -23,6 +23,7 @@ ROUND_TRIP = 'etcd_network_peer_round_trip_time_seconds_bucket{{job="etcd",clust
 HANDLED = 'grpc_server_handled_total{{job="etcd",cluster="c",instance="m1",grpc_type="{}",grpc_code="{}"}}'
 CERTIFICATE = "etcdcluster_certificate_not_after_timestamp_seconds"
 DRILL = 'etcdcluster_drill_timestamp_seconds{{cluster="c",member="{}",result="{}"}}'
+CONFIGURED = 'etcdcluster_backup_configured_timestamp_seconds{{cluster="c",member="{}"}}'
 BACKUP = {"etcdcluster_backup_interval_seconds": "1000x60"}
 Series = dict[str, str]
 
@@ -80,6 +81,17 @@ CASES: dict[str, tuple[list[Series], list[Series]]] = {  # alert -> it fires, it
     "EtcdBackupLate": (
         [BACKUP | one("etcdcluster_backup_timestamp_seconds", NOW - 2601)],
         [BACKUP | one("etcdcluster_backup_timestamp_seconds", NOW - 2000)],
+    ),
+    "EtcdBackupStoreProblem": ([one("etcdcluster_backup_problem", 1)], [one("etcdcluster_backup_problem", 0)]),
+    "EtcdDrillNeverRan": (
+        [
+            one(CONFIGURED.format("m1"), -3 * DAY) | one(CONFIGURED.format("m2"), 0),  # m2 is a new host
+            one(CONFIGURED.format("m1"), -3 * DAY) | one('etcdcluster_drill_timestamp_seconds{cluster="other"}', 9),
+        ],
+        [
+            one(CONFIGURED.format("m1"), NOW - 3 * DAY),
+            one(CONFIGURED.format("m1"), -9 * DAY) | drills(m2_passed=9, m2_failed=0),
+        ],
     ),
     "EtcdDrillFailed": (
         [drills(m1_passed=9, m1_failed=0, m2_passed=0, m2_failed=10), drills(m1_passed=-21 * DAY)],

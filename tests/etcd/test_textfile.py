@@ -1,5 +1,6 @@
 """The metrics for node_exporter: the script that writes them, and the one that installs it, run on a directory."""
 
+import json
 import os
 import subprocess
 from datetime import UTC, datetime
@@ -44,9 +45,12 @@ class Host:
         (self.path / name).write_text(f"#!/bin/bash\n{script}\n")
         (self.path / name).chmod(0o755)
 
-    def run(self, *command: object) -> None:
+    def attempt(self, *command: object) -> subprocess.CompletedProcess[str]:
         environment = {"PATH": f"{self.path}/bin:/usr/bin:/bin", "ETCD_ROOT": str(self.root)}
-        done = subprocess.run([*map(str, command)], capture_output=True, text=True, env=environment)
+        return subprocess.run([*map(str, command)], capture_output=True, text=True, env=environment)
+
+    def run(self, *command: object) -> None:
+        done = self.attempt(*command)
         assert (done.returncode, done.stderr) == (0, "")
 
     def install(self, **configuration: object) -> None:
@@ -98,6 +102,58 @@ def test_the_times_of_backups_and_drills_are_reported(host: Host) -> None:
     assert metrics[f"etcdcluster_backup_interval_seconds{{{M1}}}"] == 21600
     drill = f"etcdcluster_drill_timestamp_seconds{{{M1},result="
     assert (metrics[f'{drill}"failed"}}'], metrics[f'{drill}"passed"}}']) == (14400, 0)
+
+
+def test_a_later_run_does_not_postpone_the_alert_about_a_drill_that_never_ran(host: Host) -> None:
+    (host.root / "backup/settings").write_text("EVERY=21600\n")
+    (host.root / "backup/since").touch()
+    os.utime(host.root / "backup/since", (5000, 5000))
+    metrics = host.metrics()
+    assert metrics[f"etcdcluster_backup_configured_timestamp_seconds{{{M1}}}"] == 5000
+    assert not [name for name in metrics if "drill" in name]
+
+
+@pytest.mark.parametrize(("reason", "problem"), [("", 0), ("the backup store was damaged", 1)])
+def test_a_problem_of_the_store_is_reported_although_backups_succeed(host: Host, reason: str, problem: int) -> None:
+    (host.root / "backup/settings").write_text("EVERY=21600\n")
+    result = {"time": "1970-01-01T03:00:00Z", "ended": "done", "reason": reason, "newest": None}
+    (host.root / "backup/backup.json").write_text(json.dumps(result))
+    assert host.metrics()[f"etcdcluster_backup_problem{{{M1}}}"] == problem
+
+
+@pytest.mark.parametrize("name", ["etcd-cluster.prom", "etcd-cluster.prom.new"])
+def test_a_link_in_the_place_of_the_file_is_not_followed(host: Host, name: str) -> None:
+    other = host.path / "other"
+    other.write_text("secret")
+    other.chmod(0o600)
+    (host.exporter / name).symlink_to(other)
+    assert host.metrics()
+    assert (other.read_text(), other.stat().st_mode & 0o777) == ("secret", 0o600)
+
+
+def test_a_link_that_appears_while_the_metrics_are_gathered_is_not_followed(host: Host) -> None:
+    other = host.path / "other"
+    other.write_text("secret")
+    other.chmod(0o600)
+    host.program("etcd/current/bin/etcdctl", f"ln -sf {other} {host.exporter}/etcd-cluster.prom.new")
+    host.attempt(host.root / "textfile/write")
+    assert (other.read_text(), other.stat().st_mode & 0o777) == ("secret", 0o600)
+
+
+def test_the_directory_may_be_a_link_of_its_owner(host: Host) -> None:
+    host.exporter.symlink_to(host.exporter.rename(host.path / "elsewhere"))
+    assert host.metrics()
+
+
+@pytest.mark.engine
+def test_nothing_is_written_if_another_user_has_replaced_the_directory_by_a_link(host: Host) -> None:
+    elsewhere = host.exporter.rename(host.path / "elsewhere")
+    host.exporter.symlink_to(elsewhere)
+    os.lchown(host.exporter, 65534, 65534)
+    done = host.attempt(host.root / "textfile/write")
+    assert done.returncode == 1
+    assert f"{host.exporter} is a link of another user than root" in done.stderr
+    assert not list(elsewhere.iterdir())
 
 
 def test_a_host_without_node_exporter_writes_nothing(host: Host) -> None:
