@@ -22,6 +22,6 @@ class Limits(Strict):
     whole: Seconds = Field(default=3600.0, description="Time after which a change starts no further step.")
     quiet: Seconds = Field(
         default=600.0,
-        description="Time for which one member must refuse no client before all members drop the former certificate "
-        "authorities.",
+        description="Time for which the first member must refuse no client before all members drop the former "
+        "certificate authorities. For each further member it is at most 150 s.",
     )

@@ -28,6 +28,7 @@ class Cluster(Component):
     joining: pulumi.Output[list[str]]  # members that join in this run, or leave and join again
     waiting: pulumi.Output[list[str]]
     refused: pulumi.Output[list[str] | None]  # clients of the former authority; None if this run did not look for them
+    accepted: pulumi.Output[list[str] | None]  # clients that connected without the former authority; None likewise
     applied: pulumi.Output[bool]  # False if the rollout was left out of this run, for example by --target
 
     def __init__(
@@ -140,6 +141,7 @@ class Cluster(Component):
         self.cluster_id = output.apply(lambda known: str(known["cluster_id"]))
         self.waiting = output.apply(lambda known: _waiting(name, known.get("waiting", [])))
         self.refused = output.apply(lambda known: known.get("refused"))
+        self.accepted = output.apply(lambda known: known.get("accepted"))
 
 
 def _without_renewal(cluster: dict[str, Any]) -> dict[str, Any]:

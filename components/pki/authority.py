@@ -6,7 +6,7 @@ import pulumi
 import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.pki.certificates import HOURS_PER_DAY, KeyPair, key_pair, private_key
+from etcd_cluster.components.pki.certificates import HOURS_PER_DAY, KeyPair, key_name, key_pair, private_key
 from etcd_cluster.components.pki.company import Signature, expiry
 from etcd_cluster.config.certificates import LeafLifetime
 from etcd_cluster.operations.state.authorities import Plane
@@ -37,7 +37,7 @@ class Authority(Component):
         """`signed` returns the certificate from a company's authority for this request. Otherwise it is self-signed."""
         super().__init__("pki", name, opts)
         self._name, self._common_name = name, common_name
-        self._key = private_key(name, self.child())
+        self._key = private_key(key_name(name), self.child())
         if signed:
             text = self.request.apply(signed)
             self.issuer = KeyPair(certificate=text, key=self._key.private_key_pem, not_after=text.apply(expiry))

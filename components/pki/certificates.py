@@ -21,9 +21,14 @@ class KeyPair:
     not_after: pulumi.Output[str]
 
 
+def key_name(owner: str, generation: int = 1) -> str:
+    """The name of the resource with a key. Generation 1 has the name of the first release."""
+    return f"{owner}-key" if generation == 1 else f"{owner}-key-g{generation}"
+
+
 def private_key(name: str, opts: pulumi.ResourceOptions) -> tls.PrivateKey:
     """A key on the curve P-256, because Go refuses P-224, the default of the plugin."""
-    return tls.PrivateKey(f"{name}-key", algorithm="ECDSA", ecdsa_curve="P256", opts=opts)
+    return tls.PrivateKey(name, algorithm="ECDSA", ecdsa_curve="P256", opts=opts)
 
 
 def key_pair(key: tls.PrivateKey, certificate: tls.SelfSignedCert | tls.LocallySignedCert) -> KeyPair:
@@ -53,6 +58,7 @@ class Issuer:
 
     signs: KeyPair
     generation: int  # of the authority that signs
+    has_signed: bool  # this generation has signed the certificates of the last completed phase too
     trusted: pulumi.Output[str]
     chain: pulumi.Output[str] | None = None  # shows clients of the former authority that it has signed this one
 
@@ -117,7 +123,12 @@ class Leaf(Component):
     ) -> None:
         super().__init__("pki", name, opts)
         key_hooks, certificate_hooks = renewal_hooks(renewed)
-        key = private_key(name, self.child(hooks=key_hooks, replacement_trigger=issuer.generation))
+        # CRITICAL: only another name is sure to give another key. Pulumi ignores a trigger that it has not recorded
+        # before, and version 0.1.0 recorded none. Version 0.2.0 used the first name for the keys of all generations.
+        keeps_key = issuer.has_signed and issuer.generation > 1
+        aliases = [pulumi.Alias(name=key_name(name))] if keeps_key else None
+        options = self.child(hooks=key_hooks, aliases=aliases, replacement_trigger=issuer.generation)
+        key = private_key(key_name(name, issuer.generation), options)
         request = tls.CertRequest(
             f"{name}-request",
             private_key_pem=key.private_key_pem,

@@ -8,7 +8,7 @@ import pulumi
 
 from etcd_cluster.components import client_files, outputs
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.pki import company
+from etcd_cluster.components.pki import company, kept_keys
 from etcd_cluster.components.pki.authority import Authority, authority_name
 from etcd_cluster.components.pki.certificates import (
     CLIENT_ONLY,
@@ -21,7 +21,7 @@ from etcd_cluster.components.pki.certificates import (
 )
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.state.authorities import PLANES, Plane, Renewal
+from etcd_cluster.operations.state.authorities import PLANES, Phases, Plane, Renewal
 
 
 class Pki(Component):
@@ -32,9 +32,12 @@ class Pki(Component):
     clients: dict[str, KeyPair]
     not_after: dict[str, pulumi.Output[str]]  # of authorities and clients; during a renewal also its `phase`
 
-    def __init__(self, spec: ClusterSpec, renewal: Renewal, *, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(self, spec: ClusterSpec, phases: Phases, *, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__("pki", f"{spec.name}-pki", opts)
-        self._spec, self.renewal = spec, renewal
+        renewal = self.renewal = phases.now
+        self._spec = spec
+        self._completed = phases.completed
+        kept = kept_keys.warn_of_kept_keys(spec.name, renewal)
         authorities = {plane: {n: self._authority(plane, n) for n in renewal.generations} for plane in PLANES}
         self.issuers = Issuers(**{plane: self._issuer(plane, authorities[plane]) for plane in PLANES})
         # If all clients get files of another authority, one text about all of them is printed instead.
@@ -62,7 +65,8 @@ class Pki(Component):
             self.not_after["phase"] = pulumi.Output.from_input(str(renewal))
         self._request_certificates()
         # This is in the state before any member changes, so the next run knows what an interrupted one has begun.
-        self.register_outputs({} if renewal.phase == "done" else {"renewal": renewal.model_dump(mode="json")})
+        begun = {} if renewal.phase == "done" else {"renewal": renewal.model_dump(mode="json")}
+        self.register_outputs(begun | ({kept_keys.OUTPUT: kept} if kept else {}))
 
     def _request_certificates(self) -> None:
         """Before a renewal begins, a company's authority signs the certificates of the next generation."""
@@ -101,6 +105,7 @@ class Pki(Component):
         return Issuer(
             signs=signs.issuer,
             generation=trust.signs,
+            has_signed=self._completed.trust(plane).signs == trust.signs,
             trusted=pulumi.Output.all(*trusted).apply(bundle),
             chain=signs.signed_by(former[0].issuer, certificates.leaf) if chained else None,
         )

@@ -10,11 +10,12 @@ from etcd_cluster.components import client_files, outputs, stack_state
 from etcd_cluster.components.cluster.cluster import Cluster
 from etcd_cluster.components.pki import company
 from etcd_cluster.components.pki.authority import authority_name
+from etcd_cluster.components.pki.recorded import PKI, outputs_by_urn, signed_by
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.environments.history import OUTPUT as HISTORY
 from etcd_cluster.operations.plan.authorities import described, following, unless_cancelled
-from etcd_cluster.operations.state.authorities import PLANES, Renewal
+from etcd_cluster.operations.state.authorities import PLANES, Phases, Renewal
 
 OUTPUT = "authorities"
 KEY = "certificates.authority.generation"
@@ -22,17 +23,20 @@ LEFT = (
     "remove certificates.authority.revoke_former after this run. Otherwise, the next replacement of the authorities "
     "refuses all clients until they have their new files"
 )
-CERTIFICATE = "tls:index/locallySignedCert:LocallySignedCert"
-PKI = "etcd:pki:Pki"
 
 
-def phase(spec: ClusterSpec, last: Mapping[str, Any]) -> Renewal:
+def phase(spec: ClusterSpec, last: Mapping[str, Any]) -> Phases:
     """The phase of this run, after the outputs of the last one; RunError if the generation is refused."""
+    return Phases(completed=completed(last), now=_next_phase(spec, last))
+
+
+def _next_phase(spec: ClusterSpec, last: Mapping[str, Any]) -> Renewal:
     authority, folder = spec.certificates.authority, spec.certificates.authority.company_folder
     if not (last.get("cluster_id") or last.get(HISTORY)):
         return Renewal(generation=authority.generation)  # a new cluster
     before = _last_phase(spec, last)
-    now = following(before, authority.generation, revoked=authority.revoke_former == "now")
+    revoked = authority.revoke_former == "now"
+    now = following(before, authority.generation, revoked=revoked, new_clients=_must_check_again(spec, before))
     if isinstance(now, str):
         raise pulumi.RunError(f"{KEY}: {authority.generation} {now}")
     continued = folder or now.generation == before.generation  # otherwise the cluster's own authorities replace them
@@ -47,7 +51,7 @@ def phase(spec: ClusterSpec, last: Mapping[str, Any]) -> Renewal:
         pulumi.log.info(words)
     if authority.revoke_former and now.phase == "done":
         pulumi.log.warn(LEFT)
-    if now.phase in {"sign", "check"} or now.revoked:
+    if now.phase == "sign" or now.revoked:
         files = client_files.ROOT / pulumi.get_stack()
         pulumi.log.warn(outputs.new_files(files, spec.kubernetes_client, now.generation))
     return now
@@ -65,24 +69,32 @@ def _last_phase(spec: ClusterSpec, last: Mapping[str, Any]) -> Renewal:
         return known
     if spec.certificates.authority.generation < known.generation:
         return known.model_copy(update={"phase": "sign"}) if _has_signed(spec, known.generation) else known
-    for outputs_of_pki in _recorded_outputs(PKI):
+    for outputs_of_pki in outputs_by_urn(stack_state.recorded_resources(), PKI).values():
         return unless_cancelled(known, Renewal.model_validate(outputs_of_pki.get("renewal") or {}))
     return known
 
 
-def _recorded_outputs(kind: str) -> list[dict[str, Any]]:
-    """The outputs of all resources of this type in the state of the stack."""
-    return [one["outputs"] for one in stack_state.recorded_resources().values() if one["type"] == kind]
-
-
 def _has_signed(spec: ClusterSpec, generation: int) -> bool:
     """Whether an interrupted run has signed certificates, which may be on hosts already."""
-    from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
+    resources = stack_state.recorded_resources()
+    return any(signed_by(resources, authority_name(spec.name, plane, generation)) for plane in PLANES)
 
-    certificates = [one["certPem"].encode() for one in _recorded_outputs(CERTIFICATE)]
-    issuers = {x509.load_pem_x509_certificate(one).issuer for one in certificates}
-    names = {str(name.value) for issuer in issuers for name in issuer}
-    return not names.isdisjoint(authority_name(spec.name, plane, generation) for plane in PLANES)
+
+def _must_check_again(spec: ClusterSpec, last: Renewal) -> bool:
+    """Whether the check that has passed says too little about the clients of today. Prints why."""
+    if last.phase != "check" or last.refused or spec.certificates.authority.revoke_former:
+        return False
+    if last.accepted is None:
+        reason = "an earlier version of this program made the last check, at only one member"
+    elif pulumi.runtime.is_dry_run() and not spec.probe:
+        reason = ""
+    else:
+        from etcd_cluster.components.pki.connected import reason_to_check_again  # noqa: PLC0415  slow to import
+
+        reason = reason_to_check_again(last.accepted)
+    if reason:
+        pulumi.log.info(f"this run repeats the phase 'check', because {reason}")
+    return bool(reason)
 
 
 def recorded(last: Renewal, now: Renewal, result: Mapping[str, Any]) -> Renewal:
@@ -90,7 +102,8 @@ def recorded(last: Renewal, now: Renewal, result: Mapping[str, Any]) -> Renewal:
     refused = result["refused"]
     if not result["applied"] or result["waiting"] or (now.phase == "check" and refused is None):
         return last
-    return now.model_copy(update={"refused": tuple(refused or ())})
+    accepted = None if result["accepted"] is None else tuple(result["accepted"])
+    return now.model_copy(update={"refused": tuple(refused or ()), "accepted": accepted})
 
 
 def record(last: Mapping[str, Any], now: Renewal, cluster: Cluster) -> None:
@@ -98,5 +111,7 @@ def record(last: Mapping[str, Any], now: Renewal, cluster: Cluster) -> None:
     before = completed(last)
     if now == before == Renewal():
         return
-    result = pulumi.Output.all(applied=cluster.applied, waiting=cluster.waiting, refused=cluster.refused)
+    result = pulumi.Output.all(
+        applied=cluster.applied, waiting=cluster.waiting, refused=cluster.refused, accepted=cluster.accepted
+    )
     pulumi.export(OUTPUT, result.apply(lambda known: recorded(before, now, known).model_dump(mode="json")))

@@ -1,95 +1,201 @@
 """Finds clients that still need the former certificate authority, before all members drop it.
 
-One member runs without it for some time. Its journal names each client that it refuses. After that, the plan finds that
-the revision of this member is not the desired one, and brings it back. So the next run repairs one that was killed.
+One member after the other runs without it for some time. Its journal names the clients that it refuses, and its
+connections those that it accepts. After that, the plan finds that the revision of this member is not the desired one,
+and brings it back. So the next run repairs one that was killed.
 """
 
+import asyncio
 import json
+from collections.abc import AsyncIterator
+from contextlib import suppress
 
 from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.apply.reconcile import follow
-from etcd_cluster.operations.commands.diagnostics import warn
-from etcd_cluster.operations.commands.rejections import SINCE_START, read, rejected_by, rejections
-from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.apply.step import act
+from etcd_cluster.operations.commands.diagnostics import inform, warn
+from etcd_cluster.operations.commands.rejections import clients_folder, rejected_by
+from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
+from etcd_cluster.operations.observe.clients import LASTING, connections, lasting_clients
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.former_clients import (
+    Refused,
+    Trial,
+    accepted_clients,
+    failure,
+    needs_trial,
+    obstacles,
+    refusals,
+    success,
+)
 from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.rollout import new_leader
+from etcd_cluster.operations.plan.steps import MoveLeader
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired, Revision
+from etcd_cluster.operations.state.rejections import Rejection, client_name, parse_rejections
 
-POLL = 5.0  # seconds between two looks at the journal
-EVERY = 60.0  # seconds between two progress lines
-MORE = 10.0  # seconds after the first refused client, in which others may come
+WHOLE_JOURNAL = Script("rejected", {"WHOLE": "yes"})
+# All in seconds. A client that knows only the member on trial has no etcd while it is refused, so MORE and CHAIN are
+# short.
+FURTHER = 150.0  # the most for each member after the first. A client of gRPC waits up to 144 s for its next attempt
+MORE = 5.0  # after the first refused client, in which others may come
+CHAIN = 30.0  # in which a client that has rejected the member can show its own certificate
+JOURNAL = 10.0  # until the journal must have a line
+EVERY = 60.0  # between two progress lines
 
 
 async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> str:
-    """The result of `converge`. In the phase `check`, `refused` has the clients that need the former authority."""
+    """The result of `converge`. In the phase `check`, it also has the lists `refused` and `accepted` of Renewal."""
     known, renewal = json.loads(result), desired.renewal
     if renewal is None or renewal.phase != "check" or known["waiting"]:
         return result
-    interrupts = Interrupts(hosts, desired.limits.whole + renewal.quiet)
-    with interrupts.handled():
-        refused = await _refused(desired, renewal.quiet, hosts, interrupts)
-    await follow(plan, desired, hosts)
-    interrupts.between_steps()
-    former, new = renewal.generation - 1, renewal.generation
+    trials = await _try_members(desired, renewal.quiet, hosts)
+    refused = obstacles(trials, renewal.generation)
+    accepted = sorted(accepted_clients(trials))
     if refused:
-        warn(
-            f"all members of {desired.cluster} keep the authorities of generation {former}, because these clients "
-            f"need them: {'; '.join(refused)}. Give these clients their new files, then run 'pulumi up' again"
-        )
+        warn(failure(desired.cluster, renewal.generation, refused, clients_folder(desired)))
     else:
-        say(
-            f"no client needs generation {former}: the next 'pulumi up' makes all members trust only generation {new}. "
-            "Before that, check the files of clients that do not know all members, because this search can miss them"
-        )
-    return json.dumps(known | {"refused": refused}, sort_keys=True)
+        inform(success(renewal.generation, accepted))
+    return json.dumps(known | {"refused": refused, "accepted": accepted}, sort_keys=True)
 
 
-async def _refused(desired: Desired, quiet: float, hosts: Hosts, interrupts: Interrupts) -> list[str]:
-    """The clients that one member refuses while it runs without the former authority."""
-    before = set(await rejections(desired, hosts, SINCE_START))
-    host = min((await observe(desired, hosts)).hosts, key=lambda one: (one.leads, one.name))
-    say(f"restart {host.name} without the former authority, then wait {quiet:.0f} s for clients that it refuses")
-    try:
-        await hosts.run(host.name, _without_former(desired.target(host.name).revision))
-        await wait_healthy(desired, hosts, "step")
-        refused = await _watch(host.name, before, quiet, desired, hosts, interrupts)
-        await wait_healthy(desired, hosts, "step")  # a member that was down would have refused no client
-        # Only this read must not fail: the journal still has everything since the start.
-        refused |= read(await hosts.run(host.name, SINCE_START, desired.limits.observe)) - before
-    except OperationError:
+async def _try_members(desired: Desired, quiet: float, hosts: Hosts) -> list[Trial]:
+    """Runs one member after the other without the former authority, the leader last."""
+    seen = await observe(desired, hosts)
+    names = [host.name for host in sorted(seen.hosts, key=lambda one: (one.leads, one.name))]
+    names += sorted(seen.why_unreachable)  # their trial fails: a check without them must not pass
+    interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))
+    known = await _refused_before(names, desired, hosts)
+    trials: list[Trial] = []
+    for name in names:
+        trial = Trial(member=name, expected=await lasting_clients(name, desired, hosts), known=known)
+        if not needs_trial(trial.expected, trials):
+            continue
+        seconds = min(quiet, FURTHER) if trials else quiet
+        try:
+            with interrupts.handled():
+                await _try_member(trial, seconds, desired, hosts, interrupts)
+        except OperationError:
+            await follow(plan, desired, hosts)
+            raise
         await follow(plan, desired, hosts)
-        raise
-    return sorted(refused)
+        interrupts.between_steps()
+        trials.append(trial)
+    return trials
 
 
-async def _watch(
-    name: str, before: set[str], quiet: float, desired: Desired, hosts: Hosts, interrupts: Interrupts
-) -> set[str]:
-    """The clients that this member refuses, without those in `before`.
+async def _refused_before(names: list[str], desired: Desired, hosts: Hosts) -> set[Refused]:
+    journals = await asyncio.gather(*(rejected_by(name, desired, hosts) for name in names))
+    return {refused for name, journal in zip(names, journals, strict=True) for refused in refusals(name, journal)}
 
-    One address can have several clients, for example behind a load balancer. So the reason has to be the same too.
-    """
-    reported, end, found = hosts.clock(), hosts.clock() + quiet, set[str]()
+
+async def _try_member(trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts) -> None:
+    """Restarts the member without the former authority, and writes what it reports into `trial`."""
+    name = trial.member
+    await _move_leadership(name, desired, hosts)
+    say(f"restart {name} without the former authority, then wait {seconds:.0f} s for clients that it refuses")
+    await hosts.run(name, _trial_script("drop_former", desired.target(name).revision))
+    await wait_healthy(desired, hosts, "step")
+    await _test_journal(trial, desired, hosts)
+    if not trial.has_journal:
+        return
+    await _watch(trial, seconds, desired, hosts, interrupts)
+    if trial.refused():
+        await _find_new_certificates(trial, desired, hosts, interrupts)
+        return
+    await wait_healthy(desired, hosts, "step")  # a member that was down would have refused no client
+    await _test_journal(trial, desired, hosts)
+
+
+async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
+    """Waits until all members are healthy, so that one can restart, and makes sure that this one is not the leader."""
+    seen = await wait_healthy(desired, hosts, "step", stable_seconds=0)
+    successor = new_leader(seen, name, set())
+    if seen[name].leads and successor:
+        step = MoveLeader(members=(name, successor))
+        say(str(step))
+        await act(step, seen, desired, hosts)
+
+
+async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:
+    """Makes the member reject a connection, and reads its journal until that line is there. No read may fail."""
+    earlier = set(trial.rejections)
+    handshake = Script("fail_handshake", {"PORT": str(desired.client_port)})
+    await hosts.run(trial.member, handshake, desired.limits.observe)
+    end = hosts.clock() + JOURNAL
     while True:
-        new = await rejected_by(name, SINCE_START, desired, hosts) - before
-        if new and not found:
-            end = min(end, hosts.clock() + MORE)
-        found |= new
-        left = end - hosts.clock()
-        if left <= 0 or interrupts.requested:
-            return found
-        if hosts.clock() - reported > EVERY:
-            say(f"waiting: {name} has refused no client yet, {left:.0f} s left")
-            reported = hosts.clock()
-        await hosts.sleep(min(POLL, left))
+        is_late = hosts.clock() >= end
+        trial.rejections |= await _read_journal(trial.member, desired, hosts)
+        trial.has_journal = any(rejection.is_own_test for rejection in trial.rejections - earlier)
+        if trial.has_journal or is_late:
+            return
+        await hosts.sleep(1)
 
 
-def _without_former(revision: Revision) -> Script:
-    """Starts the member with a copy of its credentials that only this phase uses."""
+async def _watch(trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts) -> None:
+    """Collects accepted and refused clients for this time, or until shortly after the first refused one."""
+    reported = hosts.clock()
+    end = reported + seconds
+    async for lasting in _looks(trial, desired, hosts, interrupts):
+        trial.accepted |= {client_name(source, trial.member) for source in lasting}
+        now = hosts.clock()
+        if trial.refused():
+            end = min(end, now + MORE)
+        if now >= end:
+            return
+        if now - reported > EVERY:
+            say(f"waiting: {trial.member} has refused no client yet, {end - now:.0f} s left")
+            reported = now
+
+
+async def _find_new_certificates(trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts) -> None:
+    """Finds the clients that lack only a restart: API servers read a new certificate at once, but not a new ca.crt.
+
+    Such a client rejects the member before it shows its own certificate. With the chain it gets that far.
+    """
+    name = trial.member
+    if not _undecided(trial):
+        return
+    earlier = await connections(name, desired, hosts)
+    await hosts.run(name, _trial_script("serve_chain", desired.target(name).revision))
+    end = hosts.clock() + CHAIN
+    async for lasting in _looks(trial, desired, hosts, interrupts):
+        trial.with_certificate |= {client_name(source, name) for source in lasting - earlier}
+        if not _undecided(trial) or hosts.clock() >= end:
+            return
+
+
+def _undecided(trial: Trial) -> set[str]:
+    """The clients that have rejected the member, and have not shown their own certificate."""
+    refused = trial.refused()
+    return {client for client in refused if all(one.is_distrust for one in refused[client])} - trial.with_certificate
+
+
+async def _looks(trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts) -> AsyncIterator[set[str]]:
+    """Reads the journal into `trial` until an interrupt. Yields the connections that the look before had too."""
+    before: set[str] = set()
+    is_first = True
+    while not interrupts.requested:
+        now: set[str] = set()
+        with suppress(UnreachableError, ScriptError):  # the journal keeps its lines for the next look
+            trial.rejections |= await _read_journal(trial.member, desired, hosts)
+            now = await connections(trial.member, desired, hosts)
+        if not is_first:
+            yield before & now
+        before, is_first = now, False
+        await hosts.sleep(LASTING)
+
+
+async def _read_journal(name: str, desired: Desired, hosts: Hosts) -> set[Rejection]:
+    return parse_rejections(await hosts.run(name, WHOLE_JOURNAL, desired.limits.observe))
+
+
+def _trial_script(name: str, revision: Revision) -> Script:
+    """A script for the copy of this revision that only this phase uses."""
     names = {"credentials": f"{revision.credentials}-new", "restart": f"{revision.restart}-new"}
     values = revision.model_copy(update=names).variables
-    return Script("drop_former", {"FORMER": revision.credentials, **values}, parts=("revision",))
+    return Script(name, {"FORMER": revision.credentials, **values}, parts=("revision",))

@@ -7,8 +7,11 @@ process that was started with the trust bundles of this phase.
 from etcd_cluster.operations.state.authorities import Phase, Renewal
 
 
-def following(last: Renewal, generation: int, *, revoked: bool) -> Renewal | str:
-    """The phase after the last one that was completed, or why this generation is refused."""
+def following(last: Renewal, generation: int, *, revoked: bool, new_clients: bool = False) -> Renewal | str:
+    """The phase after the last one that was completed, or why this generation is refused.
+
+    `new_clients`: clients may be connected that the last phase `check` did not accept.
+    """
     if last.phase == "done" and generation == last.generation + 1:
         return Renewal(generation=generation, phase="trust", revoked=revoked, attempt=last.attempt)
     if last.phase == "trust" and generation == last.generation - 1:
@@ -19,7 +22,7 @@ def following(last: Renewal, generation: int, *, revoked: bool) -> Renewal | str
     phase: Phase = "done"
     if last.phase == "trust":
         phase = "sign"
-    elif not revoked and (last.phase == "sign" or last.refused):
+    elif not revoked and last.phase != "done" and (new_clients or not last.has_passed_check):
         phase = "check"
     return Renewal(
         generation=generation,
@@ -61,8 +64,8 @@ def described(last: Renewal, now: Renewal, quiet: str) -> str:
         "trust": f"each member restarts once, and then trusts {former} and {new}",
         "sign": f"all members and clients get new keys, and certificates of {new}. No member restarts. Clients with "
         f"files of {former} can still connect",
-        "check": f"one member trusts only {new} for {quiet}, to find clients that still need {former}. It restarts "
-        f"before and after that. If it refuses a client, all members keep {former}",
+        "check": f"one member after the other trusts only {new}, the first one for {quiet}, to find clients that "
+        f"still use {former}. Each restarts before and after that. All members keep {former} in this run",
         "done": f"each member restarts once, and then trusts only {new}. Clients with files of {former} are refused",
     }
     if now.revoked:

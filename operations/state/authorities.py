@@ -1,5 +1,6 @@
 """Which certificate authorities sign and are trusted, while a new generation replaces the former one. Pure."""
 
+from dataclasses import dataclass
 from typing import Literal
 
 from pydantic import BaseModel, ConfigDict, Field
@@ -29,6 +30,9 @@ class Renewal(BaseModel):
     attempt: int = 0  # of the phase `check`, or `trust`: with another number, Pulumi runs it again
     quiet: float = 600  # seconds of the phase `check`
     refused: tuple[str, ...] = ()  # the clients that the phase `check` has found
+    # The clients that members accepted without the former authority. None if `check` did not compare them with the
+    # connected ones, as in version 0.2.0.
+    accepted: tuple[str, ...] | None = Field(default=None, exclude_if=lambda clients: clients is None)
     by_company: bool = Field(default=False, exclude_if=lambda known: not known)  # a company has signed this generation
 
     def trust(self, plane: Plane) -> Trust:
@@ -39,6 +43,11 @@ class Renewal(BaseModel):
         return Trust(signs=former if self.phase == "trust" else new, trusted=(former, new))
 
     @property
+    def has_passed_check(self) -> bool:
+        """Whether this is a phase `check` after which members may drop the former authority."""
+        return self.phase == "check" and not self.refused and self.accepted is not None
+
+    @property
     def generations(self) -> tuple[int, ...]:
         """All generations whose keys are needed."""
         return self.trust("peer").trusted
@@ -46,3 +55,11 @@ class Renewal(BaseModel):
     def __str__(self) -> str:
         """The generation and the phase."""
         return f"generation {self.generation}, phase '{self.phase}'"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Phases:
+    """The last phase that a stack has completed, and the phase of this run."""
+
+    completed: Renewal
+    now: Renewal

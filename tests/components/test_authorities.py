@@ -10,6 +10,7 @@ from cryptography import x509
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import bundle
 from etcd_cluster.components.pki.pki import due
+from etcd_cluster.components.pki.recorded import KEY
 from etcd_cluster.components.pki.renewal import recorded
 from etcd_cluster.operations.state.authorities import Renewal
 from tests.components.stacks import RELEASE, existing
@@ -17,7 +18,7 @@ from tests.forged import forged, stranger
 from tests.program import Program, run
 
 LEAF = "tls:index/locallySignedCert:LocallySignedCert"
-DONE = {"applied": True, "waiting": [], "refused": None}
+DONE = {"applied": True, "waiting": [], "refused": None, "accepted": None}
 
 
 def program(generation: int = 2, last: dict[str, Any] | None = None, **outputs: dict[str, Any]) -> Program:
@@ -46,7 +47,8 @@ def rollout(found: Program) -> dict[str, Any]:
         (None, "trust", {"g1", "g2"}),
         ({"generation": 2.0, "phase": "trust"}, "sign", {"g1", "g2"}),
         ({"generation": 2, "phase": "sign"}, "check", {"g1", "g2"}),
-        ({"generation": 2, "phase": "check", "attempt": 1, "refused": []}, "", {"g2"}),
+        ({"generation": 2, "phase": "check", "attempt": 1, "refused": []}, "check", {"g1", "g2"}),  # of version 0.2.0
+        ({"generation": 2, "phase": "check", "attempt": 1, "refused": [], "accepted": []}, "", {"g2"}),
         ({"generation": 2, "phase": "done"}, "", {"g2"}),
     ],
 )
@@ -65,6 +67,17 @@ def test_a_chain_to_the_former_authority_exists_only_while_clients_may_need_it()
         for phase in ("trust", "sign", "done")
     ]
     assert chains == [["c-client-authority-g2-chain"], ["c-client-authority-g2-chain"], []]
+
+
+@pytest.mark.parametrize(("last", "ending"), [(None, "-key"), ({"generation": 2, "phase": "trust"}, "-key-g2")])
+def test_keys_are_other_resources_as_soon_as_another_generation_signs(last: dict[str, Any] | None, ending: str) -> None:
+    owners = (
+        "c-client-admin",
+        "c-client-apiserver",
+        *(f"c-m1-credentials-{one}" for one in ("server", "peer", "tools")),
+    )
+    keys = {name for name, one in program(last=last).items() if one.type == KEY and one.parent in owners}
+    assert keys == {f"{owner}{ending}" for owner in owners}
 
 
 def test_a_new_cluster_begins_with_the_configured_generation() -> None:
@@ -115,6 +128,8 @@ def test_an_incomplete_phase_is_not_recorded(result: dict[str, Any]) -> None:
 def test_a_completed_phase_is_recorded_with_the_clients_that_it_found() -> None:
     now = Renewal(generation=2, phase="check", attempt=1)
     assert recorded(Renewal(), now, DONE | {"refused": ["192.0.2.9: x"]}).refused == ("192.0.2.9: x",)
+    assert recorded(Renewal(), now, DONE | {"refused": [], "accepted": []}).has_passed_check
+    assert not recorded(Renewal(), now, DONE | {"refused": []}).has_passed_check, "a rollout of version 0.2.0"
     assert recorded(Renewal(), Renewal(generation=2, phase="trust"), DONE).phase == "trust"
 
 

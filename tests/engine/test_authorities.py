@@ -1,5 +1,6 @@
 """Both authorities of a living cluster are replaced, while clients with files of either generation write."""
 
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ from tests.engine.conftest import Machines
 from tests.engine.members import processes, voters
 from tests.engine.stack import PROJECT, Stack, kill_up_at
 from tests.engine.writes import Client, writing
+from tests.released import checkout
 
 NAMES = ("m1", "m2", "m3")
 
@@ -37,54 +39,6 @@ def without_certificate_faults(*clients: Client) -> bool:
     return not [fault for client in clients for fault in client.faults if "certificate" in fault or "tls" in fault]
 
 
-@pytest.fixture(scope="module")
-def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    """One cluster for both tests."""
-    made = Stack("authorities", tmp_path_factory.mktemp("authorities"), machines.config("test"))
-    made.configure({"limits": {"quiet": "10s"}})
-    made.secret("ssh.private_key", machines.key)
-    made.up()
-    yield made
-    made.forget()
-
-
-def test_both_authorities_are_replaced_and_a_client_that_needs_the_former_one_is_named(
-    machines: Machines, stack: Stack
-) -> None:
-    stack.configure({"certificates": {"authority": {"generation": 2}}})
-    files = PROJECT / ".clients" / stack.name / "admin"
-    key = (files / "client.key").read_text()
-    with writing(stack, rate=5) as former:
-        assert "generation 2, phase 'trust'" in stack.up()
-        assert trusted(machines) == {("g1+g2", "g1+g2")}
-        before = processes(machines, *NAMES)
-        assert "generation 2, phase 'sign'" in stack.up()
-        assert processes(machines, *NAMES) == before
-        assert generation(x509.load_pem_x509_certificate((files / "client.crt").read_bytes()).issuer) == "g2"
-        assert (files / "client.key").read_text() != key
-        assert {"peer-authority", "peer-authority-g1", "phase"} <= stack.output("certificates").keys()
-        with writing(stack, rate=5) as current:
-            # m1 then refuses clients of generation 1 until the next run.
-            kill_up_at(stack, "without the former authority")
-            output = stack.up()
-            writer = machines.machines[0]["address"].rpartition(".")[0] + ".1"
-            assert f"these clients need them: {writer}" in output
-            assert trusted(machines) == {("g1+g2", "g1+g2")}
-            old = former.finish()
-            assert without_certificate_faults(old.everyone), old
-
-            assert "no client needs generation 1" in stack.up()
-            kill_up_at(stack, "restart m2", 2)  # the first time in the plan
-            assert "generation 2, phase 'done'" in stack.up()
-            new = current.finish()
-            assert without_certificate_faults(new.everyone, *new.pinned.values()), new
-    assert trusted(machines) == {("g2", "g2")}
-    assert authorities((files / "ca.crt").read_text()) == "g2"
-    assert voters(machines) == [*NAMES]
-    stack.pulumi("preview", "--expect-no-changes")
-    print(old, new)  # noqa: T201  the effect on clients
-
-
 def sign(folder: Path, request: Path) -> None:
     """Signs the request with the authority of a company, which is in `folder`."""
     key, root = folder / "root.key", folder / "root.crt"
@@ -93,7 +47,18 @@ def sign(folder: Path, request: Path) -> None:
         run("openssl", "req", "-x509", *options.split(), "-keyout", str(key), "-out", str(root))
     (folder / "ca.ext").write_text("basicConstraints=critical,CA:TRUE\n")
     signing = ["-CA", str(root), "-CAkey", str(key), "-CAcreateserial", "-extfile", str(folder / "ca.ext")]
-    run("openssl", "x509", "-req", "-in", str(request), *signing, "-out", str(request.with_suffix(".crt")))
+    run(
+        "openssl",
+        "x509",
+        "-req",
+        "-days",
+        "3650",
+        "-in",
+        str(request),
+        *signing,
+        "-out",
+        str(request.with_suffix(".crt")),
+    )
 
 
 def run(*command: str) -> int:
@@ -101,21 +66,131 @@ def run(*command: str) -> int:
     return subprocess.run(["./lab/run", *command], cwd=PROJECT, capture_output=True, timeout=60).returncode
 
 
-def test_a_stolen_key_is_useless_for_clients_after_one_run_and_a_company_can_sign_the_next_authorities(
+def member_keys(machines: Machines) -> set[str]:
+    """The checksums of all private keys that members use."""
+    return {word for name in NAMES for word in machines.run(name, "sha256sum /opt/etcd/ssl/*.key | cut -c-64").split()}
+
+
+def give_files(machines: Machines, host: str, files: Path) -> None:
+    """Copies the files of a client to this host."""
+    machines.run(host, "mkdir -p /root/client")
+    for file in files.iterdir():
+        machines.run(host, f"cat >/root/client/{file.name} <<'END'\n{file.read_text()}\nEND")
+
+
+def start_client(machines: Machines, host: str) -> None:
+    """Starts a client that knows only m3. Like an API server, it reads new certificates, but ca.crt only once."""
+    m3 = machines.machines[2]["address"]
+    files = "--cacert=/root/client/ca.crt --cert=/root/client/client.crt --key=/root/client/client.key"
+    machines.run(host, "cp /opt/etcd/current/bin/etcdctl /root/apiserver")
+    machines.run(host, f"systemd-run --unit=client /root/apiserver --endpoints=https://{m3}:2379 {files} watch a")
+
+
+def preview_with_client(machines: Machines, stack: Stack, files: Path) -> str:
+    """The diagnostics of a preview, while a client with these files runs on the host of m2."""
+    give_files(machines, "m2", files)
+    start_client(machines, "m2")
+    output = stack.pulumi("preview")
+    machines.run("m2", "systemctl stop client")
+    return diagnostics(output)
+
+
+def diagnostics(output: str) -> str:
+    """What Pulumi prints at the end of a run."""
+    return output.partition("\nDiagnostics:")[2].partition("\nOutputs:")[0]
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The program of the first release."""
+    return checkout(tmp_path_factory.mktemp("released"))
+
+
+@pytest.fixture(scope="module")
+def stack(machines: Machines, released: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
+    """One cluster for both tests, which the first release has created."""
+    made = Stack("authorities", tmp_path_factory.mktemp("authorities"), machines.config("test"))
+    made.secret("ssh.private_key", machines.key)
+    made.program = released
+    made.up()
+    made.program = PROJECT
+    yield made
+    made.forget()
+
+
+def test_stolen_keys_are_useless_for_clients_after_the_first_run_of_this_program(
+    machines: Machines, stack: Stack, released: Path
+) -> None:
+    folder = Path(".clients", stack.name, "admin")
+    stolen, stolen_keys = released / folder, member_keys(machines)
+    stack.configure({"certificates": {"authority": {"generation": 2, "revoke_former": "now"}}})
+    for phase, peers, kept in (("trust", "g1+g2", len(NAMES)), ("sign", "g1+g2", 0), ("done", "g2", 0)):
+        output = stack.up()
+        assert f"generation 2, phase '{phase}'" in output
+        assert "an earlier version of this program" not in output
+        assert (PROJECT / folder / "client.key").read_text() != (stolen / "client.key").read_text()
+        assert len(member_keys(machines) & stolen_keys) == kept, "only the peer keys wait for the second run"
+        assert trusted(machines) == {(peers, "g2")}
+        etcdctl = stack.output("etcdctl").split()
+        assert run(*etcdctl, "endpoint", "health") == 0
+        assert run(*(word.replace(str(folder), str(stolen)) for word in etcdctl), "endpoint", "health") != 0
+
+
+def test_a_company_signs_the_next_authorities_and_each_client_that_needs_the_former_one_is_named(
     machines: Machines, stack: Stack, tmp_path: Path
 ) -> None:
     files, company = PROJECT / ".clients" / stack.name / "admin", tmp_path / "requests"
-    copy = shutil.copytree(files, tmp_path / "former")
-    etcdctl = stack.output("etcdctl").split()
-    former = [word.replace(str(files.relative_to(PROJECT)), str(copy)) for word in etcdctl]
-    authority = {"generation": 3, "revoke_former": "now", "company_folder": str(company)}
-    stack.configure({"certificates": {"authority": authority}})
+    former_files, key = shutil.copytree(files, tmp_path / "former"), (files / "client.key").read_text()
+    m1, m2, _ = (machine["address"] for machine in machines.machines)
+    writer = m1.rpartition(".")[0] + ".1"
+    authority = {"generation": 3, "company_folder": str(company)}
+    stack.configure({"certificates": {"authority": authority}, "limits": {"quiet": "10s"}})
     assert "need certificates from your company" in stack.up()
     assert trusted(machines) == {("g2", "g2")}
     for request in company.glob("*.csr"):
         sign(tmp_path, request)
-    for phase, peers in {"trust": "g2+g3", "sign": "g2+g3", "done": "g3"}.items():
-        assert f"generation 3, phase '{phase}'" in stack.up()
-        assert trusted(machines) == {(peers, "g3")}
-        assert run(*etcdctl, "endpoint", "health") == 0
-        assert run(*former, "endpoint", "health") != 0
+    stack.configure({"settings": {"log_level": "error"}})
+    give_files(machines, "m1", files)
+    start_client(machines, "m1")
+
+    with writing(stack, rate=5) as former:
+        assert "generation 3, phase 'trust'" in stack.up()
+        assert trusted(machines) == {("g2+g3", "g2+g3")}
+        before = processes(machines, *NAMES)
+        assert "generation 3, phase 'sign'" in stack.up()
+        assert processes(machines, *NAMES) == before
+        assert generation(x509.load_pem_x509_certificate((files / "client.crt").read_bytes()).issuer) == "g3"
+        assert (files / "client.key").read_text() != key
+        assert {"peer-authority", "peer-authority-g2", "phase"} <= stack.output("certificates").keys()
+        give_files(machines, "m1", files)
+        with writing(stack, rate=5) as current:
+            # One member then refuses clients of generation 2 until the next run.
+            kill_up_at(stack, "without the former authority")
+            failed = diagnostics(stack.up())
+            assert "warning: the check failed" in failed
+            assert re.search(rf"{writer}, at m[12]: .*sends no certificate.*Give it its new files", failed), failed
+            assert f"{m1}, at m3: it has its new certificate, but does not trust generation 3 yet. Restart it" in failed
+            assert trusted(machines) == {("g2+g3", "g2+g3")}
+            old = former.finish()
+            assert without_certificate_faults(old.everyone), old
+
+            machines.run("m1", "systemctl restart client")
+            passed = diagnostics(stack.up())
+            assert "the check passed: no client needs generation 2" in passed
+            assert f"These clients connected: {writer}, {m1}." in passed
+            assert "warning" not in passed
+
+            late = preview_with_client(machines, stack, former_files)
+            assert f"repeats the phase 'check', because these clients have connected since the last check: {m2}" in late
+            assert "generation 3, phase 'check'" in late
+
+            kill_up_at(stack, "restart m2", 2)  # the first time in the plan
+            assert "generation 3, phase 'done'" in stack.up()
+            new = current.finish()
+            assert without_certificate_faults(new.everyone, *new.pinned.values()), new
+    assert trusted(machines) == {("g3", "g3")}
+    assert authorities((files / "ca.crt").read_text()) == "g3"
+    assert machines.run("m1", "grep log-level /opt/etcd/cfg/etcd.yml") == 'log-level: "error"\n'
+    assert voters(machines) == [*NAMES]
+    stack.pulumi("preview", "--expect-no-changes")
+    print(old, new)  # noqa: T201  the effect on clients

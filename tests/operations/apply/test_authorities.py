@@ -3,7 +3,9 @@
 import asyncio
 import json
 from contextlib import suppress
+from copy import deepcopy
 from dataclasses import dataclass
+from itertools import count
 
 import pytest
 
@@ -13,12 +15,13 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.plan.authorities import following, unless_cancelled
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.authorities import Renewal, Trust
+from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.machines import Machine
 from tests.operations.targets import desired, revision
 from tests.operations.world import KilledError, World, world
 
 FIRST = Renewal()
-CUTS = range(28)  # more than any phase has
+CUTS = range(28)  # more than a phase has that restarts each member once
 
 
 @dataclass
@@ -50,8 +53,15 @@ class Trusting(World):
     def _drop_former(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         self._switch_revision(name, machine, values | {"RESTARTED": "yes"})
 
-    def _rejected(self, *_: object) -> None:
+    def _connections(self, *_: object) -> None:
+        """No client is connected."""
+
+    _fail_handshake = _connections
+
+    def _rejected(self, *_: object) -> str:
         """No client is refused."""
+        handshakes = sum(script == "fail_handshake" for script, _ in self.done)
+        return json.dumps({"remote-addr": f"127.0.0.1:{handshakes}", "error": OWN_TEST})
 
 
 def rollout(place: Trusting, now: Renewal, cut: int | None = None) -> None:
@@ -61,7 +71,7 @@ def rollout(place: Trusting, now: Renewal, cut: int | None = None) -> None:
     bundle = "+".join(map(str, trust.trusted))
     wanted = revision(credentials=f"{trust.signs}-{bundle}").model_copy(update={"restart": bundle})
     place.wanted = desired(len(place.machines), wanted).model_copy(
-        update={"renewal": now.model_copy(update={"quiet": 9})}
+        update={"renewal": now.model_copy(update={"quiet": 1})}
     )
 
     async def run() -> str:
@@ -81,22 +91,33 @@ def cluster() -> Trusting:
 def phases(last: Renewal = FIRST) -> list[Renewal]:
     found = [last]
     while len(found) == 1 or found[-1].phase != "done":
-        found.append(following(found[-1], 2, revoked=False))  # type: ignore[arg-type]
+        passed = found[-1].model_copy(update={"accepted": ()})
+        found.append(following(passed, 2, revoked=False))  # type: ignore[arg-type]
     return found[1:]
 
 
 def test_every_phase_can_be_killed_anywhere_and_the_next_run_repeats_it() -> None:
-    killed, killed_at_last = 0, False
-    for cut in CUTS:
-        place = cluster()
-        for now in phases():
+    killed, place = 0, cluster()
+    for now in phases():
+        for cut in count():
+            copy = deepcopy(place)
             with suppress(KilledError):
-                rollout(place, now, cut)
-                continue
-            killed, killed_at_last = killed + 1, cut == CUTS[-1]
-            rollout(place, now)
+                rollout(copy, now, cut)
+                break
+            killed += 1
+            rollout(copy, now)
+        place = copy
     assert killed > 30
-    assert not killed_at_last, "a phase has more boundaries"
+
+
+def test_the_check_can_be_repeated_after_a_run_that_dropped_the_former_authority_was_killed_anywhere() -> None:
+    place, (trust, sign, check, done) = cluster(), phases()
+    for now in (trust, sign):
+        rollout(place, now)
+    for cut in CUTS[::3]:
+        with suppress(KilledError):
+            rollout(place, done, cut)
+        rollout(place, check)
 
 
 def test_a_renewal_can_be_cancelled_after_a_run_that_was_killed_anywhere() -> None:

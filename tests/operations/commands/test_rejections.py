@@ -2,12 +2,14 @@
 
 import asyncio
 import json
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
 from etcd_cluster.operations.commands import rejections
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.directory import Place
 from tests.operations.world import World, world
 
@@ -20,6 +22,7 @@ LOGGED = (  # by etcd 3.6.16; etcd 3.5 has the same words for both ports
     (CLIENT, "[2001:db8::8]:3", "remote error: tls: bad certificate"),
     ("rejected connection", "192.0.2.9:4", STRANGER),
     (CLIENT, "192.0.2.10:5", "tls: client didn't provide a certificate"),
+    (CLIENT, "127.0.0.1:5", OWN_TEST),
     (PEER, "192.0.2.11:6", "remote error: tls: bad certificate"),
     ("slow request", "192.0.2.12:7", 'x509: "rejected connection"'),
 )
@@ -43,18 +46,37 @@ def journal(place: Place, text: str) -> None:
 def test_clients_with_a_wrong_certificate_are_found_but_not_probes_and_members(tmp_path: Path) -> None:
     place = Place(tmp_path)
     journal(place, JOURNAL)
-    assert rejections.read(place.run("rejected").stdout) == FOUND
+    assert reported(place.run("rejected").stdout) == FOUND
     journal(place, "started\n")
     done = place.run("rejected")
     assert (done.returncode, done.stdout) == (0, "")
 
 
+def test_a_busy_client_hides_no_other(tmp_path: Path) -> None:
+    place = Place(tmp_path)
+    busy = JOURNAL.splitlines(keepends=True)[0]
+    journal(place, JOURNAL + "".join(busy.replace('.7:1"', f'.7:{port}"') for port in range(500)))
+    output = place.run("rejected").stdout
+    assert reported(output) == FOUND
+    assert output.count("192.0.2.7:") == 1
+
+
+def reported(output: str) -> set[str]:
+    """The clients that `status` names if the script prints this."""
+    before = world(1)
+    place = Rejecting(wanted=before.wanted, machines=before.machines, output=output)
+    return set(asyncio.run(rejections.rejections(place.wanted, place)))
+
+
+@dataclass
 class Rejecting(World):
     """Its members reject clients."""
 
+    output: str = "".join(JOURNAL.splitlines(keepends=True)[:4])
+
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:  # noqa: ARG002
         assert script.name == "rejected"
-        return "".join(JOURNAL.splitlines(keepends=True)[:4])
+        return self.output
 
 
 def test_a_run_warns_of_these_clients_before_it_changes_a_cluster(capsys: pytest.CaptureFixture[str]) -> None:

@@ -9,7 +9,8 @@ from etcd_cluster.operations.state.authorities import Plane, Renewal, Trust
 
 PLANES: tuple[Plane, ...] = ("peer", "client")
 FIRST, REFUSED = Renewal(), ("192.0.2.9: certificate signed by unknown authority",)
-RUNS = 12
+PASSED = {"accepted": ("192.0.2.8",)}
+RESULTS = (PASSED, PASSED | {"refused": REFUSED}, {})  # of a check; the last one is of version 0.2.0
 
 
 def states() -> list[tuple[Renewal, Renewal]]:
@@ -23,7 +24,7 @@ def states() -> list[tuple[Renewal, Renewal]]:
             if isinstance(now, str) or now.attempt > 2 or (last, now) in found:
                 continue
             found[last, now] = None
-            waiting += [now, now.model_copy(update={"refused": REFUSED})] if now.phase == "check" else [now]
+            waiting += [now.model_copy(update=result) for result in RESULTS] if now.phase == "check" else [now]
     return list(found)
 
 
@@ -58,6 +59,10 @@ def test_the_former_authority_is_dropped_only_after_a_search_that_found_no_clien
         if now.phase == "done" != last.phase:
             assert last.phase == "check"
             assert not last.refused
+            assert last.accepted is not None
+            assert following(last, last.generation, revoked=False, new_clients=True) == Renewal(
+                generation=last.generation, phase="check", attempt=last.attempt + 1
+            )
 
 
 def test_the_key_for_stolen_keys_also_ends_a_search_that_found_clients() -> None:
@@ -72,7 +77,8 @@ def test_runs_without_another_change_finish_the_renewal(revoked: bool) -> None:
         last = following(last, 2, revoked=revoked)
         assert isinstance(last, Renewal)
         phases.append(last.phase)
-    assert phases == ["trust", "sign", "done"] if revoked else ["trust", "sign", "check", "done"]
+        last = last.model_copy(update=PASSED)
+    assert phases == (["trust", "sign", "done"] if revoked else ["trust", "sign", "check", "done"])
     assert last.generations == (2,)
 
 

@@ -1,0 +1,38 @@
+"""Compares the clients that are connected now with those of the last phase `check`, which can be weeks old."""
+
+import asyncio
+from collections.abc import Collection
+from concurrent.futures import ThreadPoolExecutor
+
+from etcd_cluster.components import stack_state
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.observe.clients import lasting_clients
+from etcd_cluster.operations.ssh.connections import Connections
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.desired import Desired
+
+
+def reason_to_check_again(accepted: Collection[str]) -> str:
+    """Why the last check may not cover all clients; empty if it has accepted each one that is connected now."""
+    try:
+        desired = _last_desired()
+        with ThreadPoolExecutor(1) as thread:  # this thread has an event loop, which cannot wait for another one
+            clients = thread.submit(asyncio.run, _clients(desired)).result()
+    except OperationError as error:
+        return f"the clients that are connected now could not be listed: {error}"
+    new = sorted(clients - set(accepted))
+    return f"these clients have connected since the last check: {', '.join(new)}" if new else ""
+
+
+def _last_desired() -> Desired:
+    """The input of the last rollout. Unlike `pulumi stack export`, the engine can read it with a typed passphrase."""
+    for urn, resource in stack_state.recorded_resources().items():
+        if export.COMMAND in urn and urn.endswith("-rollout"):
+            return export.understood(resource["outputs"]["stdin"])
+    raise OperationError("the state of the stack has no rollout")
+
+
+async def _clients(desired: Desired) -> set[str]:
+    async with Connections(desired.members, desired.limits, patience=0) as hosts:
+        clients = await asyncio.gather(*(lasting_clients(target.name, desired, hosts) for target in desired.members))
+    return set().union(*clients)

@@ -1,0 +1,122 @@
+"""Judges the phase `check`, in which one member after the other runs without the former authority. Pure."""
+
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass, field
+
+from etcd_cluster.operations.state.rejections import Rejection, client_name
+
+Refused = tuple[str, str]  # a client, and the reason
+
+
+@dataclass(kw_only=True)
+class Trial:
+    """What one member has reported while it ran without the former authority."""
+
+    member: str
+    expected: set[str]  # clients that were connected to it before
+    known: set[Refused]  # what members have refused before, with both authorities
+    has_journal: bool = True  # its journal has shown each connection that this program made it reject
+    accepted: set[str] = field(default_factory=set)
+    rejections: set[Rejection] = field(default_factory=set)
+    with_certificate: set[str] = field(default_factory=set)  # refused, but accepted with the chain to the former one
+
+    def refused(self) -> dict[str, list[Rejection]]:
+        """The rejections that the former authority can have caused, by client.
+
+        A client that was refused before does not count. But if its address also had a connection, that address has
+        several clients, and the journal does not show which one is refused now.
+        """
+        found: dict[str, list[Rejection]] = {}
+        for rejection in sorted(self.rejections, key=lambda one: one.reason):
+            client = client_name(rejection.source, self.member)
+            may_hide_another = client in self.expected and rejection.is_about_authority
+            is_known = (client, rejection.reason) in self.known and not may_hide_another
+            if not (rejection.is_own_test or is_known):
+                found.setdefault(client, []).append(rejection)
+        return found
+
+
+def refusals(member: str, rejections: Iterable[Rejection]) -> set[Refused]:
+    """The clients and reasons in these rejections of a member."""
+    return {(client_name(rejection.source, member), rejection.reason) for rejection in rejections}
+
+
+def accepted_clients(trials: Iterable[Trial]) -> set[str]:
+    """The clients that have kept a connection to a member without the former authority."""
+    return {client for trial in trials for client in trial.accepted}
+
+
+def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
+    """Whether the member with these clients runs without the former authority too.
+
+    The check passes only after all members, because a client may know only one of them, and share its address with
+    others. After a failure, a member restarts only if that can name further clients.
+    """
+    if not all(trial.has_journal for trial in trials):
+        return False
+    refused = {client for trial in trials for client in trial.refused()}
+    return not refused or bool(set(connected) - refused - accepted_clients(trials))
+
+
+def obstacles(trials: Sequence[Trial], generation: int) -> list[str]:
+    """Why members must keep the former authority: a line for each client or member, with what to do."""
+    lines: dict[str, str] = {}
+    for trial in trials:
+        for client, rejections in trial.refused().items():
+            lines.setdefault(client, f"{client}, at {trial.member}: {_advice(client, rejections, trial, generation)}")
+    accepted = accepted_clients(trials)
+    for trial in trials:
+        if not trial.has_journal:
+            lines[trial.member] = _no_journal(trial.member)
+        elif not trial.refused():  # otherwise it ended before all clients could connect
+            for client in trial.expected - accepted:
+                lines.setdefault(client, _not_back(client, trial.member))
+    return sorted(lines.values())
+
+
+def _advice(client: str, rejections: Sequence[Rejection], trial: Trial, generation: int) -> str:
+    reasons = dict.fromkeys(rejection.reason for rejection in rejections)
+    if client in trial.with_certificate and all(rejection.is_distrust for rejection in rejections):
+        return (
+            f"it has its new certificate, but does not trust generation {generation} yet. Restart it, because a "
+            "client reads ca.crt only when it starts. If this line comes again, it lacks the new ca.crt"
+        )
+    advice = f"{'; '.join(reasons)}. Give it its new files, then restart it. If it has them, it lacks only the restart"
+    if all((client, reason) in trial.known for reason in reasons):
+        return f"{advice}. A client at this address was refused before the check too: repair or stop that client"
+    return advice
+
+
+def _not_back(client: str, member: str) -> str:
+    return (
+        f"{client}, at {member}: it was connected before the check, and did not connect again, so its files are not "
+        "known. Give it its new files, and restart it. If it connects only now and then, raise limits.quiet"
+    )
+
+
+def _no_journal(member: str) -> str:
+    return (
+        f"{member}: its journal does not show a connection that {member} has rejected for a test, so it would not "
+        "show clients either. Repair journald on its host, until 'journalctl -u etcd' prints new lines of etcd"
+    )
+
+
+def failure(cluster: str, generation: int, lines: Iterable[str], folder: str) -> str:
+    """The verdict if there are obstacles. `folder` has the files of the clients."""
+    listed = "".join(f"\n  {line}" for line in lines)
+    return (
+        f"the check failed, so all members of {cluster} keep the authorities of generation {generation - 1}:{listed}\n"
+        f"The new files are in {folder}. For API servers, the output kubeadm_external_etcd names their places. Then "
+        "run 'pulumi up', which repeats the check. If these clients may be locked out, or if you have checked their "
+        "files yourself, set certificates.authority.revoke_former to now: the next run then needs no check"
+    )
+
+
+def success(generation: int, accepted: Collection[str]) -> str:
+    """The verdict if there are no obstacles."""
+    clients = f"These clients connected: {', '.join(sorted(accepted))}" if accepted else "No client connected"
+    return (
+        f"the check passed: no client needs generation {generation - 1}. Each member ran without it, and refused no "
+        f"client. {clients}. The next 'pulumi up' makes all members trust only generation {generation}. If another "
+        "client is connected by then, it repeats the check instead"
+    )

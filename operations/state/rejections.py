@@ -1,0 +1,69 @@
+"""Connections that a member has rejected because of a certificate, as its journal reports them. Pure."""
+
+import json
+from contextlib import suppress
+from dataclasses import dataclass
+
+from etcd_cluster.etcd.members import LOOPBACK
+
+DISTRUST = "remote error: tls: "  # etcd's words if the client ended the handshake
+NO_CERTIFICATE = "didn't provide a certificate"
+OWN_TEST = f"{DISTRUST}access denied"  # the error that fail_handshake.sh causes
+
+
+@dataclass(frozen=True)
+class Rejection:
+    """One line of the journal."""
+
+    source: str  # address and port
+    error: str
+
+    @property
+    def address(self) -> str:
+        """The address of the client."""
+        return self.source.rpartition(":")[0]
+
+    @property
+    def is_own_test(self) -> bool:
+        """Whether this program has caused it, to test the journal."""
+        return self.address == LOOPBACK and self.error == OWN_TEST
+
+    @property
+    def is_distrust(self) -> bool:
+        """Whether the client has rejected the certificate of the member."""
+        return DISTRUST in self.error
+
+    @property
+    def is_anonymous(self) -> bool:
+        """Whether the client sent no certificate. Probes have none; Go clients leave out one of another authority."""
+        return NO_CERTIFICATE in self.error
+
+    @property
+    def is_about_authority(self) -> bool:
+        """Whether files of another authority can be the cause, and not for example a date."""
+        return self.is_distrust or self.is_anonymous or "unknown authority" in self.error
+
+    @property
+    def reason(self) -> str:
+        """The error for people. It is the same for each attempt of a client."""
+        if self.is_distrust:
+            return f"the client rejects the certificate of the member ({self.error.partition(DISTRUST)[2]})"
+        if self.is_anonymous:
+            return "the client sends no certificate that the member accepts"
+        return self.error.partition("x509: ")[2].partition(": current time ")[0]
+
+
+def parse_rejections(journal: str) -> set[Rejection]:
+    """Parses the output of rejected.sh."""
+    found = set()
+    for line in journal.splitlines():
+        with suppress(ValueError, KeyError, TypeError):
+            entry = json.loads(line)
+            found.add(Rejection(source=entry["remote-addr"], error=entry["error"]))
+    return found
+
+
+def client_name(source: str, member: str) -> str:
+    """The client that connects to this member from this address and port. Each host has its own 127.0.0.1."""
+    address = source.rpartition(":")[0]
+    return f"{address} on the host of {member}" if address == LOOPBACK else address
