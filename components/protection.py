@@ -6,16 +6,11 @@ from typing import Any
 import pulumi
 
 from etcd_cluster import VERSION
-from etcd_cluster.components import long_output, stack_state
+from etcd_cluster.components import long_output
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.operations.stack import version
 
 Resources = list[pulumi.Input[pulumi.Resource]]
-
-
-def last_outputs(stack: str) -> Mapping[str, Any]:
-    """The outputs of the last run of a stack; empty if there was none."""
-    return stack_state.last_outputs(stack)
 
 
 def record_version(outputs: Mapping[str, Any]) -> None:

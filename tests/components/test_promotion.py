@@ -66,6 +66,25 @@ def test_after_the_next_restore_only_a_new_restored_cluster_does_not_wait(writte
         run(CHANGED | {"restored_cluster": written}, recorded)
 
 
+def test_the_state_shows_a_setting_that_the_second_release_did_not_record(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))  # without pulumi, the engine gives the program its state
+    fast = CONFIG | {"profile": "kubernetes"}
+    slow = fast | {"settings": {"watch_progress_notify_interval": "10m"}}
+    runs = {"release": values(parse(fast))["release"], "profile": "kubernetes"}
+    history = {key: {"2026-12-01T08:00:00Z": value} for key, value in runs.items()}
+    for running, other in [(fast, slow), (slow, fast)]:
+        install = {"type": "command:remote:Command", "outputs": run(running)["c-m1-install"].inputs}
+        recorded = {
+            "pulumi:pulumi:readStackOutputs": {"outputs": {"cluster_id": "c1", "healthy_since": history}},
+            "pulumi:pulumi:readStackResourceOutputs": {"outputs": {"urn::c-m1-install": install}},
+        }
+        assert run(running, recorded)["c-rollout"]
+        with pytest.raises(AssertionError, match="has to wait for staging"):
+            run(other, recorded)
+
+
 @pytest.mark.parametrize("word", ["no", "False"])
 def test_an_override_that_is_switched_off_allows_nothing(word: str) -> None:
     switched_off = CHANGED | {"promotion": {"from": "staging", "override": word}}

@@ -125,6 +125,23 @@ def test_a_change_waits_unless_it_has_a_reason_or_goes_back(project: Project) ->
     assert "plan: restart m" in project.succeed(PREVIEW)
 
 
+def test_neither_the_profile_nor_restored_cluster_lets_a_change_pass(project: Project) -> None:
+    file = project.folder / "Pulumi.production.yaml"
+    project.succeed("pulumi config rm --path --stack production etcd-cluster:promotion.override")
+    written = file.read_text()
+    slow = f"{SET} production etcd-cluster:settings.watch_progress_notify_interval 10m"
+    project.succeed(f"{SET} production etcd-cluster:restored_cluster abcdef && {slow}")
+    refused = project.run(PREVIEW)
+    assert refused.code != 0
+    assert "settings.watch_progress_notify_interval: 5s -> 10m" in refused.text, "the hosts have another cluster"
+
+    file.write_text(written)
+    project.succeed(f"{SET} production etcd-cluster:restored_cluster abcdef && {UP} production")
+    project.succeed(f"{SET} production etcd-cluster:probe false && {slow}")
+    assert "has to wait for staging" in project.run(PREVIEW).text, "the key is left over from the last run"
+    file.write_text(written)
+
+
 def test_staging_allows_no_change_while_it_is_unhealthy(project: Project, machines: Machines) -> None:
     project.succeed(f"{SET} staging etcd-cluster:settings.max_wals 6")
     project.succeed(f"{UP} staging")
