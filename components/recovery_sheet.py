@@ -7,7 +7,7 @@ from pathlib import Path
 import pulumi
 
 from etcd_cluster.components import private_files
-from etcd_cluster.components.members.backup import repository
+from etcd_cluster.components.members.backup import former_repository, repository
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.invocation import COMMAND
@@ -58,9 +58,23 @@ def page(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> st
         repository=shlex.quote(repository(backup.store)),
         password=password,
         login=_login(backup),
-        options=" --cacert ca.crt" if backup.ca else "",
+        options=_options(backup),
+        former=_former_place(backup),
         snapshot=SNAPSHOT,
     )
+
+
+def _options(backup: BackupSpec) -> str:
+    authority = " --cacert ca.crt" if backup.ca else ""
+    return authority + "".join(f" -o {option}" for option in backup.s3_options)
+
+
+def _former_place(backup: BackupSpec) -> str:
+    if former := former_repository(backup.store):
+        return (
+            f"\nIf restic finds no repository, the backups are still at their former place: `-r {shlex.quote(former)}`."
+        )
+    return ""
 
 
 def _login(backup: BackupSpec) -> str:
@@ -68,6 +82,9 @@ def _login(backup: BackupSpec) -> str:
     if backup.store.startswith("s3:"):
         key, _, value = secret.partition(":")
         text = f"```\nexport AWS_ACCESS_KEY_ID={shlex.quote(key)} AWS_SECRET_ACCESS_KEY={shlex.quote(value)}\n```"
+        if backup.proxy:
+            proxy = shlex.quote(backup.proxy.get_secret_value())
+            text += f"\nIf this machine needs the proxy too:\n```\nexport HTTPS_PROXY={proxy} HTTP_PROXY={proxy}\n```"
         return f"{text}\nSave this certificate as `ca.crt`:\n```\n{backup.ca.strip()}\n```" if backup.ca else text
     if secret:
         return (

@@ -6,7 +6,7 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field, SecretStr
 
-from etcd_cluster.config.types import HostKey, Sha256, Text, WebUrl, ending_in_newline
+from etcd_cluster.config.types import HostKey, Sha256, Text, WebUrl, ending_in_newline, matching
 from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Duration
 
@@ -16,6 +16,8 @@ S3 = re.compile(rf"s3:https?://(?:{HOST})(?::[0-9]{{1,5}})?/[A-Za-z0-9][!-~]*")
 SFTP = re.compile(
     rf"sftp:(?P<user>[A-Za-z_][A-Za-z0-9_.-]*)@(?P<host>{HOST})(?::(?P<port>[1-9][0-9]{{0,4}}))?:(?P<path>{PATH})"
 )
+URL_SIGN = r"(?:[A-Za-z0-9._~!$&'()*+,;=:-]|%[0-9A-Fa-f]{2})"  # of a user and a password
+PROXY = re.compile(rf"(?:https?|socks5)://(?:{URL_SIGN}+@)?(?:{HOST})(?::[0-9]{{1,5}})?/?")
 DIRECTORY = re.compile(PATH)
 FORMS = "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or the absolute path of a directory that is mounted on all hosts"
 OWN = "/opt/etcd"
@@ -72,6 +74,27 @@ def parse_password(written: SecretStr) -> SecretStr:
             "copy the whole password from the recovery page, or remove backup.password",
         )
     return SecretStr(password)
+
+
+def parse_proxy(written: SecretStr) -> SecretStr:
+    """The URL of a proxy; Malformed for anything else. restic would ignore such a proxy, or print its password."""
+    url = written.get_secret_value().strip()
+    if not PROXY.fullmatch(url):
+        raise Malformed(
+            "is not the URL of a proxy",
+            "write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, or the same with https or socks5. In the "
+            "password, write special characters as in a URL, for example %40 for @ and %23 for #",
+        )
+    return SecretStr(url)
+
+
+Region = Annotated[
+    str,
+    AfterValidator(
+        matching("[A-Za-z0-9][A-Za-z0-9._:-]{0,62}", "is not the name of a region", "write for example eu-central-1")
+    ),
+    Kind("region"),
+]
 
 
 class Restic(Strict):
@@ -140,6 +163,22 @@ class Backup(Strict):
         description="S3 only: the certificate of the authority that signed the certificate of the store, in PEM "
         "format, or a local file with it. Only needed if the hosts do not trust this authority.",
         examples=["store-ca.crt"],
+    )
+    region: Region | None = Field(
+        default=None,
+        description="S3 only: the region of the bucket. If not set, restic asks the server.",
+        examples=["eu-central-1"],
+    )
+    bucket_lookup: Literal["auto", "dns", "path"] | None = Field(
+        default=None,
+        description="S3 only: where requests have the name of the bucket. `dns`: before the name of the server. "
+        "`path`: after it. If not set, or with `auto`, restic chooses.",
+    )
+    proxy: Annotated[SecretStr, AfterValidator(parse_proxy), Kind("secret text")] | None = Field(
+        default=None,
+        description="S3 only: the URL of the proxy through which the hosts reach the store, such as "
+        "`http://proxy.example.org:3128`. If it has a password, set it as a secret: `pulumi config set --secret --path "
+        "'etcd-cluster:backup.proxy'`.",
     )
     restic: Restic = Field(description="The program that writes the backups, for all hosts.")
     every: Annotated[Duration, AfterValidator(whole_minutes)] = Field(

@@ -138,6 +138,9 @@ def backup_spec(source: Backup, files: Files) -> BackupSpec:
         password=source.password,
         host_key=source.host_key,
         ca=backup.certificate(source.ca, files) if source.ca else "",
+        region=source.region,
+        bucket_lookup=source.bucket_lookup,
+        proxy=source.proxy,
         restic=SoftwareSpec(
             archive=restic.archive,
             url=restic.url,

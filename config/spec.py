@@ -113,10 +113,19 @@ class BackupSpec:
     password: SecretStr | None  # None: the stack creates one
     host_key: str | None
     ca: str  # in PEM format; empty: the hosts know the authority
+    region: str | None
+    bucket_lookup: str | None
+    proxy: SecretStr | None
     restic: SoftwareSpec
     every: timedelta
     keep: Keep
     before_destroy: Literal["optional", "required"]
+
+    @property
+    def s3_options(self) -> list[str]:
+        """The values of the option -o of restic."""
+        options = {"s3.region": self.region, "s3.bucket-lookup": self.bucket_lookup}
+        return [f"{name}={value}" for name, value in options.items() if value]
 
     @property
     def login_file(self) -> str:

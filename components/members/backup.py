@@ -20,6 +20,7 @@ from etcd_cluster.remote.bundle import File, pack
 
 SCRIPTS = Path(__file__).parents[2] / "etcd" / "backup"
 UNITS = (".service", ".timer")
+ESCAPED = str.maketrans({"%": "%25", "#": "%23", "?": "%3F"})
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -92,9 +93,12 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         "KEEP_WITHIN": f"{backup.keep.within // timedelta(hours=1)}h",
         "FIRST": "yes" if member == spec.etcd_members[0] else "no",
     }
+    former = former_repository(backup.store)
     files = {
         "settings": "".join(f"{name}={shlex.quote(value)}\n" for name, value in settings.items()),
         "repository": f"{repository(backup.store)}\n",
+        "former_repository": f"{former}\n" if former else "",
+        "options": "".join(f"{option}\n" for option in backup.s3_options),
         "ca.crt": backup.ca,
         "known_hosts": f"{_known_host(backup)}\n" if backup.host_key else "",
     }
@@ -102,13 +106,25 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
 
 
 def secret_files(backup: BackupSpec, password: str) -> dict[str, File]:
-    """The password of the repository, and the login to the store."""
+    """The password of the repository, the login to the store, and the proxy."""
     files = {"password": f"{password}\n", "credentials": backup.login_file}
+    if backup.proxy:
+        files["proxy"] = f"{backup.proxy.get_secret_value()}\n"
     return {name: File(content=content, mode="0600") for name, content in files.items() if content}
 
 
 def repository(store: str) -> str:
-    """The store as restic reads it. Only a URL can have a port; an absolute path has two slashes in it."""
+    """The store as restic reads it. In a URL, # and ? would end the path, and % would begin a code."""
+    return store if store.startswith("/") else _url(store).translate(ESCAPED)
+
+
+def former_repository(store: str) -> str:
+    """The other place at which release 0.2.0 has put the backups of this store; empty if the place is the same."""
+    return "" if _url(store) == repository(store) else _url(store)
+
+
+def _url(store: str) -> str:
+    """Only a URL can have a port; an absolute path has two slashes in it."""
     sftp = configured.SFTP.fullmatch(store)
     if sftp is None:
         return store

@@ -13,7 +13,14 @@ from etcd_cluster.config.schema import NAMESPACE
 
 SET_SECRET = f"pulumi config set --secret --path '{NAMESPACE}:backup.credentials' < FILE"
 KINDS = {"s3:": "an S3 server", "sftp:": "an SFTP server", "/": "a directory"}
-KEYS = {"credentials": ("s3:", "sftp:"), "host_key": ("sftp:",), "ca": ("s3:",)}  # for which stores
+KEYS = {  # for which stores
+    "credentials": ("s3:", "sftp:"),
+    "host_key": ("sftp:",),
+    "ca": ("s3:",),
+    "region": ("s3:",),
+    "bucket_lookup": ("s3:",),
+    "proxy": ("s3:",),
+}
 REQUIRED = ("credentials", "host_key")
 HOW = {
     "credentials": f"set it with `{SET_SECRET}`",
@@ -76,6 +83,19 @@ def password(draft: Draft) -> Iterator[Refusal]:
         )
 
 
+def proxy(draft: Draft) -> Iterator[Refusal]:
+    """A proxy with a login is stored as a secret."""
+    if draft.backup is None or draft.backup.proxy is None or "backup" in draft.secrets:
+        return
+    if "@" in draft.backup.proxy.get_secret_value():
+        yield Refusal(
+            key="backup.proxy",
+            value=HIDDEN,
+            problem="has a login, but is not a secret",
+            fix=f"set it with `pulumi config set --secret --path '{NAMESPACE}:backup.proxy'`",
+        )
+
+
 def authority(draft: Draft) -> Iterator[Refusal]:
     """The certificate of the authority exists."""
     if draft.backup is None or draft.backup.ca is None or certificate(draft.backup.ca, draft.files):
@@ -118,4 +138,4 @@ def _kind(backup: Backup) -> str:
     return next(kind for kind in KINDS if backup.store.startswith(kind))
 
 
-RULES = (login, credentials, password, authority, restic)
+RULES = (login, credentials, password, proxy, authority, restic)

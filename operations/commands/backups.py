@@ -38,7 +38,16 @@ async def answer(asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
 def installed(seen: Observation) -> list[str]:
     """The reachable members whose hosts make backups: first healthy followers, then the leader, then the others."""
     hosts = [host for host in seen.hosts if host.backups]
-    return [host.name for host in sorted(hosts, key=lambda host: (not _is_healthy(host), host.leads, host.name))]
+    hosts.sort(key=lambda host: (not _is_healthy(host), is_corrupt(host), host.leads, host.name))
+    return [host.name for host in hosts]
+
+
+def is_corrupt(host: Host) -> bool:
+    """Whether etcd reports the alarm CORRUPT for this member. The alarm has the ID in decimal."""
+    if host.status is None:
+        return False
+    blame = [f"memberID:{int(host.status.member_id, 16)}", "alarm:CORRUPT"]
+    return any(error.split() == blame for error in host.status.errors)
 
 
 def _is_healthy(host: Host) -> bool:

@@ -15,6 +15,7 @@ from etcd_cluster.operations.state.units import duration, size
 SHORT = 8  # characters of an ID that people see, and that restic accepts
 LATE = 2  # a backup is too old after so many intervals
 DRILL_LATE = timedelta(weeks=3)  # one is due every week
+FIRST_DRILL_LATE = timedelta(days=3)  # each host tries daily
 AHEAD = timedelta(minutes=5)  # clocks of hosts may differ so much
 UNREADABLE = "the host does not report its backups. Run '/opt/etcd/backup/bin/state' on the host: it prints the reason"
 
@@ -36,6 +37,12 @@ class Backup(Reported):
     version: str = ""  # of etcd
     cluster_id: str = ""
     sha256: str = ""
+    order: AwareDatetime | None = None  # its time, but later than the order of all backups before it
+
+    @property
+    def rank(self) -> datetime:
+        """Greater for a backup that was made later, also if a clock was wrong. Earlier releases stored no order."""
+        return self.order or self.time
 
 
 class Attempt(Reported):
@@ -45,6 +52,7 @@ class Attempt(Reported):
     ended: Literal["done", "skipped", "failed"]
     reason: str = ""
     newest: Backup | None = None  # in the store; other members may have made it
+    awaits_restore: bool = False  # the cluster is empty, and the store has the backups of a former one
 
 
 class Drill(Reported):
@@ -61,6 +69,8 @@ class HostBackups(Reported):
     """What one host knows of the backups of its cluster."""
 
     every: int = 0  # seconds between two backups; 0: the host does not report its backups
+    since: AwareDatetime | None = None  # the host has the timers since this time
+    restored: bool = False  # the data of the cluster came from a restore
     backup: Attempt | None = None
     drill: Drill | None = None
 
@@ -103,7 +113,7 @@ def judged(hosts: Mapping[str, HostBackups | None], clock: float) -> Backups | N
         return None
     now = datetime.fromtimestamp(clock, UTC)
     stored = [host.backup.newest for host in known.values() if host.backup and host.backup.newest]
-    newest = max(stored, key=lambda one: one.time, default=None)
+    newest = max(stored, key=lambda one: one.rank, default=None)
     drills = [(host.drill.time, name, host.drill) for name, host in known.items() if host.drill]
     _, at, drill = max(drills, key=lambda one: one[:2], default=(now, "", None))
     every = max(host.every for host in known.values())
@@ -112,8 +122,19 @@ def judged(hosts: Mapping[str, HostBackups | None], clock: float) -> Backups | N
         age=_age(newest.time, now) if newest else None,
         drill=drill,
         drill_age=_age(drill.time, now) if drill else None,
-        warnings=(*_of_age(newest, every, now), *_of_hosts(known, now), *_of_drill(at, drill, now)),
+        warnings=(
+            *_of_awaited_restore(known),
+            *_of_age(newest, every, now),
+            *_of_hosts(known, now),
+            *(_of_drill(at, drill, now) if drill else _of_no_drill(known, now)),
+        ),
     )
+
+
+def _of_awaited_restore(known: Mapping[str, HostBackups]) -> list[str]:
+    """The reason why an empty cluster makes no backups. A report can be older than the restore."""
+    attempts = [host.backup for host in known.values() if host.backup and not host.restored]
+    return sorted({one.reason for one in attempts if one.awaits_restore})
 
 
 def _of_age(newest: Backup | None, every: int, now: datetime) -> Iterator[str]:
@@ -147,15 +168,25 @@ def _of_hosts(known: Mapping[str, HostBackups], now: datetime) -> Iterator[str]:
         yield f"{', '.join(same)}: the last backup {ended} {last} ago: {reason or 'no reason'}"
 
 
-def _of_drill(name: str, drill: Drill | None, now: datetime) -> Iterator[str]:
+def _of_drill(name: str, drill: Drill, now: datetime) -> Iterator[str]:
     """A warning if the newest drill failed or is too old; `name` is the host that did it."""
-    if drill and drill.ended == "failed":
+    if drill.ended == "failed":
         backup = f" of backup {drill.id[:SHORT]}" if drill.id else ""
         yield f"{name}: the last drill{backup} failed {_ago(drill.time, now)} ago: {drill.reason or 'no reason'}"
-    elif drill and now - drill.time > DRILL_LATE:
+    elif now - drill.time > DRILL_LATE:
         yield (
             f"the last drill was {_ago(drill.time, now)} ago, but one is due every week. Run 'journalctl -u "
             "etcd-drill' on the hosts: it prints the reason"
+        )
+
+
+def _of_no_drill(known: Mapping[str, HostBackups], now: datetime) -> Iterator[str]:
+    """A warning if the hosts have had time for their first drill."""
+    since = min((host.since for host in known.values() if host.since), default=now)
+    if now - since > FIRST_DRILL_LATE:
+        yield (
+            f"no host reports a drill, although backups were configured {_ago(since, now)} ago. The command 'drill' "
+            "tests the newest backup now. 'journalctl -u etcd-drill' on the hosts prints why the timer ran no drill"
         )
 
 

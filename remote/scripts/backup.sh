@@ -7,6 +7,7 @@ shift 4
 read_url
 IFS= read -r secrets || fail "the login to the backup store did not arrive; the running member was not changed"
 backup=/opt/etcd/backup units=/etc/systemd/system
+optional="credentials ca.crt known_hosts options proxy"
 
 # The program, the file in which the restic project publishes it, or a Debian package.
 pick_restic() {
@@ -40,7 +41,7 @@ install_restic() {
 # Whether this host already uses the same store, login and restic.
 same_store() {
     local file
-    for file in restic repository password credentials ca.crt known_hosts; do
+    for file in restic repository password $optional; do
         [ ! -e "$backup/$file" ] && [ ! -e "$STAGING/$file" ] || cmp -s "$backup/$file" "$STAGING/$file" || return 1
     done
 }
@@ -48,6 +49,32 @@ same_store() {
 # Whether a member gets a new host, on which no former store can be known. In a new cluster, the first host tries the store.
 is_new_host() {
     [ ! -e /opt/etcd/current ] && { [ -d /opt/etcd/data/member ] || ! grep -q '^FIRST=yes' "$STAGING/settings"; }
+}
+
+can_list() { ETCD_ROOT=$STAGING "$STAGING/bin/list" </dev/null >/dev/null 2>&1; }
+
+# Release 0.2.0 gave restic a path with #, ? or % as a URL, which means another place. Backups that are there stay in use.
+has_backups_at_former_place() {
+    local found=1
+    ! cmp -s "$backup/repository" "$STAGING/former_repository" || return 0
+    # If the configuration names another store than before, its former place is not wanted.
+    [ ! -e "$backup/repository" ] || cmp -s "$backup/repository" "$STAGING/repository" || return 1
+    ! can_list || return 1
+    mv "$STAGING/repository" "$STAGING/literal"
+    cp "$STAGING/former_repository" "$STAGING/repository"
+    ! can_list || found=0
+    mv -f "$STAGING/literal" "$STAGING/repository"
+    return "$found"
+}
+
+choose_place() {
+    [ -e "$STAGING/former_repository" ] || return 0
+    if has_backups_at_former_place; then
+        mv -f "$STAGING/former_repository" "$STAGING/repository"
+        echo "$(hostname): warning: an earlier release read backup.store as a URL, whose path ends before # or ?, and in which \
+%XX is one character. The backups stay at that path. Write that path into backup.store" >&2
+    fi
+    rm -f "$STAGING/former_repository"
 }
 
 # An unreachable store must not block the repair of a member. A new login that is wrong replaces nothing.
@@ -62,7 +89,7 @@ check_store() {
 replace_files() {
     local file
     install -d -m 0700 "$backup" "$backup/bin"
-    for file in credentials ca.crt known_hosts; do
+    for file in $optional; do
         [ -e "$STAGING/$file" ] || rm -f "$backup/$file"
     done
     mv -f "$STAGING"/bin/* "$backup/bin/" # first: bin/check shows that the directory and the units are ours
@@ -86,6 +113,7 @@ unpack <<<"$plain$SCRIPTS$(base64 -d <<<"$secrets")"
 ln -s "$destination/restic" "$STAGING/restic"
 ln -s . "$STAGING/backup" # where the scripts expect their files, below ETCD_ROOT
 timers=("$STAGING"/units/*.timer)
+choose_place
 check_store
 replace_files
 rm -rf "$STAGING"

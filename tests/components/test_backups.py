@@ -93,3 +93,23 @@ def test_a_login_to_an_s3_server_can_have_any_character() -> None:
 def test_the_password_depends_only_on_the_key_of_the_stack() -> None:
     # Another one would lock every stack out of its backups.
     assert outputs.backup_password("key\n") == "5bebe8148d05f0100b024d68cc9d55c63f6bb3f3bc29ada559507939d2495996"
+
+
+@pytest.mark.parametrize(
+    ("store", "repository"),
+    [
+        ("s3:https://s3.example.org/b/a#1?2%41", "s3:https://s3.example.org/b/a%231%3F2%2541"),
+        ("/srv/a#1?2%41", "/srv/a#1?2%41"),
+    ],
+)
+def test_each_character_of_a_path_reaches_restic(store: str, repository: str) -> None:
+    files = plain(spec(store=store, credentials="ID:SECRET" if store.startswith("s3") else None))
+    assert files["repository"] == f"{repository}\n"
+    assert files.get("former_repository") == (None if store == repository else f"{store}\n")
+
+
+def test_the_proxy_is_among_the_secret_files() -> None:
+    one = spec(**S3, proxy="http://me:hush@proxy:3128")
+    assert one.backup is not None
+    assert secret_files(one.backup, "p")["proxy"].content == "http://me:hush@proxy:3128\n"
+    assert "hush" not in str(plain(one))

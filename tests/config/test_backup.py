@@ -88,3 +88,26 @@ def test_a_wrong_or_readable_password_is_refused_and_not_printed(password, secre
     with pytest.raises(Refused, match=problem) as refused:
         parse(base() | {"backup": written}, secrets=secrets, files=FakeFiles())
     assert SHA256[:15] not in str(refused.value)
+
+
+@pytest.mark.parametrize("key", [{"region": "eu-1"}, {"bucket_lookup": "dns"}, {"proxy": "http://proxy:3128"}])
+def test_region_bucket_lookup_and_proxy_are_only_for_an_s3_server(key: dict[str, str]) -> None:
+    backup(**S3, **key)
+    with pytest.raises(Refused, match="cannot be used, because the store is an SFTP server"):
+        backup(**SFTP, **key)
+
+
+@pytest.mark.parametrize(
+    "proxy", ["proxy:3128", "http://me:hu#sh@proxy", "http://me:hush%@proxy", "ftp://me:hush@proxy"]
+)
+def test_a_proxy_that_restic_would_not_understand_is_refused_without_its_password(proxy: str) -> None:
+    with pytest.raises(Refused, match="is not the URL of a proxy") as refused:
+        backup(**S3, proxy=proxy)
+    assert "me:hu" not in str(refused.value)
+
+
+def test_a_proxy_with_a_password_has_to_be_a_secret_and_is_never_printed() -> None:
+    written = S3 | {"restic": RESTIC, "proxy": "http://me:hush@proxy:3128"}
+    with pytest.raises(Refused, match="has a login, but is not a secret") as refused:
+        parse(base() | {"backup": written}, files=FakeFiles())
+    assert "hush" not in str(refused.value) + repr(backup(**written))

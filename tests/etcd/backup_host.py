@@ -20,10 +20,14 @@ if [[ -e error ]]; then cat error >&2; exit 1; fi
 case " $* " in
   *" backup "*)
     if [[ -e refusal ]]; then cat refusal >&2; mv refusal refused; exit 1; fi
+    if [[ -e full ]]; then cat full >&2; exit 1; fi
     if [[ -e stop ]]; then read -r _ _ _ script _ <"/proc/$PPID/stat"; kill "$script"; exit 130; fi
     cp "${@: -1}"/* .
-    cat summary
+    [[ ! -e loses ]] || rm "$(<loses)"
+    echo '{"message_type":"summary","snapshot_id":"0000000900"}'
     ;;
+  *" dump "*) cat "$(basename "${@: -1}")" ;;
+  *" version "*) echo 'restic 0.18.0 compiled with go1.24.4' ;;
   *" snapshots "*) cat snapshots ;;
 esac
 """
@@ -33,10 +37,14 @@ echo "$*" >>calls
 case "$*" in
   *"endpoint status"*) if [[ "$*" == *,* ]]; then cat status.*; else cat status.1; fi ;;
   *"snapshot save"*) cp given "${@: -1}" ;;
-  *hashkv*) echo '[{"HashKV":{"header":{"revision":70},"hash":12,"compact_revision":5,"hash_revision":60}}]' ;;
+  *hashkv*)
+    address=${1#*//} hash=12 compacted=5
+    [[ ! -e "hash.${address%:*}" ]] || read -r hash compacted <"hash.${address%:*}"
+    printf '[{"HashKV":{"header":{"revision":70},"hash":%s,"compact_revision":%s}}]\\n' "$hash" "$compacted"
+    ;;
   *"member list"*) echo '{"header":{},"members":[{"ID":1,"name":"m1"}]}' ;;
   *"get backup"*) [[ ! -e no-quorum ]] || { echo 'Error: context deadline exceeded' >&2; exit 1; } ;;
-  *) echo '"Count" : 3' ;;
+  *) if [[ -e empty ]]; then echo '"Count" : 0'; else echo '"Count" : 3'; fi ;;
 esac
 """
 
@@ -60,7 +68,7 @@ class Host:
         for folder in (self.bin, self.store, path / "current/settings", path / "data", path / "path"):
             folder.mkdir(parents=True)
         (path / "current/settings/checksum.sh").symlink_to(SCRIPTS.parent / "checksum.sh")
-        (path / "identity.json").touch()
+        self.identity()
         (path / "endpoints").write_text("https://192.0.2.1:2379,https://192.0.2.2:2379,https://192.0.2.3:2379")
         self.program(self.bin / "etcdctl", ETCDCTL)
         self.program(self.bin / "etcdutl", """#!/bin/bash\necho '{"hash":1,"revision":60,"totalKey":3}'\n""")
@@ -77,7 +85,6 @@ class Host:
         self.settings()
         self.has()
         (self.store / "config").touch()
-        self.summary(2)
 
     @staticmethod
     def program(path: Path, text: str) -> None:
@@ -102,9 +109,14 @@ class Host:
     def has(self, *backups: dict[str, Any]) -> None:
         (self.store / "snapshots").write_text(json.dumps(backups, separators=(",", ":")) + "\n")
 
-    def summary(self, files: int) -> None:
-        counted = {"total_files_processed": files, "total_bytes_processed": 9999, "snapshot_id": "0000000900"}
-        (self.store / "summary").write_text(json.dumps({"message_type": "summary"} | counted, separators=(",", ":")))
+    def identity(self, *former: int) -> None:
+        """The member belongs to the cluster ID. With former IDs, this cluster was restored."""
+        origin = {"former": [f"{one:x}" for one in former], "sha256": "5a"} if former else None
+        (self.root / "identity.json").write_text(json.dumps({"cluster_id": f"{ID:x}", "origin": origin}))
+
+    def forgotten(self) -> list[int]:
+        """The numbers of the backups that restic had to remove."""
+        return sorted(int(word, 16) for call in self.calls("forget") for word in call.split()[2:])
 
     def run(self, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
         variables = {"PATH": f"{self.root}/path:/usr/bin:/bin", "ETCD_ROOT": str(self.root)}

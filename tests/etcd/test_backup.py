@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import os
 from datetime import timedelta
 from pathlib import Path
 
@@ -75,9 +76,10 @@ def test_a_backup_has_the_snapshot_and_a_record_to_compare_it_with(host: Host) -
     assert (done.returncode, done.stderr) == (0, "")
     sha256 = hashlib.sha256(snapshot_file()).hexdigest()
     new = json.loads(done.stdout)
-    assert new | {"time": ""} == {
+    assert new == {
         "id": "00000009",
-        "time": "",
+        "time": new["time"],
+        "order": new["time"],
         "member": "m1",
         "revision": 60,
         "size": len(snapshot_file()),
@@ -92,6 +94,7 @@ def test_a_backup_has_the_snapshot_and_a_record_to_compare_it_with(host: Host) -
         "hashkv": 12,
         "compact_revision": 5,
         "count": 3,
+        "confirmed": True,
         "members": [{"ID": 1, "name": "m1"}],
     }
     assert host.state()["backup"]["newest"] == new
@@ -111,14 +114,25 @@ def test_a_backup_needs_free_space(host: Host) -> None:
     assert "snapshot save" not in (host.bin / "calls").read_text()
 
 
-def test_a_backup_without_one_of_its_files_is_an_error(host: Host) -> None:
-    host.summary(1)
-    assert host.run("backup").stderr == "the backup in the store is not complete. Try again\n"
-    assert not host.calls("forget")
+@pytest.mark.parametrize("file", ["etcd.db", "record.json"])
+def test_a_backup_that_the_store_never_returns_is_an_error_and_is_taken_out_of_the_store(host: Host, file: str) -> None:
+    (host.store / "loses").write_text(file)
+    done = host.run("backup", "now")
+    assert (done.returncode, done.stdout) == (2, "")
+    assert host.state()["backup"]["reason"].startswith("the new backup cannot be read back, also after a repair: ")
+    assert host.forgotten() == [9, 9]
+
+
+def test_a_backup_that_was_stored_but_not_read_back_does_not_count(host: Host) -> None:
+    (host.root / "backup/snapshot").mkdir()
+    (host.root / "backup/snapshot/record.json").write_text('{"sha256": "5a"}')
+    host.has(stored(1, HOUR))
+    host.run("backup")
+    assert host.state()["backup"]["ended"] == "done"
 
 
 def test_a_snapshot_that_the_store_refuses_stays_on_the_host(host: Host) -> None:
-    (host.store / "refusal").write_text("Fatal: unable to save snapshot: no space left on device")
+    (host.store / "full").write_text("Fatal: unable to save snapshot: no space left on device")
     done = host.run("backup")
     assert "It may be full: unable to save snapshot: no space left on device" in done.stderr
     assert done.returncode == 2, "systemd must not repeat this every two minutes"
@@ -146,34 +160,31 @@ def test_a_backup_waits_while_another_host_removes_old_ones(host: Host) -> None:
         "Fatal: unable to create lock in backend: repository is already locked by PID 1"
     )
     done = host.run("backup")
-    assert (done.returncode, done.stderr) == (0, "waiting: another host removes old backups from the store\n")
+    assert (done.returncode, done.stderr) == (0, "waiting: another host has locked the backup store\n")
     assert len(host.calls("backup")) == 2
 
 
-def test_old_backups_of_this_cluster_are_removed_and_some_always_stay(host: Host) -> None:
-    host.run("backup")
-    [forget] = host.calls("forget")
-    assert f"--host prod --path {host.root}/backup/snapshot --keep-last 12 --keep-within 720h" in forget
-
-
-@pytest.mark.parametrize("fault", ["clock", "0", "''"])
-def test_no_backup_is_removed_with_a_wrong_clock_or_wrong_settings(host: Host, fault: str) -> None:
-    if fault == "clock":
-        host.has(stored(1, -HOUR), stored(2, INTERVAL))
-    else:
-        host.settings(KEEP_LAST=fault)
+@pytest.mark.parametrize("last", ["0", "''"])
+def test_no_backup_is_removed_with_wrong_settings(host: Host, last: str) -> None:
+    host.settings(KEEP_LAST=last, KEEP_WITHIN="1h")
+    host.has(stored(1, INTERVAL))
     assert host.run("backup").returncode == 0
     assert not host.calls("forget")
+    assert "so no old backups are removed" in host.state()["backup"]["reason"]
+
+
+def test_a_clock_that_is_wrong_is_named(host: Host) -> None:
+    host.has(stored(1, -HOUR), stored(2, INTERVAL))
+    assert host.run("backup").returncode == 0
     reason = host.state()["backup"]["reason"]
-    assert "so no old backups are removed" in reason
-    assert fault != "clock" or reason.startswith("backup 00000001 of m2 has a date in the future")
+    assert reason == "backup 00000001 of m2 has a date in the future. Check the clock of m2 and of m1"
 
 
 def test_a_problem_with_old_backups_is_reported_until_there_is_a_newer_backup(host: Host) -> None:
     host.settings(KEEP_LAST="0")
     new = json.loads(host.run("backup", "now").stdout)
     reported = host.state()["backup"]
-    names = ("time", "member", "revision", "size", "version", "cluster_id", "sha256")
+    names = ("time", "member", "revision", "size", "version", "cluster_id", "sha256", "order")
     host.has({"time": "-", "tags": [f"{name}={new[name]}" for name in names], "id": new["id"] * 8})
     assert host.run("backup").returncode == 0
     assert host.state()["backup"] == reported
@@ -190,7 +201,67 @@ def test_secrets_are_in_no_argument_and_no_variable(host: Host) -> None:
     assert "a key" not in calls
 
 
-def test_the_timer_gives_each_member_its_turn(host: Host) -> None:
+def test_the_timer_gives_each_member_its_turn() -> None:
     assert "OnUnitInactiveSec=@EVERY@00ms" in (SCRIPTS / "etcd-backup.timer").read_text()
-    assert host.state() == {"every": INTERVAL.total_seconds(), "backup": None, "drill": None}
+
+
+def test_a_host_reports_its_state_without_the_store(host: Host) -> None:
+    new = {"every": INTERVAL.total_seconds(), "since": None, "restored": False, "backup": None, "drill": None}
+    assert host.state() == new
+    (host.root / "backup/since").touch()
+    os.utime(host.root / "backup/since", (1000, 1000))
+    host.identity(7)
+    assert host.state() == new | {"since": 1000, "restored": True}
     assert not host.calls("snapshots")
+
+
+def test_no_backup_is_made_while_a_restore_can_be_given_up(host: Host) -> None:
+    (host.root / "restore").mkdir()
+    (host.root / "restore/begun.json").touch()
+    assert host.run("backup", "now").stderr == "m1 makes no backup, because a restore is not finished\n"
+    assert not host.calls("backup")
+
+
+@pytest.mark.parametrize("arguments", [(), ("now",)])
+def test_an_empty_cluster_makes_no_backup_into_the_store_of_a_lost_one(host: Host, arguments: tuple[str, ...]) -> None:
+    (host.bin / "empty").touch()
+    host.has(stored(1, HOUR, cluster=7))
+    assert "Restore one with the command 'restore --from latest'" in host.run("backup", *arguments).stderr
+    assert not host.calls("backup")
+    assert host.state()["backup"]["awaits_restore"]
+    host.identity(8)
+    assert host.run("backup", *arguments).returncode == 0
+    assert len(host.calls("backup")) == 1
+
+
+@pytest.mark.parametrize("before", [[], [stored(1, INTERVAL), stored(2, 2 * INTERVAL, cluster=7)]])
+def test_any_other_empty_cluster_makes_backups(host: Host, before: list[dict]) -> None:
+    (host.bin / "empty").touch()
+    host.has(*before)
+    host.run("backup")
+    assert host.state()["backup"]["ended"] == "done"
+
+
+@pytest.mark.parametrize(
+    ("alarm", "hashes", "refusal"),
+    [
+        (2**64 - 8, ("12 5", "12 5"), "etcd reports the alarm CORRUPT for its data"),
+        (2**64 - 7, ("13 5", "12 5"), ""),
+        (2**64 - 7, ("13 5", "13 5"), "no majority of the members has the same data"),
+        (0, ("13 5", "14 5"), "no majority of the members has the same data"),
+        (None, ("13 5", "13 5"), "its data differ from those of the majority at revision 60"),
+        (None, ("13 6", "13 6"), ""),
+    ],
+    ids=["blamed", "another is blamed", "the wrong one is blamed", "all differ", "before the alarm", "compaction"],
+)
+def test_a_member_whose_data_may_be_damaged_makes_no_backup(
+    host: Host, alarm: int | None, hashes: tuple[str, str], refusal: str
+) -> None:
+    if alarm is not None:
+        status = host.bin / "status.1"
+        status.write_text(status.read_text().replace("[]", f"[memberID:{alarm} alarm:CORRUPT ]"))
+    for number, answer in enumerate(hashes, start=2):
+        (host.bin / f"hash.192.0.2.{number}").write_text(f"{answer}\n")
+    done = host.run("backup", "now")
+    assert refusal in done.stderr
+    assert (bool(done.returncode), len(host.calls("backup"))) == (bool(refusal), not refusal)

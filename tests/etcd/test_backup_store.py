@@ -46,15 +46,39 @@ def test_the_cause_is_named_if_the_store_cannot_be_used(host: Host, answer: str)
     assert host.state()["backup"]["reason"] == CAUSES[answer]
 
 
-def test_backups_are_listed_newest_first_even_if_a_clock_was_wrong(host: Host) -> None:
-    """The cluster 7 was restored as the cluster 8, and its revisions began anew."""
-    former = [stored(1, 9 * HOUR, revision=800, cluster=7), stored(2, -99 * HOUR, revision=700, cluster=7)]
-    restored = [stored(3, 3 * HOUR, revision=20, cluster=8), stored(4, 4 * HOUR, revision=30, cluster=8)]
+def listed(host: Host) -> list[int]:
+    return [int(backup["id"], 16) for backup in json.loads(host.run("list").stdout)]
+
+
+def test_the_backup_made_last_is_first_although_the_hosts_went_back_to_older_disks(host: Host) -> None:
     by_hand = {"time": "-", "id": "5" * 64, "tags": ["by hand"]}
-    host.has(*former, by_hand, *restored)
-    assert [backup["id"][-1] for backup in json.loads(host.run("list").stdout)] == ["4", "3", "1", "2"]
+    host.has(
+        stored(1, 9 * HOUR, revision=800, cluster=7),
+        stored(2, 4 * HOUR, revision=31),
+        by_hand,
+        stored(3, HOUR, revision=2),
+    )
+    assert listed(host) == [3, 2, 1]
     host.has()
     assert host.run("list").stdout == "[]\n"
+
+
+def test_the_backup_made_last_is_first_although_a_clock_was_ahead(host: Host) -> None:
+    ahead = stored(1, -99 * HOUR, revision=700)
+    host.has(ahead)
+    host.run("backup", "now")
+    [call] = host.calls("backup")
+    tags = call.partition("--tag ")[2].split()[0].split(",")
+    host.has(ahead, stored(2, HOUR) | {"tags": tags})
+    assert listed(host) == [2, 1]
+
+
+def test_hosts_that_missed_a_restore_do_not_make_the_latest_backup(host: Host) -> None:
+    """The cluster 7 was restored, but some hosts go on with it."""
+    host.identity(7)
+    former = [stored(1, 9 * HOUR, cluster=7), stored(4, 2 * HOUR, cluster=7), stored(5, HOUR, cluster=7)]
+    host.has(*former, stored(2, 8 * HOUR), stored(3, 7 * HOUR))
+    assert listed(host) == [3, 2, 5, 4, 1]
 
 
 def test_only_one_member_creates_the_repository(host: Host) -> None:

@@ -16,6 +16,7 @@ OURS = "# Put here by etcd-cluster\n"
 UNITS = ("etcd-backup.service", "etcd-backup.timer", "etcd-drill.service", "etcd-drill.timer")
 PASSWORD = "secret"
 CHECK = '#!/bin/sh\n[ ! -e /HOST/away ] && [ "$(cat "$ETCD_ROOT/backup/password")" != wrong ]\n'
+LIST = '#!/bin/sh\ngrep -Fxf "$ETCD_ROOT/backup/repository" /HOST/repositories\n'
 RESTIC = b"#!/bin/sh\necho restic 0.18.0\n"
 
 
@@ -46,6 +47,7 @@ def install(
     store: str = "/srv/one",
     restic: bytes = RESTIC,
     first: str = "yes",
+    former: str = "",
     **secret: str,
 ) -> subprocess.CompletedProcess[str]:
     upload, sha256 = host / "upload", hashlib.sha256(restic).hexdigest()
@@ -53,6 +55,9 @@ def install(
     scripts = {f"units/{unit}": File(content=OURS) for unit in UNITS}
     scripts["bin/check"] = File(content=CHECK.replace("/HOST", str(host)), mode="0755")
     plain = {"settings": File(content=f"FIRST={first}\n"), "repository": File(content=f"{store}\n", mode="0600")}
+    if former:
+        scripts["bin/list"] = File(content=LIST.replace("/HOST", str(host)), mode="0755")
+        plain["former_repository"] = File(content=f"{former}\n")
     secrets = {name: File(content=f"{one}\n", mode="0600") for name, one in {"password": password, **secret}.items()}
     return run(
         host,
@@ -109,7 +114,13 @@ def test_a_new_store_that_cannot_be_used_is_an_error_and_the_former_one_stays(ho
     install(host)
     assert install(host, password="wrong").returncode == 1
     (host / "away").touch()
-    for changed in ({"password": "other"}, {"store": "/srv/two"}, {"credentials": "key"}):
+    for changed in (
+        {"password": "other"},
+        {"store": "/srv/two"},
+        {"credentials": "key"},
+        {"proxy": "p"},
+        {"options": "o"},
+    ):
         done = install(host, **changed)
         assert done.returncode == 1
         assert "the backups of this host were not changed. Correct 'backup' in the configuration" in done.stderr
@@ -171,3 +182,27 @@ def test_the_backups_that_somebody_else_makes_stay(host: Path) -> None:
     assert f"{host}/etcd/backup exists, but this program did not create it: move it away" in install(host).stderr
     assert [path.read_text() for path in theirs] == ["theirs"]
     assert not (host / "log").exists()
+
+
+@pytest.mark.parametrize(
+    ("installed", "repositories", "used"),
+    [
+        ("", "", "a%231"),
+        ("a#1", "", "a#1"),
+        ("", "a#1", "a#1"),
+        ("a%231", "a#1", "a#1"),
+        ("", "a#1\na%231", "a%231"),
+        ("a#2", "a#1", "a%231"),
+    ],
+    ids=["new stack", "old stack, store away", "new host", "new host again", "both exist", "another store"],
+)
+def test_a_path_is_taken_as_written_unless_an_earlier_release_has_put_the_backups_elsewhere(
+    host: Path, installed: str, repositories: str, used: str
+) -> None:
+    if installed:
+        install(host, store=installed)
+    (host / "repositories").write_text(repositories)
+    done = install(host, store="a%231", former="a#1")
+    assert done.returncode == 0, done.stderr
+    assert files(host)["repository"] == f"{used}\n"
+    assert ("The backups stay at that path" in done.stderr) == (used == "a#1")

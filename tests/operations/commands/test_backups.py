@@ -193,3 +193,13 @@ def test_without_quorum_no_member_makes_a_backup_and_the_fix_is_named(monkeypatc
     observed(monkeypatch, Observation(hosts=tuple(lonely)))
     with pytest.raises(RefusalError, match=r"no member has quorum.*docs/recovery\.md shows how"):
         answered("backup")
+
+
+def test_a_member_that_the_alarm_corrupt_names_is_asked_last() -> None:
+    hosts = [one.model_copy(update={"backups": HostBackups()}) for one in confirmed()[0].hosts]
+    assert backups.installed(Observation(hosts=tuple(hosts))) == ["m2", "m3", "m1"]
+    status = hosts[1].status
+    assert status
+    alarm = f"memberID:{int(status.member_id, 16)}  alarm:CORRUPT "
+    hosts[1] = hosts[1].model_copy(update={"status": status.model_copy(update={"errors": (alarm,)})})
+    assert backups.installed(Observation(hosts=tuple(hosts))) == ["m3", "m1", "m2"]

@@ -94,3 +94,29 @@ def test_keys_of_a_later_version_are_no_error() -> None:
 
 def test_a_member_that_has_not_joined_yet_causes_no_warning() -> None:
     assert warnings(host(ended="skipped", reason="'pulumi up' has not finished")) == ()
+
+
+def test_the_newest_backup_is_the_one_made_last_whatever_its_revision_and_the_clocks_say() -> None:
+    ahead = backup("2030-01-01T00:00:00Z", revision=900)
+    last = backup(id="c07d55e9", revision=2, order="2030-01-01T00:00:01Z")
+    judgement = judged({"m1": host(ahead), "m2": host(last)}, NOON)
+    assert judgement
+    assert judgement.newest
+    assert (judgement.newest.id, judgement.warnings) == ("c07d55e9", ())
+
+
+def test_a_drill_that_has_never_run_is_a_warning_after_three_days() -> None:
+    def since(hours: int) -> HostBackups | None:
+        return read(json.dumps({"every": 6 * HOUR, "since": NOON - hours * HOUR}))
+
+    assert not warnings(since(72), since(1))
+    [warning] = warnings(since(73), since(1))
+    assert warning.startswith("no host reports a drill, although backups were configured 3 d ago. The command 'drill'")
+    assert not warnings(since(73), host(backup(), drill={"time": "2026-12-21T12:00:00Z", "ended": "passed"}))
+
+
+def test_an_empty_cluster_that_waits_for_a_restore_says_so_once_and_only_until_the_restore() -> None:
+    attempt = {"time": "2026-12-23T10:00:00Z", "ended": "skipped", "reason": "restore it", "awaits_restore": True}
+    waiting, restored = (read(json.dumps({"every": 60, "backup": attempt, "restored": one})) for one in (False, True))
+    assert warnings(waiting, waiting) == ("restore it",)
+    assert not warnings(restored, restored)

@@ -1,0 +1,68 @@
+"""Which backups are removed, with a stand-in for restic."""
+
+from datetime import timedelta
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.etcd.backup_host import ID, INTERVAL, Host, stored, time
+
+YEAR = timedelta(days=365)
+
+
+@pytest.fixture
+def host(tmp_path: Path) -> Host:
+    """Backups are made every 10 hours. The last three stay, and those of the last 55 hours."""
+    made = Host(tmp_path)
+    made.settings(KEEP_LAST="3", KEEP_WITHIN="55h")
+    return made
+
+
+def regular(count: int = 8, before: timedelta = timedelta(), cluster: int = ID) -> list[dict[str, Any]]:
+    """The backup with the number 1 is the newest one."""
+    return [stored(number, before + number * INTERVAL, cluster=cluster) for number in range(1, count + 1)]
+
+
+def removed(host: Host, *backups: dict[str, Any]) -> list[int]:
+    host.has(*backups)
+    assert (done := host.run("backup", "now")).returncode == 0, done.stderr
+    return host.forgotten()
+
+
+def test_backups_that_are_older_than_keep_within_are_removed(host: Host) -> None:
+    assert removed(host, *regular()) == [6, 7, 8]
+
+
+def test_the_last_ones_stay_although_they_are_older(host: Host) -> None:
+    host.settings(KEEP_LAST="3", KEEP_WITHIN="1h")
+    assert removed(host, *regular(5)) == [4, 5]
+
+
+def test_a_clock_that_is_far_ahead_costs_at_most_one_more_backup(host: Host) -> None:
+    assert removed(host, *regular(before=YEAR)) == [5, 6, 7, 8]
+
+
+def test_a_clock_that_stays_ahead_beside_correct_ones_does_not_make_backups_older(host: Host) -> None:
+    """This host has made a backup after each backup of another host."""
+    own = [stored(16 + number, number * INTERVAL) for number in range(1, 5)]
+    for number, backup in enumerate(own, start=1):
+        backup["tags"].append(f"order={time(YEAR + number * INTERVAL - timedelta(hours=1))}")
+    assert removed(host, *regular(3, before=YEAR), *own[:3]) == []
+
+
+def test_a_clock_that_is_behind_removes_nothing_that_is_young(host: Host) -> None:
+    assert removed(host, *regular(before=-YEAR)) == []
+
+
+def test_a_backup_from_the_future_is_removed_when_its_turn_has_come(host: Host) -> None:
+    ahead = stored(10, -YEAR)
+    ahead["tags"].append(f"order={time(9 * INTERVAL)}")
+    assert removed(host, *regular(), ahead) == [6, 7, 8, 10]
+
+
+def test_the_backups_of_a_lost_cluster_stay_until_the_new_one_is_restored(host: Host) -> None:
+    lost = regular(12, cluster=7)[9:]
+    assert removed(host, *regular(), *lost) == [6, 7, 8]
+    host.identity(8)
+    assert removed(host, *regular(5), *lost) == [6, 7, 8, 10, 11, 12]
