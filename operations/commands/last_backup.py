@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from etcd_cluster.operations.commands import backup_program
-from etcd_cluster.operations.commands.backups import installed
+from etcd_cluster.operations.commands.backups import installed, is_corrupt
 from etcd_cluster.operations.commands.diagnostics import inform, warn
 from etcd_cluster.operations.commands.transfer import snapshot
 from etcd_cluster.operations.errors import OperationError, RefusalError
@@ -64,10 +64,10 @@ def _other_waiver() -> str:
 
 
 def sources(seen: Observation, desired: Desired) -> list[str]:
-    """The members of this stack that can save a snapshot. The one with the newest data is first."""
+    """The members of this stack that can save a snapshot. The one with the newest data is first, a damaged one last."""
     foreign = seen.foreign(desired.token_prefix, desired.known_cluster)
     applied = {host.name: host.status.applied for host in seen.hosts if host.status and host.name not in foreign}
-    return sorted(applied, key=lambda name: (-applied[name], name))
+    return sorted(applied, key=lambda name: (is_corrupt(seen[name]), -applied[name], name))
 
 
 def _page(path: Path, desired: Desired) -> str:
