@@ -61,6 +61,13 @@ def test_a_drill_passes_after_a_compaction_and_with_authentication(stack: Stack,
     assert machines.run("m1", LEFT) == ""
 
 
+def test_the_unit_of_the_timer_runs_a_drill(stack: Stack, machines: Machines) -> None:
+    operate(stack, "backup")
+    machines.run("m1", "rm -f /opt/etcd/backup/drill.json")
+    machines.run("m1", "systemctl start etcd-drill; while systemctl is-active --quiet etcd-drill; do sleep 0.2; done")
+    assert json.loads(machines.run("m1", "cat /opt/etcd/backup/drill.json"))["ended"] == "passed"
+
+
 def test_the_data_of_a_member_that_does_not_run_are_rescued(stack: Stack, machines: Machines) -> None:
     machines.run("m1", "etcdctl put rescued yes && etcdctl put one more && systemctl stop etcd")
     operate(stack, "restore", "--from", "m1", "--yes")

@@ -96,6 +96,11 @@ def test_a_backup_of_a_later_version_fails(host: Drilled) -> None:
     failed(host, 'etcd 3.6.16 does not start with this backup of etcd 3.7.3: version "3.7.0" is not supported')
 
 
+def test_a_refusal_of_the_restored_etcd_ends_the_drill(host: Drilled) -> None:
+    host.program(host.bin / "etcdctl", "#!/bin/bash\necho 'Error: etcdserver: permission denied' >&2\nexit 1\n")
+    failed(host, "etcd cannot read the alarms of the restored data: etcdserver: permission denied")
+
+
 def test_nothing_is_restored_if_the_sandbox_has_a_network(host: Drilled) -> None:
     (host.bin / "readlink").unlink()
     host.program(host.bin / "etcdutl", "#!/bin/bash\ntouch restored\n")

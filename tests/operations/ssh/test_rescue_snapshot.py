@@ -147,3 +147,15 @@ def test_root_changes_no_file_to_which_the_sandbox_leaves_a_link(place: Place, t
     program(place, "systemd-run", f"#!/bin/bash\nln -sf {other} {place.root}/data/rescue/member/snap/db\n")
     assert rescue(place).stderr.startswith("the data of m1 are damaged")
     assert other.read_text() == "of another program"
+
+
+def test_nothing_is_copied_if_a_link_takes_the_place_of_the_new_directory(place: Place, tmp_path: Path) -> None:
+    for file in ("member/wal/0.wal", "member/snap/db"):
+        place.upload(f"data/{file}", "x")
+    other = tmp_path / "other"
+    other.mkdir(mode=0o700)
+    program(place, "unshare", "#!/bin/bash\n")
+    replaced = f'[[ "$*" != */rescue ]] || exec ln -s {other} "${{@: -1}}"'
+    program(place, "mkdir", f'#!/bin/bash\n{replaced}\nexec /bin/mkdir "$@"\n')
+    assert rescue(place).stderr.startswith(f"another program has replaced {place.root}/data/rescue")
+    assert not list(other.iterdir())
