@@ -4,6 +4,7 @@ from etcd_cluster.operations.commands.diagnostics import warn
 from etcd_cluster.operations.errors import UnreachableError
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.ssh.auth import OTHER_HOST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
@@ -31,9 +32,22 @@ async def uninstall(name: str, desired: Desired, hosts: Hosts) -> None:
             fix = "Correct the user and ssh.private_key in the configuration, or allow this login on the host. "
             words = f"{error.reason}. {fix if error.refused else ''}Then run the command again"
             raise UnreachableError(name, words, refused=error.refused, exists=True) from None
-        warn(
-            f"{error}. etcd was not uninstalled from this host, and the host still has the keys of {name}. If the host "
-            "comes back, run 'systemctl disable --now etcd etcd-firewall' on it. If it makes backups, also run "
-            "'systemctl disable --now etcd-backup.timer etcd-drill.timer'. Then delete the files of these units in "
-            "/etc/systemd/system, /opt/etcd, /usr/local/bin/etcdctl, and the etcd-cluster block in /etc/hosts"
-        )
+        warn(_other_machine(name) if error.reason == OTHER_HOST_KEY else _left_behind(error, desired))
+
+
+def _other_machine(name: str) -> str:
+    """No commands: after a reinstallation, the machine at this address gets the new member in the same run."""
+    return (
+        f"{name}: the machine at this address has another SSH host key now, so nothing was uninstalled there. If the "
+        f"former machine or its disk still exists, it has the keys and the data of {name}"
+    )
+
+
+def _left_behind(error: UnreachableError, desired: Desired) -> str:
+    keep = "Move /opt/etcd/data to a safe place. " if desired.on_leave == "keep_data" else ""
+    return (
+        f"{error}. etcd was not uninstalled from this host, and the host still has the keys of {error.name}. If the "
+        "host comes back, run 'systemctl disable --now etcd etcd-firewall $(cd /etc/systemd/system && ls "
+        f"etcd-*.timer)' on it. {keep}Then delete the files of these units in /etc/systemd/system, /opt/etcd, "
+        "/usr/local/bin/etcdctl, and the etcd-cluster block in /etc/hosts"
+    )

@@ -19,6 +19,7 @@ ADVICE = {
     "KeyImportError": "`host_key` or `ssh.private_key` cannot be read: write both keys in the format of OpenSSH",
     "PermissionDenied": "the host rejects the SSH user or key",
 }
+OTHER_HOST_KEY = ADVICE["HostKeyNotVerifiable"]
 NO_KEY = "there is no SSH key: set ssh.private_key, or start an SSH agent with a key (SSH_AUTH_SOCK)"
 NO_ANSWER = "the SSH agent (SSH_AUTH_SOCK) does not list its keys: restart the SSH agent, or set ssh.private_key"
 AGENT = 5.0  # seconds that the SSH agent may take

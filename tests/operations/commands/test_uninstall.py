@@ -4,10 +4,12 @@ import asyncio
 from collections.abc import Iterable
 from pathlib import Path
 
+import asyncssh
 import pytest
 
 from etcd_cluster.operations.commands.uninstall import uninstall
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.ssh.auth import reason
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.directory import CLUSTER_FILES, Place
@@ -179,6 +181,20 @@ def test_an_unreachable_host_causes_a_warning_with_the_remaining_files(capsys: p
     said = capsys.readouterr().err
     assert "no route to host. etcd was not uninstalled from this host, and the host still has the keys of m1" in said
     assert "systemctl disable --now etcd" in said
+
+
+def test_the_advice_for_an_unreachable_host_keeps_its_data_and_stops_its_timers(capsys) -> None:
+    failing(UnreachableError("m1", "no route to host"))
+    said = capsys.readouterr().err
+    assert "etcd-*.timer" in said
+    assert said.index("Move /opt/etcd/data to a safe place") < said.index("Then delete")
+
+
+def test_a_reinstalled_host_gets_no_advice_that_would_delete_its_new_member(capsys) -> None:
+    failing(UnreachableError("m1", reason(asyncssh.HostKeyNotVerifiable("not trusted"))))
+    said = capsys.readouterr().err
+    assert "has another SSH host key now" in said
+    assert not [word for word in ("systemctl", "delete", "/opt/etcd") if word in said]
 
 
 def test_a_rejected_login_or_a_failed_script_is_an_error() -> None:
