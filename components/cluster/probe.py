@@ -17,7 +17,7 @@ from etcd_cluster.operations.plan.steps import Pause, Refusal
 from etcd_cluster.operations.plan.summary import described, warnings
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, Limits
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 
@@ -102,8 +102,10 @@ async def _observe_stack(stack: str) -> tuple[Desired, Observation]:
 async def observed(desired: Desired) -> Observation:
     """What the hosts report now. Does not wait for a host to boot."""
     limits = desired.limits.model_copy(update={"observe": min(SECONDS, desired.limits.observe)})
+    # etcdctl waits for a part of limits.observe. With a high limit, a member without quorum would not answer in time.
+    asking = desired.limits.model_copy(update={"observe": min(Limits().observe, desired.limits.observe)})
     async with Connections(desired.members, limits, patience=0) as hosts:
-        return await observe(desired, hosts)
+        return await observe(desired.model_copy(update={"limits": asking}), hosts)
 
 
 def differs(seen: Seen) -> bool:

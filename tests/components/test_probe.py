@@ -113,3 +113,16 @@ def test_a_host_that_hangs_is_an_issue_of_the_other_stack(monkeypatch: pytest.Mo
     [issue], unread = asyncio.run(probe.issues("staging"))
     assert issue.startswith("m2: ")
     assert not unread
+
+
+def test_a_high_limit_does_not_make_a_member_without_quorum_too_slow_for_the_preview(monkeypatch) -> None:
+    seen, wanted = confirmed()
+    waits = []
+
+    async def run(_, name, script, *__):
+        waits.append(int(script.values["SECONDS_EACH"]))
+        raise ScriptError(name, script.name, 1, "")
+
+    monkeypatch.setattr(Connections, "run", run)
+    asyncio.run(probe.observed(wanted.model_copy(update={"limits": wanted.limits.model_copy(update={"observe": 90})})))
+    assert waits == [3] * len(seen.hosts)
