@@ -39,7 +39,9 @@ async def converge(desired: Desired, hosts: Hosts, warn: Callable[[str], None] =
     for warning in warnings(seen, desired):
         warn(warning)
     paused = tuple(name for step in plan(seen, desired) if isinstance(step, Pause) for name in step.members)
-    healthy = f"{desired.cluster}: all {len(desired.members)} members are healthy and match the configuration"
+    size = len(desired.members)
+    members = f"all {size} members are healthy and match" if size > 1 else "the member is healthy and matches"
+    healthy = f"{desired.cluster}: {members} the configuration"
     say(waiting(desired, paused) if paused else healthy)
     return outcome(seen, desired, paused)
 

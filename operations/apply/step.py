@@ -21,6 +21,7 @@ from etcd_cluster.operations.plan.steps import (
     RenewCertificates,
     Roll,
     Start,
+    StartLearner,
     Step,
     SwitchRevision,
     UpdateFirewall,
@@ -39,7 +40,14 @@ async def act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) -> 
         return await restore.act(step, seen, desired, hosts)
     if isinstance(step, maintenance.MaintenanceStep):
         return await maintenance.act(step, seen, desired, hosts)
+    if _starts_etcd(step):  # not earlier: an etcd that runs as the former owner would lose access to its data
+        broken = [name for name in step.members if seen[name].has_wrong_owner]
+        await side_by_side(hosts, broken, lambda _: Script("repair_owner"))
     return await _act(step, seen, desired, hosts)
+
+
+def _starts_etcd(step: Step) -> bool:
+    return step.restarted if isinstance(step, Roll) else isinstance(step, Start | StartLearner | SwitchRevision)
 
 
 async def _act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) -> Observation | None:

@@ -9,6 +9,7 @@ from etcd_cluster.operations.commands.inputs import read_input
 from etcd_cluster.operations.preflight.run import passed, preflight
 from etcd_cluster.operations.stack.cache import Result
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.names import once
 
 
 def answer(asked: Arguments, desired: Desired) -> Answer:
@@ -29,10 +30,10 @@ def found(asked: Arguments, wanted: str) -> dict[str, Result]:
 
 def _report(findings: str, names: Collection[str]) -> None:
     """Reports the findings on these hosts that do not stop the run, in lines that a terminal can wrap."""
-    lines = [
-        f"{one['host']}: {one['found']}. What to do: {one['way_out']}"
+    lines = once(
+        (one["host"], f"{one['found']}. What to do: {one['way_out']}")
         for one in json.loads(findings)
         if one["host"] in names and one["level"] != "ok"
-    ]
+    )
     if lines:
         warn("\n".join(["these findings of the preflight do not stop the run:", *lines]))

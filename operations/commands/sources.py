@@ -155,7 +155,7 @@ def _from_file(path: Path, words: str = "") -> Source:
         changed = datetime.fromtimestamp(path.stat().st_mtime, UTC)
     except OSError as error:
         raise InvalidInputError(f"{path} cannot be read: {error.strerror}") from None
-    return Source(words=words or f"{path}, which was saved at {_shown(changed)}", sha256=sha256, file=path)
+    return Source(words=words or f"{path}, a file that was last changed at {_shown(changed)}", sha256=sha256, file=path)
 
 
 def _checked(path: Path) -> str:

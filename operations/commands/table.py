@@ -8,6 +8,7 @@ from rich.console import Console
 from rich.table import Table
 
 from etcd_cluster.operations.commands.status import Condition, Status
+from etcd_cluster.operations.state.names import once
 from etcd_cluster.operations.state.units import duration, size
 
 WIDTH = 180  # columns, if the output is not a terminal
@@ -72,8 +73,9 @@ def row(member: Condition) -> tuple[str, ...]:
 
 def notes(status: Status) -> list[str]:
     """The lines below the table: all issues, and the plan."""
-    lines = [f"{one.name}: {one.health}" for one in status.members if one.health != "healthy"]
-    lines += [f"{one.name}: alarm {alarm}" for one in status.members for alarm in one.alarms]
+    lines = once((one.name, one.health) for one in status.members if one.health != "healthy")
+    unnamed = [(one.name, alarm) for one in status.members for alarm in one.alarms if alarm not in one.health]
+    lines += once((name, f"alarm {alarm}") for name, alarm in unnamed)
     lines += [
         f"{one.name}: this file was changed on the host: {file}" for one in status.members for file in one.changed
     ]

@@ -59,6 +59,8 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         identity=Identity.model_validate_json(values["identity"]) if values["identity"] else None,
         initial=_initial(values["initial"]),
         data=bool(values["data"]),
+        unmounted=values["unmounted"],
+        has_wrong_owner=bool(values["wrong_owner"]),
         files=in_place(values["files"]),
         peers=members_in(values["files"]),
         status=_status(values["status"]),

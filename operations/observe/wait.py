@@ -19,6 +19,7 @@ POLL = 0.2
 CRASHES = 3  # restarts during the wait that count as a crash loop
 REPAIR = "Repair these members, then run the command again. The run continues from the current state."
 QUIET, EVERY = 3.0, 10.0  # seconds until the first progress line, and between two of them
+SAME = 60.0  # seconds between two progress lines while nothing changes
 
 
 async def wait_healthy(
@@ -61,7 +62,7 @@ async def wait_until(
     began, passed = hosts.clock(), None
     known: set[str] = set()
     before: dict[str, int] = {}
-    reported = began + QUIET - EVERY
+    reported, last_line = began + QUIET - EVERY, ""
     while True:
         looked = hosts.clock()
         issues = await look()
@@ -75,9 +76,10 @@ async def wait_until(
             late = now - began >= limits.seconds(limit)
             if why := _hopeless(issues, before) or (late and _late(limits.described(limit))):
                 raise _not_healthy(why, issues)
-            if now - reported > EVERY:
-                say(f"waiting: {'; '.join(issue.headline for issue in issues)}")
-                reported = now
+            line = "; ".join(issue.headline for issue in issues)
+            if now - reported > (EVERY if line != last_line else SAME):
+                say(f"waiting: {line}" if line != last_line else f"still waiting, at most {limits.described(limit)}")
+                reported, last_line = now, line
         elif passed is not None and now - passed >= stable_seconds:
             return
         else:

@@ -18,7 +18,7 @@ def bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
         return refusals.foreign_etcd(strangers)
     if not _bootstrapped(seen, desired):
         first = Bootstrap(members=names, reason="no host has data or an identity")
-        return (first, Start(members=names, reason="they never started"), RecordMembers(members=names))
+        return (first, Start(members=names), RecordMembers(members=names))
     return _start_and_record(seen, names)
 
 

@@ -41,6 +41,5 @@ def preceded(plan: Plan | Refusal, seen: Observation, desired: Desired) -> Plan 
         return plan
     digest = wanted(seen, desired).digest
     names = tuple(host.name for host in seen.hosts if host.files != digest)
-    return (
-        (UpdateFirewall(members=names, reason="the members or allowed networks have changed"), *plan) if names else plan
-    )
+    update = UpdateFirewall(members=names, reason="its rules or /etc/hosts do not match the configuration")
+    return (update, *plan) if names else plan

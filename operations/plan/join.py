@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import membership_refusals, refusals
-from etcd_cluster.operations.plan.ownership import refuse_foreign, refuse_former
+from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore import refuse_restoring
 from etcd_cluster.operations.plan.steps import (
     AddLearner,
@@ -42,7 +42,7 @@ def joining(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     """
     if not any(host.identity for host in seen.hosts):
         return ()
-    if refusal := refuse_restoring(seen, desired) or refuse_foreign(seen, desired) or refuse_former(seen):
+    if refusal := refuse_restoring(seen, desired) or refuse_hosts(seen, desired):
         return refusal
     if name not in seen.reached:
         return membership_refusals.unreachable_newcomer(name, seen.why_unreachable.get(name, "not checked"))
@@ -142,7 +142,7 @@ def _steps(
         steps.append(RemoveMember(members=names, peer_url=entry.peer_url, reason="its data are missing"))
     if entry is None or lost:
         if host.touched:
-            steps.append(ArchiveData(members=names, reason="this member was removed"))
+            steps.append(ArchiveData(members=names, has_data=host.data, reason="this member was removed"))
         steps.append(AddLearner(members=names))
     if entry is None or lost or not (host.data or (entered and not outdated)):
         steps.append(StartLearner(members=names))

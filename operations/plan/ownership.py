@@ -2,9 +2,15 @@
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.causes import unmounted
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import not_restored
 from etcd_cluster.operations.state.observed import Observation
+
+
+def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a host belongs to another cluster, or if this cannot be read."""
+    return refuse_foreign(seen, desired) or refuse_former(seen) or refuse_hidden(seen)
 
 
 def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
@@ -17,3 +23,9 @@ def refuse_former(seen: Observation) -> Refusal | None:
     """The refusal if a host that was lost during a restore has returned with its former data."""
     left = not_restored(seen)
     return refusals.data_from_before_restore(left) if left else None
+
+
+def refuse_hidden(seen: Observation) -> Refusal | None:
+    """The refusal if the identity of a member can be on a disk that is not mounted. Its host only looks empty."""
+    hidden = {host.name: unmounted(host) for host in seen.hosts if host.unmounted and not host.identity}
+    return refusals.needs_repair(hidden) if hidden else None

@@ -4,7 +4,7 @@ from etcd_cluster.operations.plan import refusals, rollout
 from etcd_cluster.operations.plan.bootstrap import bootstrap, finish_bootstrap
 from etcd_cluster.operations.plan.firewall import preceded
 from etcd_cluster.operations.plan.lost_quorum import advice
-from etcd_cluster.operations.plan.ownership import refuse_foreign, refuse_former
+from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore import refuse_restoring
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.state.desired import Desired
@@ -24,7 +24,7 @@ def _plan(seen: Observation, desired: Desired) -> Plan | Refusal:
     ]
     if not desired.members or unseen:
         return refusals.nothing_to_plan_from(unseen)
-    if refusal := refuse_restoring(seen, desired) or refuse_foreign(seen, desired) or refuse_former(seen):
+    if refusal := refuse_restoring(seen, desired) or refuse_hosts(seen, desired):
         return refusal
     if any(host.identity for host in seen.hosts):
         return rollout.plan(seen, desired)

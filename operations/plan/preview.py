@@ -45,7 +45,7 @@ def preview(
             state=state, steps=f"bootstrap the cluster when the machines of {', '.join(sorted(recreated))} are created"
         )
     there = desired.model_copy(update={"members": tuple(w for w in desired.members if w.name not in absent)})
-    steps = blocked(seen, desired, recreated, joining) or plan(seen.model_copy(update={"unreachable": ()}), there)
+    steps = blocked(seen, desired, recreated, joining) or plan(_without_causes(seen, joining), there)
     if isinstance(steps, Refusal):
         return Preview(state=state, refusal=steps.words)
     # Replacing the machine of a member does what the plan would do for this member.
@@ -54,6 +54,12 @@ def preview(
     return Preview(
         state=state, steps=in_words((*_made(seen, desired, recreated, joining), *steps), len(desired.members))
     )
+
+
+def _without_causes(seen: Observation, joining: Collection[str]) -> Observation:
+    """What the plan sees. A member that joins again gets new data first, so its former errors do not count."""
+    renewed = [host.model_copy(update={"journal": ""}) for host in seen.hosts if host.name in joining]
+    return Observation(hosts=seen.since(*renewed).hosts, failed=seen.failed)
 
 
 def _made(seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]) -> tuple[str, ...]:

@@ -191,3 +191,9 @@ def no_quorum(healthy: int, of: int, issues: Iterable[HealthIssue], advice: str)
 def release(wanted: str, words: str) -> Refusal:
     """The cluster cannot change from the running release to this one."""
     return refusal(f"the members cannot change to etcd {wanted}: {words}")
+
+
+def needs_repair(causes: Mapping[str, str], advice: str = "") -> Refusal:
+    """Members that cannot start, each with its cause and the fix. To wait for them would not help."""
+    sentences = [f"{name}: {cause}." for name, cause in sorted(causes.items())]
+    return refusal(*sentences, *([advice] if advice else []))

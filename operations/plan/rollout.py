@@ -27,6 +27,7 @@ from etcd_cluster.operations.plan.steps import (
 )
 from etcd_cluster.operations.plan.upgrade import first_of_minor, forbidden
 from etcd_cluster.operations.state import alarms
+from etcd_cluster.operations.state.causes import damage, failure
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import health_issues, is_outdated, not_recorded, restarted
 from etcd_cluster.operations.state.member_list import former_clusters, renumbered
@@ -96,6 +97,10 @@ def _unfit(seen: Observation, desired: Desired) -> Refusal | None:
     if changed and not alone and lacks_quorum(seen, desired):
         unhealthy = health_issues(seen, desired)
         return refusals.no_quorum(size - len(unhealthy), size, unhealthy, advice(seen, desired))
+    # Another revision may be able to read the data, for example after a downgrade that was not finished.
+    damaged = {host.name: damage(host, seen) for host in seen.hosts if damage(host, seen) and host.name not in changed}
+    if damaged:
+        return refusals.needs_repair(damaged, advice(seen, desired))
     return None
 
 
@@ -115,12 +120,15 @@ def _after(seen: Observation, desired: Desired) -> Plan:
     changed, paused = _turns(
         seen, desired, [target for target in reached if is_outdated(seen[target.name], target)], unhealthy
     )
-    waiting = unhealthy - {target.name for target in (*cut, *changed)}
+    # The user may have removed the cause since the last attempt. Only a start shows this.
+    failing = [target for target in reached if failure(seen[target.name]) and target not in (*cut, *changed)]
+    failing = [target for target in failing if target.name not in paused]
+    waiting = unhealthy - {target.name for target in (*cut, *changed, *failing)}
     steps: list[Step] = []
     if waiting:
         steps.append(WaitHealthy(members=names, reason=f"not healthy yet: {', '.join(sorted(waiting))}"))
     steps += downgrade.first(seen, desired, unhealthy)
-    order = _in_order(seen, [*cut, *changed], unhealthy)
+    order = _in_order(seen, [*cut, *changed, *failing], unhealthy)
     # Members are recorded only if all are healthy, so the unhealthy ones are rolled before that.
     steps += _roll(seen, [target for target in order if target.name in unhealthy], unhealthy)
     if unwritten:

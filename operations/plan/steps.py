@@ -127,7 +127,12 @@ class RemoveMember(Step):
 class ArchiveData(Step):
     """Stops etcd on the host, and gives the data and identity of a removed member a name with the date."""
 
-    template = "archive the data of {names}"
+    has_data: bool = True
+
+    @property
+    def action(self) -> str:
+        """The text without the reason."""
+        return f"{'archive the data' if self.has_data else 'remove the former identity'} of {self.members[0]}"
 
 
 class AddLearner(Step):

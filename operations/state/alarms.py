@@ -1,6 +1,7 @@
 """Alarms of etcd, and whether their causes have ended. Every member reports all alarms of the cluster. Pure."""
 
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.names import once
 from etcd_cluster.operations.state.observed import Host, Observation, Status
 
 ROOM = 0.9  # of the quota: with a larger database, the next writes would raise the alarm again
@@ -24,8 +25,9 @@ def of_cluster(seen: Observation) -> tuple[str, ...]:
 
 
 def lasting(seen: Observation, desired: Desired) -> list[str]:
-    """The alarms whose causes have not ended, each with the name of the member that reports it."""
-    return [f"{host.name}: {one.strip()}" for host in seen.hosts for one in complaints(host, desired) if WORD in one]
+    """The alarms whose causes have not ended, each with the names of the members that report it."""
+    reports = [(host.name, error.strip()) for host in seen.hosts for error in complaints(host, desired)]
+    return once((name, error) for name, error in reports if WORD in error)
 
 
 def over(seen: Observation, desired: Desired) -> tuple[str, ...]:

@@ -1,7 +1,7 @@
 """The health check: every member is a healthy voter of one cluster and has the desired member list. Pure."""
 
 from etcd_cluster.operations.state.alarms import complaints
-from etcd_cluster.operations.state.damage import damage
+from etcd_cluster.operations.state.causes import cause, damage, last_error
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Strict
 from etcd_cluster.operations.state.member_list import former_clusters, not_restored
 from etcd_cluster.operations.state.observed import Host, Observation
@@ -103,10 +103,11 @@ def disagreements(seen: Observation, before: Observation | None, desired: Desire
 
 def _reason(host: Host, seen: Observation, desired: Desired, target: DesiredMember) -> str:
     """The first reason why the member is not healthy; empty if it is."""
-    if words := _former_data(host, seen) or _wrong_certificate(host) or damage(host, seen):
+    if words := _former_data(host, seen) or _wrong_certificate(host) or cause(host, seen):
         return words
     if host.status is None:
         why = "it defragments its database: wait until that ends" if host.defragmenting else host.complaint
+        why = why or last_error(host)
         return f"etcd does not answer clients ({host.unit}{'; ' + why if why else ''})"
     if errors := complaints(host, desired):
         return f"etcd reports {'; '.join(errors)}"

@@ -84,6 +84,8 @@ class Host(Strict):
     identity: Identity | None
     initial: Initial | None
     data: bool  # the host has a write-ahead log
+    unmounted: str = ""  # the mount point of the data, if nothing is mounted there
+    has_wrong_owner: bool = False  # the directory of its data or its keys does not belong to the user etcd
     files: str  # digest of the files in etcd/firewall.py; empty if one is missing, or the firewall is not loaded
     peers: tuple[str, ...] = ()  # all members that these files name
     status: Status | None  # None: etcd does not answer clients

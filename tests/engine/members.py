@@ -81,7 +81,11 @@ def planned_steps(stack: Stack) -> list[str]:
         plan = [line.partition("plan: ")[2].strip() for line in output.splitlines() if "plan: " in line]
         if plan:
             steps = plan[0].split(", then ")
-            return [step for step in steps if not step.startswith(("update the firewall ", "archive the data "))]
+            return [
+                step
+                for step in steps
+                if not step.startswith(("update the firewall ", "archive the data ", "remove the former "))
+            ]
     raise AssertionError(output)
 
 

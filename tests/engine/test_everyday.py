@@ -8,7 +8,7 @@ import asyncssh
 import pytest
 
 from tests.engine.conftest import Machines, lab
-from tests.engine.members import named, processes, set_members, voters
+from tests.engine.members import listed, named, processes, set_members, voters
 from tests.engine.stack import PROJECT, Stack
 from tests.engine.test_preview import plan, set_heartbeat
 
@@ -44,6 +44,30 @@ def test_a_member_without_data_joins_again(cluster: Stack, machines: Machines) -
     machines.run("m2", "systemctl stop etcd && rm -rf /opt/etcd/data/member")
     assert "m2" in repair(cluster)
     assert voters(machines) == ["m1", "m2", "m3"]
+
+
+def test_up_creates_the_user_that_a_purged_package_has_deleted(cluster: Stack, machines: Machines) -> None:
+    # Another user takes the former ID, so the new user etcd does not own its files by chance.
+    delete = "id=$(id -u etcd); systemctl stop etcd; userdel etcd; useradd --uid $id other; ! systemctl start etcd"
+    machines.run("m2", delete)
+    assert "m2: etcd cannot start, because the user etcd is missing" in cluster.pulumi("preview")
+    cluster.up()
+    assert voters(machines) == ["m1", "m2", "m3"]
+
+
+def test_a_data_disk_that_is_not_mounted_is_named_and_its_member_is_kept(cluster: Stack, machines: Machines) -> None:
+    before = listed(machines)
+    entry = r"/srv/volume\t/opt/etcd/data\tnone\tbind,nofail\t0 0\n"
+    machines.run("m2", "systemctl stop etcd && mv /opt/etcd/data /srv/detached && mkdir /opt/etcd/data")
+    machines.run("m2", f"printf '{entry}' >>/etc/fstab && touch /srv/volume && systemctl daemon-reload")
+    refused = cluster.run("up", "--yes", "--skip-preview")
+    assert refused.code != 0
+    assert "m2: etcd cannot start, because /opt/etcd/data is not mounted" in refused.text
+    assert "/opt/etcd/data cannot be mounted" in refused.text
+    machines.run("m2", "rm /srv/volume && mv /srv/detached /srv/volume")
+    cluster.up()
+    assert voters(machines) == ["m1", "m2", "m3"]
+    assert listed(machines) == before
 
 
 def test_up_restores_the_names_of_members_in_an_overwritten_hosts_file(cluster: Stack, machines: Machines) -> None:

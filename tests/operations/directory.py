@@ -19,6 +19,11 @@ GETENT = """#!/bin/bash
 [[ "$*" != 'passwd root' ]] || exec echo "root:x:0:0::${0%/*}/home:/bin/bash"
 exit 2
 """
+# Few machines have the translations of coreutils.
+GERMAN_SHA256SUM = """#!/bin/bash
+set -o pipefail
+/usr/bin/sha256sum "$@" | if [[ "${LC_ALL:-}" == C ]]; then cat; else sed s/FAILED/FEHLSCHLAG/; fi
+"""
 CLUSTER_FILES = {
     "HOSTS_BLOCK": "# BEGIN etcd-cluster\n192.0.2.1 m1\n# END etcd-cluster",
     "ENDPOINTS": "https://192.0.2.1:2379",

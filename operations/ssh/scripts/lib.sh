@@ -2,6 +2,7 @@
 # Sent before every script: functions for locks, complete writes, and paths.
 set -euo pipefail
 umask 022
+export LC_ALL=C # the scripts read what programs print
 # ROOT or one of its parents may be a symbolic link to another disk. The kernel reports paths without links.
 REAL=$ROOT
 if cd -P "$ROOT" 2>/dev/null; then
@@ -65,9 +66,31 @@ require_no_data() {
   fi
 }
 
+unmounted() { # prints the mount point that the data need, if nothing is mounted there
+  local unit
+  if findmnt --fstab --mountpoint "$ROOT/data" &>/dev/null && ! mountpoint -q "$REAL/data"; then
+    echo "$ROOT/data"
+    return
+  fi
+  # RequiresMountsFor= adds the mount units of the data directory and of its parents.
+  for unit in $(systemctl show -p Requires --value etcd.service); do
+    if [[ "$unit" == *.mount ]] && ! systemctl is-active --quiet -- "$unit"; then
+      systemctl show -p Where --value -- "$unit"
+      return
+    fi
+  done
+}
+
 # Only then the run reports an error of the mount. Otherwise only the journal shows it.
 mount_data() {
-  if grep -qsF " $ROOT/data " /etc/fstab && ! mountpoint -q "$REAL/data"; then mount "$ROOT/data"; fi
+  local place output
+  has_data && return
+  place=$(unmounted)
+  [[ -n "$place" ]] || return 0
+  # With `nofail` in /etc/fstab, mount succeeds also without the disk.
+  output=$(mount "$place" 2>&1) || timeout 15 systemctl start "$place" 2>/dev/null || true
+  mountpoint -q "$place" || stop_with 66 "$place cannot be mounted${output:+ (${output%%$'\n'*})}. Attach its disk and \
+mount it, then run the command again. If the disk is lost, mount an empty file system there"
 }
 
 enter_new_directory() { # PATH: creates it for root alone, and makes it the working directory

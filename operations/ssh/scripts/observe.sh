@@ -81,20 +81,11 @@ expired() {
   done
 }
 
-# Data on a volume that is not mounted are not lost: `start` mounts the volume, and the next observation finds the data.
-volume_is_unmounted() {
-  local declared mounted
-  [[ -e "$ROOT/identity.json" ]] || return 1
-  read_file declared /etc/fstab
-  read_file mounted /proc/self/mounts
-  [[ "$declared" == *" $ROOT/data "* && "$mounted" != *" $REAL/data "* ]]
-}
-
 # The end of the journal. If etcd fails repeatedly, the lines before its last failure, because the lines of a new start
 # do not show the reason.
 end_of_journal() {
   local journal=(journalctl -u etcd.service --no-pager -o cat) stack=$'^($|\t|goroutine |created by |[^ ]+\\(.*\\)$)'
-  if [[ "$unit" == *NRestarts=0* ]] ||
+  if [[ "$unit" == *NRestarts=0* && "$unit" != *SubState=auto-restart* ]] ||
     ! "${journal[@]}" -n 500 | grep -vE "$stack" | grep -B 14 '^etcd.service: Failed with result' | tail -n 15; then
     "${journal[@]}" -n 15
   fi
@@ -105,8 +96,9 @@ unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Re
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then unit=${unit/ActiveState=activating/ActiveState=failed}; fi
 process=0 running="" current="" release="" last_good="" last_good_release="" certificates="" former=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
-while read -r place target; do
+while read -r place owner target; do
   case $place in
+    */.) [[ "$owner" == etcd ]] || report wrong_owner "$owner" ;;
     "$ROOT/current") current=$target ;;
     "$ROOT/current/bin") release=$target ;;
     "$ROOT/current/ssl") certificates=$target ;;
@@ -116,7 +108,8 @@ while read -r place target; do
     # A process that was just forked still has another working directory.
     *) if [[ "$target" == "$REAL/revisions/"* ]]; then running=${target##*/}; fi ;;
   esac
-done < <(exec find "$ROOT/current"{,/bin,/ssl} "$ROOT/proved"{,/bin,/ssl} "/proc/$process/cwd" -maxdepth 0 -printf '%p %l\n' 2>/dev/null)
+done < <(exec find "$ROOT/current"{,/bin,/ssl} "$ROOT/proved"{,/bin,/ssl} "$ROOT"/{data,data/member,current/ssl}/. "/proc/$process/cwd" \
+  -maxdepth 0 -printf '%p %u %l\n' 2>/dev/null)
 
 printf -v now '%(%s)T' -1
 report clock "$now"
@@ -137,7 +130,13 @@ from_file begun "$ROOT/restore/begun.json"
 # Not one that is being made: its name ends in .new. After the restored data were moved into their place, it is empty.
 if compgen -G "$ROOT/data/restored-*[0-9a-f]" >/dev/null; then report beside there; fi
 firewall_state
-if has_data || volume_is_unmounted; then report data there; fi
+if has_data; then
+  report data there
+elif [[ -e "$ROOT/identity.json" || "$unit" == *LoadState=loaded* ]] && place=$(unmounted) && [[ -n "$place" ]]; then
+  report unmounted "$place"
+  # Such data are not lost: `start` mounts them, and the next observation finds them.
+  [[ ! -e "$ROOT/identity.json" ]] || report data there
+fi
 # Snapshots may be on another disk than the data.
 place="$ROOT/snapshots" disk="" room=""
 [[ -d "$place" ]] || place=$ROOT

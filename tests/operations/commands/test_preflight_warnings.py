@@ -33,8 +33,7 @@ def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, repor
     assert [warning.splitlines() for warning in reported] == [
         [
             "these findings of the preflight do not stop the run:",
-            "m1: p99 is 68 ms. What to do: use a faster disk",
-            "m2: p99 is 68 ms. What to do: use a faster disk",
+            "m1, m2: p99 is 68 ms. What to do: use a faster disk",
         ]
     ]
 

@@ -105,8 +105,17 @@ def test_a_missing_leader_is_no_alarm() -> None:
     seen, wanted = confirmed()
     seen = with_status(seen, "m1", errors=("etcdserver: no leader", "memberID:1 alarm:NOSPACE "))
     told = table(judged(seen, {}, wanted))
-    assert "m1: alarm memberID:1 alarm:NOSPACE\n" in told
-    assert "alarm etcdserver" not in told
+    assert "m1: etcd reports etcdserver: no leader; memberID:1 alarm:NOSPACE" in told
+    assert judged(seen, {}, wanted).members[0].alarms == ("memberID:1 alarm:NOSPACE",)
+
+
+def test_a_finding_of_several_members_is_printed_once() -> None:
+    seen, wanted = confirmed()
+    for name in ("m1", "m2", "m3"):
+        seen = with_status(seen, name, errors=("memberID:1 alarm:NOSPACE ",))
+    lines = [line for line in table(judged(seen, {}, wanted)).splitlines() if "NOSPACE" in line]
+    assert [line.count("NOSPACE") for line in lines] == [1, 1], "as the state of the members, and in the refusal"
+    assert lines[0].startswith("m1, m2, m3: ")
 
 
 def exported(*resources: tuple[str, str, str], cluster_id: str = "") -> dict[str, dict]:

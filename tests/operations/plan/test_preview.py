@@ -162,8 +162,8 @@ def test_a_name_that_goes_to_another_host_leaves_the_former_one_first() -> None:
     moved = wanted.model_copy(update={"members": (wanted.target("m1"), elsewhere, wanted.target("m3"))})
     told = preview(changed(seen, "m2", **BARE), moved, joining={"m2"})
     assert told.steps.startswith(
-        "m2 leaves its former host, then update the firewall on m1, m2, m3 (the members or allowed networks have "
-        "changed), then add m2"
+        "m2 leaves its former host, then update the firewall on m1, m2, m3 (its rules or /etc/hosts do not match the "
+        "configuration), then add m2"
     )
     assert "remove" not in told.steps
 

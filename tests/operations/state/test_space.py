@@ -24,3 +24,11 @@ def test_a_member_that_defragments_is_not_taken_for_a_broken_one():
     seen, desired = confirmed()
     seen = changed(seen, "m2", status=None, entries=None, defragmenting=True)
     assert "it defragments its database: wait until that ends" in table(judged(seen, {}, desired))
+
+
+@pytest.mark.parametrize(("disk", "free", "warned"), [(1000, 99, True), (1000, 100, False), (100_000, 200, False)])
+def test_a_nearly_full_disk_gets_a_warning_unless_it_still_has_room_for_twice_the_quota(disk, free, warned):
+    seen, desired = confirmed()
+    desired = desired.model_copy(update={"preflight": Preflight(quota=100 << 20)})
+    text = table(judged(changed(seen, "m2", disk_size=disk << 20, disk_free=free << 20), {}, desired))
+    assert (f"warning: m2: only {free} MiB of {disk} MiB are free" in text) == warned

@@ -1,0 +1,124 @@
+"""Why etcd does not run: each known cause is named with its fix, no cause is guessed, and no plan waits for it."""
+
+import pytest
+
+from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.state.causes import damage
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.service import Unit
+from tests.operations.drawn import confirmed
+from tests.operations.plan.test_planner import changed
+
+CRASHES = Unit(load="loaded", active="activating", sub="auto-restart", restarts=2)
+MISMATCH = "fatal: discovery failed: walpb: crc mismatch: expected: 0 computed: 725f7ca8: in file '0-0.wal'"
+
+
+def crashed(journal: str, unit: Unit = CRASHES, *, quorum: bool = True) -> Observation:
+    """m3 ends with this journal."""
+    seen = changed(confirmed()[0], "m3", status=None, entries=None, unit=unit, journal=f"info: starting\n{journal}\n")
+    return seen if quorum else changed(changed(seen, "m1", entries=None), "m2", entries=None)
+
+
+def reason(seen: Observation) -> str:
+    return damage(seen["m3"], seen)
+
+
+def test_a_damaged_log_leads_to_the_rebuild_of_the_member() -> None:
+    words = reason(crashed(MISMATCH))
+    assert "the data of m3 are damaged (walpb: crc mismatch" in words
+    assert "raise `rebuild` of m3" in words
+
+
+def test_without_quorum_no_member_can_be_rebuilt() -> None:
+    words = reason(crashed(MISMATCH, quorum=False))
+    assert "rebuild" not in words
+    assert "docs/recovery.md" in words
+
+
+@pytest.mark.parametrize(
+    "journal",
+    [
+        "fatal: failed to open WAL: wal: file not found which matches the snapshot index '12'",
+        "fatal: failed to read WAL, cannot be repaired: walpb: crc mismatch",
+        "panic: failed to recover v3 backend from snapshot: failed to find database snapshot file",
+        "panic: failed to open database: invalid database",
+        "panic: assertion failed: Page expected to be: 5, but self identifies as 6365935209750747224",
+        "panic: tocommit(44) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?",
+    ],
+)
+def test_every_part_of_the_data_can_be_damaged(journal: str) -> None:
+    assert "rebuild" in reason(crashed(journal))
+
+
+@pytest.mark.parametrize(
+    "journal",
+    [
+        "fatal: failed to open WAL: open /opt/etcd/data/member/wal: permission denied",
+        "fatal: failed to create WAL: write /opt/etcd/data/member/wal/0.tmp: no space left on device",
+        "warn: walpb: crc mismatch",
+    ],
+)
+def test_data_that_are_not_damaged_stay(journal: str) -> None:
+    assert reason(crashed(journal)) == ""
+
+
+def test_the_journal_of_former_data_does_not_count() -> None:
+    """A rebuilt member starts with an empty log, and its journal still has the errors from before."""
+    assert reason(crashed(MISMATCH, Unit(load="loaded", active="activating", sub="start"))) == ""
+
+
+def test_the_health_check_does_not_wait_for_a_member_with_damaged_data() -> None:
+    [issue] = health_issues(crashed(MISMATCH), confirmed()[1])
+    assert issue.final
+    assert "raise `rebuild` of m3" in issue.headline
+
+
+def named(seen: Observation) -> str:
+    [issue] = health_issues(seen, confirmed()[1])
+    return issue.words
+
+
+@pytest.mark.parametrize(
+    ("journal", "words"),
+    [
+        ("fatal: failed to commit tx: write /opt/etcd/data/member/snap/db: no space left on device", "is full"),
+        ("fatal: discovery failed: open /opt/etcd/data/member/.touch: read-only file system", "is read-only"),
+        ("fatal: failed to save Raft hard state and entries: input/output error", "a disk reports errors"),
+        ("fatal: discovery failed: listen tcp 192.0.2.3:2380: bind: address already in use", "uses the port 2380"),
+        ("fatal: discovery failed: listen tcp 192.0.2.3:2380: bind: cannot assign requested address", "192.0.2.3."),
+        ("panic: failed to open database: open /opt/etcd/data/member/snap/db: permission denied", "chown -R etcd:"),
+        ("etcd does not start: [...], but /opt/etcd/data/member/wal is empty.", "chown -R etcd:"),
+        ("fatal error: runtime: out of memory", "too little memory"),
+    ],
+)
+def test_a_fault_of_the_host_is_named_and_the_plan_tries_a_start(journal: str, words: str) -> None:
+    seen = crashed(journal)
+    assert words in named(seen)
+    assert [str(step) for step in plan(seen, confirmed()[1])] == ["restart m3 (unhealthy)"]
+
+
+def test_an_unknown_error_is_quoted_and_an_earlier_attempt_does_not_count() -> None:
+    earlier = f"{MISMATCH}\nfatal: no space left on device\nStarting etcd.service - etcd..."
+    seen = crashed(f"{earlier}\nfatal: something new\netcd.service: Main process exited, code=exited, status=1/FAILURE")
+    assert named(seen) == f"etcd does not answer clients ({CRASHES}; fatal: something new)"
+
+
+def test_a_member_that_starts_again_is_not_blamed_for_its_former_failure() -> None:
+    starting = Unit(load="loaded", active="activating", sub="start", restarts=3)
+    assert "full" not in named(crashed("fatal: no space left on device", starting))
+
+
+def test_damaged_data_are_refused_but_not_the_rebuild_that_the_refusal_advises() -> None:
+    seen, wanted = crashed(MISMATCH), confirmed()[1]
+    assert "raise `rebuild` of m3" in preview(seen, wanted).refusal
+    assert preview(seen, wanted, joining=["m3"]).steps.startswith("m3 leaves, and joins again without data")
+
+
+def test_a_member_whose_disk_is_not_mounted_is_started_and_never_replaced() -> None:
+    seen = changed(crashed("", Unit(load="loaded")), "m3", unmounted="/opt/etcd/data")
+    assert "/opt/etcd/data is not mounted" in named(seen)
+    assert str(plan(seen, confirmed()[1])[0]) == "start m3 (not running)"
+    looks_empty = changed(seen, "m3", unmounted="/opt", data=False, identity=None, initial=None, current=None)
+    assert "m3: etcd cannot start, because /opt is not mounted" in str(plan(looks_empty, confirmed()[1]))
