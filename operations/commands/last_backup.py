@@ -21,6 +21,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 WAIVER = "ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP"
+YES = {"yes", "y", "true", "on", "1"}
 FIX = (
     "Repair this, then run the command again. To delete the cluster without a last backup, set the environment "
     f"variable {WAIVER}=yes"
@@ -48,7 +49,7 @@ async def last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None
         problems.append(f"no member answers. {seen.unreachable_text}".rstrip(". "))
     if not saved:
         problems = [f"{desired.cluster} has no last backup: {'; '.join(problems)}"]
-        if (names or required) and os.environ.get(WAIVER) != "yes":
+        if (names or required) and os.environ.get(WAIVER, "").strip().lower() not in YES:
             raise RefusalError(f"{problems[0]}. {FIX}{_other_waiver()}")
     try:
         saved.append(_page(Path(f"{path}.md"), desired))

@@ -110,11 +110,19 @@ def test_if_no_member_answers_only_a_required_backup_stops_the_end(end, capsys, 
 
 
 @pytest.mark.usefixtures("etcdctl")
-@pytest.mark.parametrize("value", ["no", "false", "0", "1", "yes, but not today"])
+@pytest.mark.parametrize("value", ["no", "false", "0", "off", "yes, but not today"])
 def test_only_yes_waives_the_last_backup(end, monkeypatch, value: str) -> None:
     monkeypatch.setenv(last_backup.WAIVER, value)
     with pytest.raises(RefusalError, match=f"{last_backup.WAIVER}=yes. Its value '{value}' does not allow this"):
         end(GONE, required=True)
+
+
+@pytest.mark.usefixtures("etcdctl")
+@pytest.mark.parametrize("value", ["YES", "true", "1", " yes "])
+def test_other_spellings_of_yes_waive_it_too(end, monkeypatch, capsys, value: str) -> None:
+    monkeypatch.setenv(last_backup.WAIVER, value)
+    end(GONE, required=True)
+    assert "has no last backup" in capsys.readouterr().err
 
 
 def test_data_that_could_be_saved_are_not_given_up_because_of_an_error(end, etcdctl: Path, programs) -> None:
