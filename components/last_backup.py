@@ -4,7 +4,9 @@ import pulumi
 
 from etcd_cluster.components import operation, recovery_sheet
 from etcd_cluster.components.hosts.hosts import Hosts
+from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.stack_names import typed_name
 
 
 def on_destroy(
@@ -14,7 +16,7 @@ def on_destroy(
 
     It depends on all others, so Pulumi deletes it first.
     """
-    backup, stack = spec.backup, pulumi.get_stack()
+    backup, stack = spec.backup, typed_name(own_name())
     if backup is None:
         return []
     required = ["--required"] if backup.before_destroy == "required" else []

@@ -8,7 +8,9 @@ import pulumi
 
 from etcd_cluster.components import private_files
 from etcd_cluster.components.members.backup import former_repository, repository
+from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
+from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.invocation import COMMAND
 from etcd_cluster.operations.stack import recovery_files
@@ -20,7 +22,7 @@ SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
 
 def keep(spec: ClusterSpec, password: pulumi.Output[str], gate: private_files.Gate) -> None:
     """Every `pulumi up` writes the page. `pulumi destroy` keeps it, because the backups stay too."""
-    backup, stack = spec.backup, pulumi.get_stack()
+    backup, stack = spec.backup, typed_name(own_name())
     if backup is None or pulumi.runtime.is_dry_run():
         return
 
