@@ -12,6 +12,7 @@ from etcd_cluster.components.members.timers import bundles
 from etcd_cluster.config.parse import parse
 from etcd_cluster.remote.commands import text
 from tests.components.stacks import RELEASE, existing
+from tests.operations.directory import GERMAN_SHA256SUM
 
 CONFIG = {"name": "prod", "release": RELEASE, "members": existing("m1")}
 ALARM = "memberID:10501334649042878790 alarm:NOSPACE"
@@ -81,6 +82,12 @@ def test_a_host_without_backups_reports_certificates_alarms_and_changed_files(ho
         f"etcdcluster_changed_files{{{M1}}}": 1,
     }
     assert (host.exporter / "etcd-cluster.prom").stat().st_mode & 0o777 == 0o644
+
+
+def test_a_changed_file_is_reported_on_a_host_whose_programs_speak_another_language(host: Host) -> None:
+    host.program("bin/sha256sum", GERMAN_SHA256SUM)
+    (host.root / "current/bin/file").write_text("changed")
+    assert host.metrics()[f"etcdcluster_changed_files{{{M1}}}"] == 1
 
 
 def test_a_member_that_does_not_answer_reports_no_alarm_as_lifted(host: Host) -> None:

@@ -67,15 +67,15 @@ require_no_data() {
 }
 
 unmounted() { # prints the mount point that the data need, if nothing is mounted there
-  local unit
+  local needed
   if findmnt --fstab --mountpoint "$ROOT/data" &>/dev/null && ! mountpoint -q "$REAL/data"; then
     echo "$ROOT/data"
     return
   fi
   # RequiresMountsFor= adds the mount units of the data directory and of its parents.
-  for unit in $(systemctl show -p Requires --value etcd.service); do
-    if [[ "$unit" == *.mount ]] && ! systemctl is-active --quiet -- "$unit"; then
-      systemctl show -p Where --value -- "$unit"
+  for needed in $(systemctl show -p Requires --value etcd.service); do
+    if [[ "$needed" == *.mount ]] && ! systemctl is-active --quiet -- "$needed"; then
+      systemctl show -p Where --value -- "$needed"
       return
     fi
   done
@@ -84,7 +84,6 @@ unmounted() { # prints the mount point that the data need, if nothing is mounted
 # Only then the run reports an error of the mount. Otherwise only the journal shows it.
 mount_data() {
   local place output
-  has_data && return
   place=$(unmounted)
   [[ -n "$place" ]] || return 0
   # With `nofail` in /etc/fstab, mount succeeds also without the disk.
