@@ -19,9 +19,14 @@ def file(folder: str, plane: Plane, generation: int, ending: str) -> Path:
 def signature(folder: str | None, plane: Plane, generation: int) -> Signature | None:
     """Returns the signed certificate for a request; None if there is none. Then the authority signs its own."""
     path = file(folder or "", plane, generation, "crt")
-    if not folder or not path.exists():
+    if not folder:
         return None
-    signed = path.read_text(errors="replace").strip() + "\n"
+    try:
+        signed = path.read_text(errors="replace").strip() + "\n"
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+    except OSError as error:
+        raise _unusable(path, "read", error) from None
 
     def checked(requested: str) -> str:
         if requested and (words := fault(signed, requested)):  # with --target, Pulumi can leave out the request
@@ -44,9 +49,21 @@ def has_signed(folder: str | None, generation: int) -> bool:
 
 def write(folder: str, plane: Plane, generation: int, request: str) -> None:
     """Writes the request into the folder."""
-    if request and not pulumi.runtime.is_dry_run():
-        Path(folder).mkdir(parents=True, exist_ok=True)
-        file(folder, plane, generation, "csr").write_text(request)
+    if not request or pulumi.runtime.is_dry_run():
+        return
+    path = file(folder, plane, generation, "csr")
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(request)
+    except OSError as error:
+        raise _unusable(path, "written", error) from None
+
+
+def _unusable(path: Path, action: str, error: OSError) -> pulumi.RunError:
+    return pulumi.RunError(
+        f"certificates.authority.company_folder: {path} cannot be {action}: {error.strerror}. Repair the folder, or "
+        "name another one"
+    )
 
 
 def instructions(folder: str, generation: int) -> str:

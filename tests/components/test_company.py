@@ -4,6 +4,7 @@ import shlex
 import subprocess
 from pathlib import Path
 
+import pulumi
 import pytest
 
 from etcd_cluster.components.pki import company
@@ -124,3 +125,12 @@ def test_a_cluster_does_not_change_to_other_authorities_if_the_certificates_of_t
         program(tmp_path, request, **known)
     (tmp_path / "client-g2.crt").write_text(certificate)
     assert "c-peer-authority-g2-certificate" not in program(tmp_path, request, **known)
+
+
+def test_a_folder_that_cannot_be_used_is_named_without_a_traceback(tmp_path: Path) -> None:
+    (tmp_path / "file").touch()
+    with pytest.raises(pulumi.RunError, match=r"company_folder: .*peer-g2\.csr cannot be written: Not a directory"):
+        company.write(str(tmp_path / "file/folder"), "peer", 2, "request")
+    (tmp_path / "peer-g2.crt").mkdir()
+    with pytest.raises(pulumi.RunError, match=r"company_folder: .*peer-g2\.crt cannot be read: Is a directory"):
+        company.has_signed(str(tmp_path), 2)
