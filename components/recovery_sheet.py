@@ -85,7 +85,7 @@ def _login(backup: BackupSpec) -> str:
         key, _, value = secret.partition(":")
         text = f"```\nexport AWS_ACCESS_KEY_ID={shlex.quote(key)} AWS_SECRET_ACCESS_KEY={shlex.quote(value)}\n```"
         if backup.proxy:
-            proxy = shlex.quote(backup.proxy.get_secret_value())
+            proxy = shlex.quote(backup.proxy)
             text += f"\nIf this machine needs the proxy too:\n```\nexport HTTPS_PROXY={proxy} HTTP_PROXY={proxy}\n```"
         return f"{text}\nSave this certificate as `ca.crt`:\n```\n{backup.ca.strip()}\n```" if backup.ca else text
     if secret:

@@ -16,8 +16,7 @@ S3 = re.compile(rf"s3:https?://(?:{HOST})(?::[0-9]{{1,5}})?/[A-Za-z0-9][!-~]*")
 SFTP = re.compile(
     rf"sftp:(?P<user>[A-Za-z_][A-Za-z0-9_.-]*)@(?P<host>{HOST})(?::(?P<port>[1-9][0-9]{{0,4}}))?:(?P<path>{PATH})"
 )
-URL_SIGN = r"(?:[A-Za-z0-9._~!$&'()*+,;=:-]|%[0-9A-Fa-f]{2})"  # of a user and a password
-PROXY = re.compile(rf"(?:https?|socks5)://(?:{URL_SIGN}+@)?(?:{HOST})(?::[0-9]{{1,5}})?/?")
+PROXY = re.compile(rf"(?:https?|socks5)://(?:{HOST})(?::[0-9]{{1,5}})?/?")
 DIRECTORY = re.compile(PATH)
 FORMS = "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or the absolute path of a directory that is mounted on all hosts"
 OWN = "/opt/etcd"
@@ -76,16 +75,17 @@ def parse_password(written: SecretStr) -> SecretStr:
     return SecretStr(password)
 
 
-def parse_proxy(written: SecretStr) -> SecretStr:
-    """The URL of a proxy; Malformed for anything else. restic would ignore such a proxy, or print its password."""
-    url = written.get_secret_value().strip()
-    if not PROXY.fullmatch(url):
+def parse_proxy(url: str) -> str:
+    """The URL of a proxy without a login; Malformed for anything else."""
+    if "@" in url:
         raise Malformed(
-            "is not the URL of a proxy",
-            "write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, or the same with https or socks5. In the "
-            "password, write special characters as in a URL, for example %40 for @ and %23 for #",
+            "has a login, but restic takes a proxy only from its environment, which is no place for a password",
+            "let the proxy accept the addresses of the hosts without a login, or run a forwarding proxy that has the "
+            "login, and write its URL",
         )
-    return SecretStr(url)
+    if not PROXY.fullmatch(url):
+        raise Malformed("is not the URL of a proxy", "write http://HOST:PORT, or the same with https or socks5")
+    return url
 
 
 Region = Annotated[
@@ -174,11 +174,10 @@ class Backup(Strict):
         description="S3 only: where requests have the name of the bucket. `dns`: before the name of the server. "
         "`path`: after it. If not set, or with `auto`, restic chooses.",
     )
-    proxy: Annotated[SecretStr, AfterValidator(parse_proxy), Kind("secret text")] | None = Field(
+    proxy: Annotated[str, AfterValidator(parse_proxy), Kind("URL")] | None = Field(
         default=None,
-        description="S3 only: the URL of the proxy through which the hosts reach the store, such as "
-        "`http://proxy.example.org:3128`. If it has a password, set it as a secret: `pulumi config set --secret --path "
-        "'etcd-cluster:backup.proxy'`.",
+        description="S3 only: the proxy through which the hosts reach the store, without a login.",
+        examples=["http://proxy.example.org:3128"],
     )
     restic: Restic = Field(description="The program that writes the backups, for all hosts.")
     every: Annotated[Duration, AfterValidator(whole_minutes)] = Field(

@@ -115,7 +115,7 @@ class BackupSpec:
     ca: str  # in PEM format; empty: the hosts know the authority
     region: str | None
     bucket_lookup: str | None
-    proxy: SecretStr | None
+    proxy: str | None
     restic: SoftwareSpec
     every: timedelta
     keep: Keep

@@ -99,6 +99,7 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         "repository": f"{repository(backup.store)}\n",
         "former_repository": f"{former}\n" if former else "",
         "options": "".join(f"{option}\n" for option in backup.s3_options),
+        "proxy": f"{backup.proxy}\n" if backup.proxy else "",
         "ca.crt": backup.ca,
         "known_hosts": f"{_known_host(backup)}\n" if backup.host_key else "",
     }
@@ -106,10 +107,8 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
 
 
 def secret_files(backup: BackupSpec, password: str) -> dict[str, File]:
-    """The password of the repository, the login to the store, and the proxy."""
+    """The password of the repository, and the login to the store."""
     files = {"password": f"{password}\n", "credentials": backup.login_file}
-    if backup.proxy:
-        files["proxy"] = f"{backup.proxy.get_secret_value()}\n"
     return {name: File(content=content, mode="0600") for name, content in files.items() if content}
 
 

@@ -83,19 +83,6 @@ def password(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def proxy(draft: Draft) -> Iterator[Refusal]:
-    """A proxy with a login is stored as a secret."""
-    if draft.backup is None or draft.backup.proxy is None or "backup" in draft.secrets:
-        return
-    if "@" in draft.backup.proxy.get_secret_value():
-        yield Refusal(
-            key="backup.proxy",
-            value=HIDDEN,
-            problem="has a login, but is not a secret",
-            fix=f"set it with `pulumi config set --secret --path '{NAMESPACE}:backup.proxy'`",
-        )
-
-
 def authority(draft: Draft) -> Iterator[Refusal]:
     """The certificate of the authority exists."""
     if draft.backup is None or draft.backup.ca is None or certificate(draft.backup.ca, draft.files):
@@ -138,4 +125,4 @@ def _kind(backup: Backup) -> str:
     return next(kind for kind in KINDS if backup.store.startswith(kind))
 
 
-RULES = (login, credentials, password, proxy, authority, restic)
+RULES = (login, credentials, password, authority, restic)

@@ -106,10 +106,3 @@ def test_each_character_of_a_path_reaches_restic(store: str, repository: str) ->
     files = plain(spec(store=store, credentials="ID:SECRET" if store.startswith("s3") else None))
     assert files["repository"] == f"{repository}\n"
     assert files.get("former_repository") == (None if store == repository else f"{store}\n")
-
-
-def test_the_proxy_is_among_the_secret_files() -> None:
-    one = spec(**S3, proxy="http://me:hush@proxy:3128")
-    assert one.backup is not None
-    assert secret_files(one.backup, "p")["proxy"].content == "http://me:hush@proxy:3128\n"
-    assert "hush" not in str(plain(one))

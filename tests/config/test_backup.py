@@ -97,17 +97,14 @@ def test_region_bucket_lookup_and_proxy_are_only_for_an_s3_server(key: dict[str,
         backup(**SFTP, **key)
 
 
-@pytest.mark.parametrize(
-    "proxy", ["proxy:3128", "http://me:hu#sh@proxy", "http://me:hush%@proxy", "ftp://me:hush@proxy"]
-)
-def test_a_proxy_that_restic_would_not_understand_is_refused_without_its_password(proxy: str) -> None:
-    with pytest.raises(Refused, match="is not the URL of a proxy") as refused:
+@pytest.mark.parametrize("proxy", ["proxy:3128", "ftp://proxy", "http://proxy/path"])
+def test_a_proxy_that_restic_would_not_understand_is_refused(proxy: str) -> None:
+    with pytest.raises(Refused, match="is not the URL of a proxy"):
         backup(**S3, proxy=proxy)
-    assert "me:hu" not in str(refused.value)
 
 
-def test_a_proxy_with_a_password_has_to_be_a_secret_and_is_never_printed() -> None:
+def test_a_proxy_with_a_login_is_refused_and_its_password_is_not_printed() -> None:
     written = S3 | {"restic": RESTIC, "proxy": "http://me:hush@proxy:3128"}
-    with pytest.raises(Refused, match="has a login, but is not a secret") as refused:
+    with pytest.raises(Refused, match="has a login, but restic takes a proxy only from its environment") as refused:
         parse(base() | {"backup": written}, files=FakeFiles())
-    assert "hush" not in str(refused.value) + repr(backup(**written))
+    assert "hush" not in str(refused.value)

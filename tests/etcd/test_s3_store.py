@@ -1,6 +1,5 @@
 """What the real restic sends to an S3 server, as a proxy on this machine sees it."""
 
-import base64
 import threading
 from collections.abc import Iterator
 from http import HTTPStatus
@@ -57,7 +56,7 @@ def test_region_bucket_lookup_proxy_and_the_whole_path_reach_the_server(
         "credentials": "ID:SECRET",
         "region": "eu-1",
         "bucket_lookup": "dns",
-        "proxy": f"http://me:h%40sh@127.0.0.1:{proxy.server_port}",
+        "proxy": f"http://127.0.0.1:{proxy.server_port}",
         "restic": {"archive": "downloads/restic.bz2"},
     }
     spec = parse(base() | {"backup": backup}, secrets={"backup"}, files=FakeFiles())
@@ -72,4 +71,3 @@ def test_region_bucket_lookup_proxy_and_the_whole_path_reach_the_server(
     [*_, last] = proxy.requests
     assert last.path == "http://bucket.store.localhost/a%231%3F2%2541/config"
     assert "/eu-1/s3/aws4_request" in last.headers["Authorization"]
-    assert last.headers["Proxy-Authorization"] == f"Basic {base64.b64encode(b'me:h@sh').decode()}"
