@@ -141,7 +141,7 @@ def test_after_the_store_has_changed_a_file_the_damage_is_named_and_the_next_bac
     stack: Stack, machines: Machines
 ) -> None:
     machines.run("m1", "for key in $(seq 12); do head -c 700k /dev/urandom | base64 | etcdctl put large/$key; done")
-    machines.run("m1", "/opt/etcd/backup/bin/backup now")
+    former = json.loads(machines.run("m1", "/opt/etcd/backup/bin/backup now"))
     file = machines.run(STORE, "cd /home/keeper/etcd && ls -S data/*/* | head -n 1").strip()
     machines.run(STORE, f"dd if=/dev/zero of=/home/keeper/etcd/{file} bs=1M seek=1 count=6 conv=notrunc 2>&1")
 
@@ -150,6 +150,7 @@ def test_after_the_store_has_changed_a_file_the_damage_is_named_and_the_next_bac
     assert re.match(f"the drill of backup {made_now['id']} on m. passed", tested.stdout), tested
     assert "m2: the last backup ended with a problem" in run_operations(stack, "status").stdout
     assert f"the backup store was damaged: {file} was changed" in machines.run("m2", "/opt/etcd/backup/bin/state")
+    assert machines.run("m2", f"/opt/etcd/backup/bin/forget {former['id']}").endswith(f"deleted: {former['id']}\n")
     machines.run("m1", "etcdctl del --prefix large/")
 
 
