@@ -3,9 +3,11 @@
 from collections.abc import Iterator
 
 from etcd_cluster.operations.preflight import host_checks, network_checks
-from etcd_cluster.operations.preflight.facts import Look
+from etcd_cluster.operations.preflight.facts import Look, Unreachable
 from etcd_cluster.operations.preflight.finding import Finding, error, table
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+
+NO_ROUTE = ("Network is unreachable", "No route to host")
 
 
 def findings(desired: Desired, look: Look) -> tuple[Finding, ...]:
@@ -53,12 +55,7 @@ def refusal(found: tuple[Finding, ...], desired: Desired, look: Look, member: st
 def _of(name: str, desired: Desired, look: Look) -> Iterator[Finding]:
     target = desired.target(name)
     if name in look.unreachable:
-        yield error(
-            "ssh",
-            look.unreachable[name].why,
-            f"make sure that the user '{target.host.user}' can log in at {target.host.address} port "
-            f"{target.host.port}, and is root or can use sudo without a password",
-        )
+        yield error("ssh", look.unreachable[name].why, _how_to_connect(target, look.unreachable[name]))
     if name not in look.hosts:
         return
     facts = look.hosts[name]
@@ -78,3 +75,14 @@ def _of(name: str, desired: Desired, look: Look) -> Iterator[Finding]:
     yield from host_checks.data(target, facts)
     yield from host_checks.latency(facts)
     yield from host_checks.leftovers(facts)
+
+
+def _how_to_connect(target: DesiredMember, unreachable: Unreachable) -> str:
+    place = f"{target.host.address} port {target.host.port}"
+    if any(words in unreachable.why for words in NO_ROUTE):
+        other = "" if target.data_volume else ". If SSH uses another address than etcd, set `ssh_address` or `jump`"
+        return f"make sure that the host runs, and that this machine has a route to {place}{other}"
+    return (
+        f"make sure that the user '{target.host.user}' can log in at {place}, and is root or can use sudo without a "
+        "password"
+    )

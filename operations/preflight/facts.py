@@ -36,6 +36,7 @@ class Facts(Strict):
     systemd: int
     architecture: str
     hostname: str
+    shell: str = ""  # the login shell of the user for SSH
     memory: int  # bytes
     addresses: tuple[str, ...]
     lacks: tuple[str, ...]  # programs that are not installed
@@ -105,6 +106,7 @@ def read(printed: str) -> Facts:
         systemd=int(lines["systemd"][0]),
         architecture=lines["architecture"][0],
         hostname=lines["hostname"][0],
+        shell="".join(lines["shell"][:1]),
         memory=int(lines["memory"][0]) * 1024,
         addresses=tuple(lines["address"]),
         lacks=tuple(lines["lacks"]),

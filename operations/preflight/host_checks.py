@@ -29,7 +29,7 @@ ROOMS = {  # the free space that a release needs during its installation
 
 
 def system(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Finding]:
-    """The operating system must have a recent systemd and some programs."""
+    """The operating system must have a recent systemd, a usual login shell and some programs."""
     if facts.systemd < OLDEST_SYSTEMD:
         yield error(
             "system",
@@ -42,6 +42,12 @@ def system(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Fin
             f"{facts.os} with systemd {facts.systemd}: this program was never tested on such a system",
             f"test a cluster on this system first. systemd before {TESTED_SYSTEMD} ignores some settings of "
             "etcd.service that protect the host from etcd",
+        )
+    if facts.shell.endswith("csh"):  # it ends a quoted argument at a newline, and runs the next lines as commands
+        yield error(
+            "system",
+            f"the login shell of {target.host.user} is {facts.shell}, which cannot read the commands of this program",
+            f"set another `user` for this member, or run 'usermod --shell /bin/bash {target.host.user}' on this host",
         )
     for program in facts.lacks:
         package, use = PROGRAMS[program]

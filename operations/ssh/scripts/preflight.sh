@@ -14,12 +14,14 @@ report() { # WORD TEXT
 }
 
 system() {
-  local version
+  local version login
   report os "$(. /etc/os-release && echo "${PRETTY_NAME:-${ID:-unknown}}")"
   version=$(systemctl --version | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
   report systemd "${version:-0}"
   report architecture "$(uname -m)"
   report hostname "$(uname -n)"
+  login=$(getent passwd "${SUDO_USER:-root}" || true)
+  report shell "${login##*:}"
   report memory "$(sed -n 's/^MemTotal: *\([0-9]*\) kB/\1/p' /proc/meminfo)"
   { ip -o address show 2>/dev/null || true; } | awk '{ sub("/.*", "", $4); print "address", $4 }'
   # The addresses that the firewall of a running member allows.

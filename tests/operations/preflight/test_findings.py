@@ -4,7 +4,7 @@ from typing import Any
 import pytest
 
 from etcd_cluster.operations.preflight.evaluate import findings
-from etcd_cluster.operations.preflight.facts import Reach
+from etcd_cluster.operations.preflight.facts import Reach, Unreachable
 from etcd_cluster.operations.preflight.finding import table
 from tests.operations.looks import GIB, bad, look, wanted
 
@@ -27,6 +27,7 @@ CASES: dict[str, tuple[dict[str, Any], str, str, str]] = {
         "warning",
         "CentOS Linux 8 with systemd 239: this",
     ),
+    "tcsh": ({"shell": "/usr/bin/tcsh"}, "system", "error", "is /usr/bin/tcsh"),
     "openssl": ({"lacks": ("openssl",)}, "programs", "warning", "openssl is not installed"),
     "nft": ({"lacks": ("nft",)}, "programs", "error", "nft is not installed"),
     "no privileges": ({"no_firewall": "Operation not permitted"}, "programs", "error", "nft cannot read the firewall"),
@@ -177,3 +178,10 @@ def test_a_missing_program_of_a_vm_belongs_into_its_image() -> None:
     for first, words in ((asked.members[0], "install the package"), (virtual, "use an image that has the package")):
         told = findings(asked.model_copy(update={"members": (first, *asked.members[1:])}), seen)
         assert [one.fix.partition(" nftables")[0] for one in told if one.check == "programs"] == [words]
+
+
+def test_a_host_without_a_route_gets_advice_about_its_address_and_not_about_the_login() -> None:
+    no_route = Unreachable(why="the host is unreachable: Network is unreachable", refuses=False)
+    [found, *_] = findings(wanted(), look().model_copy(update={"hosts": {}, "unreachable": {"m1": no_route}}))
+    assert "`ssh_address`" in found.fix
+    assert "log in" not in found.fix

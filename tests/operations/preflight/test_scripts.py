@@ -103,6 +103,10 @@ def test_existing_data_units_and_listeners_are_reported(place: Path) -> None:
     assert (facts.marks, facts.unit) == (("identity.json",), "")
 
 
+def test_the_login_shell_is_reported(place: Path) -> None:
+    assert read(asked(place, "facts")[0]).shell == "/bin/bash"
+
+
 def test_a_masked_unit_is_not_the_unit_of_another_etcd(place: Path) -> None:
     (place / "etcd.service").symlink_to("/dev/null")
     facts = read(asked(place, "facts")[0])
