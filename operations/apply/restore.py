@@ -6,16 +6,21 @@ from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.etcd.render import initial
 from etcd_cluster.operations.apply.firewall import values
 from etcd_cluster.operations.apply.identity import record
+from etcd_cluster.operations.apply.roll import switch
 from etcd_cluster.operations.errors import ChangedError
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.firewall import restored
 from etcd_cluster.operations.plan.restore_steps import (
+    BeginAbort,
     BeginRestore,
     CheckRestored,
+    FinishAbort,
     FinishRestore,
     PrepareRestore,
     ReplaceData,
+    ReturnFormerData,
     StartRestored,
+    SwitchRestored,
 )
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
@@ -25,7 +30,17 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Host, Identity, Observation
 
-RestoreStep = PrepareRestore | BeginRestore | ReplaceData | StartRestored | CheckRestored | FinishRestore
+AbortStep = BeginAbort | ReturnFormerData | FinishAbort
+RestoreStep = (
+    PrepareRestore
+    | BeginRestore
+    | ReplaceData
+    | SwitchRestored
+    | StartRestored
+    | CheckRestored
+    | FinishRestore
+    | AbortStep
+)
 
 
 async def act(step: RestoreStep, seen: Observation, desired: Desired, hosts: Hosts) -> Observation | None:
@@ -34,19 +49,42 @@ async def act(step: RestoreStep, seen: Observation, desired: Desired, hosts: Hos
         case PrepareRestore():
             await side_by_side(hosts, step.members, lambda name: _prepare(step, desired, name), desired.limits.whole)
         case BeginRestore():
-            closed = Script("begin_restore", values(restored(desired, closed=True)), parts=("firewall",))
+            closed = Script("begin_restore", values(restored(desired, closed=True)), parts=("firewall", "restore"))
             await side_by_side(hosts, step.members, lambda _: closed)
         case ReplaceData():
             await side_by_side(hosts, step.members, lambda name: _replace(desired, seen[name]))
+        case SwitchRestored():
+            await side_by_side(hosts, step.members, lambda _: Script("stop"))
+            await side_by_side(hosts, step.members, lambda name: switch(desired, name, restarted=False))
         case StartRestored():
             for name in step.members:
                 await hosts.run(name, start_and_wait(desired))
         case CheckRestored():
             return await _check(step, desired, hosts)
         case FinishRestore():
-            opened = Script("finish_restore", values(restored(desired, closed=False)), parts=("firewall",))
-            await side_by_side(hosts, step.members, lambda _: opened)
+            await side_by_side(hosts, step.members, lambda _: Script("commit_restore"))
+            await side_by_side(hosts, step.members, lambda _: _opening("finish_restore", desired))
+        case _:
+            await _abort(step, seen, desired, hosts)
     return None
+
+
+async def _abort(step: AbortStep, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    records = {host.name: host.restore for host in seen.hosts if host.restore}
+    token = {"TOKEN": records[step.members[0]].token}
+    match step:
+        case BeginAbort():
+            await side_by_side(hosts, step.members, lambda _: Script("begin_abort", token, parts=("restore",)))
+        case ReturnFormerData():
+            await side_by_side(hosts, step.members, lambda _: Script("return_former_data", token, parts=("revision",)))
+        case FinishAbort():
+            only_prepared = [name for name, record in records.items() if not record.begun]
+            await side_by_side(hosts, only_prepared, lambda _: Script("abandon_restore"))
+            await side_by_side(hosts, step.members, lambda _: _opening("finish_abort", desired))
+
+
+def _opening(script: str, desired: Desired) -> Script:
+    return Script(script, values(restored(desired, closed=False)), parts=("firewall", "restore"))
 
 
 def start_and_wait(desired: Desired) -> Script:
@@ -57,18 +95,18 @@ def start_and_wait(desired: Desired) -> Script:
 def _prepare(step: PrepareRestore, desired: Desired, name: str) -> Script:
     member, snapshot = desired.member(name), step.snapshot
     members = initial_cluster(desired.voters)
-    known = {"token": snapshot.token, "members": members, "source": snapshot.source, "bump": snapshot.bump}
+    known = snapshot.model_dump(exclude={"again"}, exclude_defaults=True) | {"members": members}
     given = {
-        "RELEASE": desired.target(name).revision.release,
+        "AUTH_SWITCH": str(snapshot.auth_switch),
         "SHA256": snapshot.origin.sha256,
         "TOKEN": snapshot.token,
         "NAME": name,
         "PEER_URL": member.peer_url,
         "MEMBERS": members,
         "BUMP": str(snapshot.bump),
-        "RECORD": json.dumps(known | {"origin": snapshot.origin.model_dump()}),
+        "RECORD": json.dumps(known),
     }
-    return Script("prepare_restore", given)
+    return Script("prepare_restore", given | desired.target(name).revision.variables, parts=("checksum",))
 
 
 def _replace(desired: Desired, host: Host) -> Script:

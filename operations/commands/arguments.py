@@ -87,6 +87,9 @@ class Arguments:
     dry_run: bool = False
     yes: bool = False
     again: bool = False
+    abort: bool = False
+    disable_auth: bool = False
+    as_configured: bool = False  # the members of a restore get the desired revision, not their last good one
     watch: bool = False
     html: str = ""  # a file that gets the status as a page
 
@@ -105,6 +108,10 @@ def read(argv: list[str] | None = None) -> Arguments:
     given = parser.parse_args(argv)
     if given.stack is None and sys.stdin.isatty():
         parser.error("name the stack: --stack NAME")
+    if getattr(given, "abort", False) and (
+        given.source != "latest" or given.again or given.disable_auth or given.as_configured
+    ):
+        parser.error("--abort restores nothing: remove --from, --again, --disable-auth and --as-configured")
     return Arguments(
         command=given.command,
         member=getattr(given, "member", None),
@@ -112,6 +119,9 @@ def read(argv: list[str] | None = None) -> Arguments:
         json=given.json,
         lines=getattr(given, "lines", LINES),
         again=getattr(given, "again", False),
+        abort=getattr(given, "abort", False),
+        disable_auth=getattr(given, "disable_auth", False),
+        as_configured=getattr(given, "as_configured", False),
         machine=getattr(given, "machine", ""),
         other=getattr(given, "other", ""),
         image=getattr(given, "image", False),
@@ -192,3 +202,9 @@ def _add_restore(command: argparse.ArgumentParser) -> None:
     command.add_argument("--yes", action="store_true", help="do not ask")
     again = "also if the cluster was restored from this snapshot before"
     command.add_argument("--again", action="store_true", help=again)
+    disable = "turn etcd's authentication off in the restored data; its users and roles stay"
+    command.add_argument("--disable-auth", action="store_true", help=disable)
+    configured = "start all members as the last `pulumi up` asked for, and not with their last good revisions"
+    command.add_argument("--as-configured", action="store_true", help=configured)
+    abort = "give up a restore that is not finished, and get the former data back"
+    command.add_argument("--abort", action="store_true", help=abort)

@@ -1,14 +1,14 @@
 """`restore`: replaces the data of a cluster by a snapshot.
 
 Everything that can fail is tried first, beside the running members. Then a person has to agree. Only after that, the
-restore begins, and from then on the same command finishes it.
+restore begins, and from then on the same command finishes it, or gives it up with --abort.
 """
 
 import asyncio
 import json
 import secrets
 import sys
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -17,27 +17,39 @@ from typing import Any, TypeVar
 from etcd_cluster.operations.apply.reconcile import follow
 from etcd_cluster.operations.commands import sources
 from etcd_cluster.operations.commands.arguments import Answer, Arguments
+from etcd_cluster.operations.commands.backups import is_corrupt
 from etcd_cluster.operations.commands.clients import connected
 from etcd_cluster.operations.commands.consent import NO_TERMINAL, agree, nobody_answers
-from etcd_cluster.operations.commands.restore_texts import Proposal, Restored, finished
-from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.commands.restore_abort import abort
+from etcd_cluster.operations.commands.restore_texts import Proposal, Restored, disagreeing_backup, finished
+from etcd_cluster.operations.commands.transfer import RESTORED
+from etcd_cluster.operations.errors import InvalidInputError, NotHealthyError, OperationError, RefusalError, ScriptError
+from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.last_good import read_last_good
+from etcd_cluster.operations.observe.snapshot import Contents, read_on_host
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.restore import (
+    begun_restore,
     is_restored,
     participants,
     preparing,
     restoring,
     skipped_revisions,
+    ways_out,
 )
+from etcd_cluster.operations.plan.restore_revisions import not_as_configured, with_healthy_revisions
+from etcd_cluster.operations.plan.restore_snapshot import refuse_authentication, refuse_later_data
 from etcd_cluster.operations.plan.restore_steps import Snapshot
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.connections import Connections
+from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.lock import signature
+from etcd_cluster.operations.state.accounts import describe_denial, describe_limits, tools_user
 from etcd_cluster.operations.state.backups import Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import spelled
@@ -52,6 +64,7 @@ class Prepared:
     """A snapshot that was restored on every host, beside the data of the member."""
 
     seen: Observation  # before that
+    restored: Desired  # with the revision that each member starts with
     snapshot: Snapshot
     proposal: Proposal
 
@@ -67,7 +80,7 @@ def answer(asked: Arguments, desired: Desired) -> Answer:
     except OperationError:
         _connected(desired, lambda hosts: _abandon(desired, hosts))
         raise
-    return _connected(desired, lambda hosts: _restore(asked, desired, prepared, hosts))
+    return _connected(desired, lambda hosts: _restore(asked, desired, prepared.restored, prepared, hosts))
 
 
 def _connected(desired: Desired, work: Callable[[Hosts], Coroutine[Any, Any, Result]]) -> Result:
@@ -89,19 +102,22 @@ async def _look(asked: Arguments, desired: Desired, hosts: Hosts) -> tuple[Desir
             f"--lost: {desired.cluster} has no member {', '.join(sorted(unknown))}. Its members are "
             f"{', '.join(sorted(names))}"
         )
+    if asked.abort:
+        return desired, await abort(asked, desired, seen, hosts)
     members = participants(seen, desired, asked.lost)
     if isinstance(members, Refusal):
         raise RefusalError(str(members))
-    if begun := next((host.restore for host in seen.hosts if host.restore and host.restore.begun), None):
+    if begun := begun_restore(seen):
         say(f"a restore of {desired.cluster} from {begun.source} is not finished. Continuing it")
-        return members, await _restore(asked, members, None, hosts)
+        restored = await _choose_revisions(asked, members, seen, begun.minor, hosts)
+        return members, await _restore(asked, members, restored, None, hosts)
     if not asked.yes and nobody_answers():
         raise RefusalError(NO_TERMINAL)
     prepared = await _prepare(asked, members, seen.model_copy(update={"unreachable": ()}), hosts)
     if isinstance(prepared, Answer):
         return members, prepared
     sys.stderr.write(f"{prepared.proposal}\n")
-    return members, await _restore(asked, members, prepared, hosts) if asked.yes else prepared
+    return members, await _restore(asked, members, prepared.restored, prepared, hosts) if asked.yes else prepared
 
 
 async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts: Hosts) -> Prepared | Answer:
@@ -116,15 +132,22 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
             f"{desired.cluster} was restored from this snapshot already, so nothing was changed. To lose what was "
             "written since then, add --again"
         )
+        await _try_as_client(desired, hosts)
         return _answer(asked, finished(seen, desired, ()), words)
-    snapshot = _snapshot(asked, desired, seen, source)
     try:
         await sources.deliver(source, [target.name for target in desired.members], hosts)
-        ready = await follow(lambda seen, desired: preparing(seen, desired, snapshot), desired, hosts)
+        contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
+        restored = await _choose_revisions(asked, desired, seen, contents.minor, hosts)
+        accounts = None if asked.disable_auth else contents.accounts
+        if refused := refuse_later_data(contents.minor, restored) or refuse_authentication(accounts, desired):
+            raise RefusalError(str(refused))
+        snapshot = _snapshot(asked, desired, seen, source, contents)
+        ready = await follow(lambda seen, desired: preparing(seen, desired, snapshot), restored, hosts)
     except BaseException:  # also an interrupt
         await _abandon(desired, hosts)
         raise
     [revision] = {host.restore.revision for host in ready.hosts if host.restore}
+    disagreeing = disagreeing_backup(source.store, source.backup)
     proposal = Proposal(
         cluster=desired.cluster,
         snapshot=snapshot,
@@ -134,16 +157,45 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
         lost=tuple(asked.lost),
         clients=clients,
         rescued=source.rescued,
-        newer=_newer(seen, revision),
-        releases=_releases(seen, desired),
+        from_file=source.file is not None and not source.member,
+        other_cluster=_is_of_other_cluster(source, snapshot),
+        newer=_newer(seen, source, revision, disagreeing),
+        disagreeing=disagreeing,
+        kept=not_as_configured(restored, desired),
+        untried=_untried(seen, restored),
+        auth_limits=tuple(describe_limits(accounts, desired)) if accounts else None,
+        corrupt=contents.corrupt,
+        blamed=source.member if source.member and is_corrupt(seen[source.member]) else "",
+        releases=_releases(seen, restored),
     )
-    return Prepared(seen=seen, snapshot=snapshot, proposal=proposal)
+    return Prepared(seen=seen, restored=restored, snapshot=snapshot, proposal=proposal)
 
 
-def _newer(seen: Observation, revision: int) -> Backup | None:
-    """The newest backup in the store, if it has more changes than a snapshot with this revision."""
-    newest = seen.backups.newest if seen.backups else None
-    return newest if newest and (newest.revision or 0) > revision else None
+async def _choose_revisions(
+    asked: Arguments, desired: Desired, seen: Observation, snapshot_minor: str, hosts: Hosts
+) -> Desired:
+    """The desired state with the revision that each member starts with."""
+    if asked.as_configured:
+        return desired
+    others = [target.name for target in desired.members if seen[target.name].last_good != target.revision.id]
+    return with_healthy_revisions(seen, desired, await read_last_good(others, hosts), snapshot_minor)
+
+
+def _untried(seen: Observation, restored: Desired) -> tuple[str, ...]:
+    """The members that start with another revision than their last good one."""
+    return tuple(target.name for target in restored.members if seen[target.name].last_good != target.revision.id)
+
+
+def _is_of_other_cluster(source: sources.Source, snapshot: Snapshot) -> bool:
+    cluster_id = next((backup.cluster_id for backup in source.store if backup.id == source.backup), "")
+    return bool(cluster_id) and cluster_id not in snapshot.origin.former
+
+
+def _newer(seen: Observation, source: sources.Source, revision: int, disagreeing: Backup | None) -> Backup | None:
+    """The last backup in the store, if it has a higher revision than the snapshot."""
+    reported = seen.backups.newest if seen.backups else None
+    last = source.store[0] if source.store else reported
+    return last if last and last != disagreeing and (last.revision or 0) > revision else None
 
 
 def _releases(seen: Observation, desired: Desired) -> dict[str, tuple[str, str]]:
@@ -155,7 +207,9 @@ def _releases(seen: Observation, desired: Desired) -> dict[str, tuple[str, str]]
     return {name: both for name, both in versions.items() if both[0] and both[0] != both[1]}
 
 
-def _snapshot(asked: Arguments, desired: Desired, seen: Observation, source: sources.Source) -> Snapshot:
+def _snapshot(
+    asked: Arguments, desired: Desired, seen: Observation, source: sources.Source, contents: Contents
+) -> Snapshot:
     identities = [host.identity for host in seen.hosts if host.identity]
     former = {desired.known_cluster, *(one.cluster_id for one in identities)} - {""}
     former |= {known for one in identities if one.origin for known in one.origin.former}
@@ -166,6 +220,8 @@ def _snapshot(asked: Arguments, desired: Desired, seen: Observation, source: sou
         origin=Origin(former=tuple(sorted(former)), sha256=source.sha256),
         source=source.words,
         bump=skipped_revisions(known, source.revision, len(former)),
+        minor=contents.minor,
+        auth_switch=contents.auth_switch if asked.disable_auth else 0,
         again=asked.again,
     )
 
@@ -177,15 +233,66 @@ async def _abandon(desired: Desired, hosts: Hosts) -> None:
         await side_by_side(hosts, [target.name for target in desired.members], lambda _: Script("abandon_restore"))
 
 
-async def _restore(asked: Arguments, desired: Desired, prepared: Prepared | None, hosts: Hosts) -> Answer:
+async def _restore(
+    asked: Arguments, desired: Desired, restored: Desired, prepared: Prepared | None, hosts: Hosts
+) -> Answer:
+    """Does the restore, or the rest of it. `restored` is `desired` with the revisions that the members start with."""
+
     def planner(seen: Observation, desired: Desired) -> Plan | Refusal:
         if prepared and _is_outdated(prepared, seen):
             return refusal("another run changed the cluster in the meantime. Run the command again")
         return restoring(seen, desired, prepared.snapshot if prepared else None)
 
-    seen = await follow(planner, desired, hosts)
-    result = finished(seen, desired, prepared.proposal.lost if prepared else ())
+    kept = not_as_configured(restored, desired)
+    try:
+        seen = await follow(planner, restored, hosts)
+    except (NotHealthyError, ScriptError) as error:
+        seen = await observe(restored, hosts)
+        if begun_restore(seen) is None:
+            raise
+        unhealthy = error.unhealthy if isinstance(error, NotHealthyError) else frozenset()
+        lines = [str(error), *_revision_advice(unhealthy, kept, seen, desired), "The restore is not finished."]
+        raise OperationError("\n".join(lines) + f" {ways_out(seen, desired)}") from None
+    await _try_as_client(desired, hosts)
+    result = finished(seen, desired, prepared.proposal.lost if prepared else (), kept)
     return _answer(asked, result, str(result))
+
+
+def _revision_advice(
+    unhealthy: frozenset[str], kept: tuple[str, ...], seen: Observation, desired: Desired
+) -> Iterator[str]:
+    """How members that do not become healthy get another revision."""
+    if not unhealthy:
+        return
+    if kept:
+        yield f"The last good revision starts on {', '.join(kept)}. To use the configured one, add --as-configured."
+    healthy_before = {host.name for host in seen.hosts if host.last_good == host.current}
+    if untried := sorted(unhealthy - healthy_before):
+        yield f"The configured revision starts on {', '.join(untried)}, where it was never healthy."
+    yield (
+        f"If the configuration of {desired.cluster} is the cause, correct it and run 'pulumi up' first: it uploads the "
+        "files, and then refuses to go on."
+    )
+
+
+async def _try_as_client(desired: Desired, hosts: Hosts) -> None:
+    """Writes and reads at the address of each member; OperationError if that fails. Health says nothing about this."""
+
+    def trial(name: str) -> Script:
+        return Script("try_client", {"ENDPOINT": desired.member(name).client_url, "KEY": f"{TEST_KEY}/{name}"})
+
+    try:
+        await side_by_side(hosts, [target.name for target in desired.members], trial)
+    except ScriptError as error:
+        advice = f"This shows what to do: {command_line('status', desired.stack)}"
+        if "permission denied" in error.stderr:
+            advice = f"The cause: {describe_denial([tools_user(error.name)])}"
+        elif "space exceeded" in error.stderr:
+            advice = f"The database is full. Repair it: {command_line('free-space', desired.stack)}"
+        raise OperationError(
+            f"{desired.cluster} has the data of the snapshot, but a write and a read at {error.name} failed: "
+            f"{error.stderr}\n{advice}"
+        ) from None
 
 
 def _answer(asked: Arguments, result: Restored, words: str) -> Answer:

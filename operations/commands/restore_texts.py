@@ -1,6 +1,6 @@
 """The texts that a restore prints before it changes anything, and at its end. Pure."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from etcd_cluster.operations.plan.restore import LEAST_BUMP
@@ -25,7 +25,15 @@ class Proposal:
     lost: tuple[str, ...]  # members whose hosts are lost for good
     clients: tuple[str, ...]  # the addresses of connected clients
     rescued: bool = False  # the snapshot is from a member that does not answer
-    newer: Backup | None = None  # a backup with more changes
+    from_file: bool = False  # so it is not known of which cluster the snapshot is
+    other_cluster: bool = False  # the backup is of a cluster that this one does not come from
+    newer: Backup | None = None  # a backup with a higher revision, which was not made before the snapshot
+    disagreeing: Backup | None = None  # an earlier backup with a higher revision, or a later one with a lower revision
+    kept: tuple[str, ...] = ()  # members that start with their last good revision, which is not the configured one
+    untried: tuple[str, ...] = ()  # members that start with a revision with which they were never healthy
+    auth_limits: tuple[str, ...] | None = None  # what clients may do; None: authentication is off
+    corrupt: bool = False  # the snapshot has the alarm CORRUPT
+    blamed: str = ""  # the member that saved the snapshot, if the alarm names it
     releases: Mapping[str, tuple[str, str]] = field(default_factory=dict)  # the version now and then, where they differ
 
     def __str__(self) -> str:
@@ -39,11 +47,12 @@ class Proposal:
             if self.lost
             else ""
         )
+        data = "".join(f"\n{line}" for line in self._data)
         return (
             f"\nRestore of {self.cluster} from {self.snapshot.source}.\n"
-            f"What is lost: {self._loss}{self._better}\n"
+            f"What is lost: {self._loss}{self._other_file}{self._disagreement}{self._better}{data}\n"
             f"Hosts: etcd stops on {names}, and starts with the data of the snapshot. Data that a host has now are not "
-            f"deleted. They stay in {FORMER}{self.snapshot.token}.{self._upgrade}{given_up}\n"
+            f"deleted. They stay in {FORMER}{self.snapshot.token}.{self._revisions}{self._upgrade}{given_up}\n"
             f"Kubernetes: stop all API servers before you continue.{connected} Clients cannot connect until all "
             f"members are healthy. After the restore, {AFTERWARDS}.\n"
         )
@@ -52,29 +61,80 @@ class Proposal:
     def _loss(self) -> str:
         """How far the snapshot is behind the cluster."""
         after = f"all changes after revision {self.revision}"
+        if self.other_cluster:
+            return f"{after}. The backup is of another cluster, so all data that this cluster has now are lost too."
         if self.rescued:
             return f"{after}. The last changes can be missing, even if clients were told that they are saved."
         if not self.known:
             return f"{after}. No member answers, so it is not known how many there are."
+        return f"{after}. {self._distance}"
+
+    @property
+    def _distance(self) -> str:
+        """What the revisions of the members show. Members that went back count the same revisions a second time."""
         newest = max(sorted(self.known), key=lambda name: self.known[name])
         behind = self.known[newest] - self.revision
+        if behind < 0:
+            return (
+                f"{newest} is only at revision {self.known[newest]}: the members went back to older data, or have "
+                "other data. What was written to them since then is lost too."
+            )
+        if self.disagreeing:
+            return f"{newest} is at revision {self.known[newest]}, but this does not show how many changes are lost."
         if behind >= LEAST_BUMP:
-            return f"{after}. The snapshot is from before the last restore, so all later changes are lost too."
+            return "The snapshot is from before the last restore, so all later changes are lost too."
         if behind > 0:
             last = f"these are the last {behind} changes" if behind > 1 else "this is the last change"
-            return f"{after}. {newest} was at revision {self.known[newest]}, so {last}."
-        return f"{after}. No member that answers has newer ones."
+            return f"{newest} was at revision {self.known[newest]}, so {last}."
+        return "No member that answers has a higher revision."
+
+    @property
+    def _other_file(self) -> str:
+        return " If the file is of another cluster, all data of this cluster are replaced." if self.from_file else ""
+
+    @property
+    def _disagreement(self) -> str:
+        """A backup whose time and revision contradict those of the snapshot."""
+        other = self.disagreeing
+        if other is None:
+            return ""
+        order = "earlier, but has the higher" if (other.revision or 0) > self.revision else "later, but has the lower"
+        return (
+            f"\nTime and revision of the backups disagree: {_named(other)} was made {order} revision {other.revision}. "
+            "In between, the members went back to older data, or a new cluster replaced them. Each of the two backups "
+            f"can have changes that the other one lacks. {_to_use(other)}"
+        )
+
+    @property
+    def _data(self) -> Iterator[str]:
+        """What else comes back with the snapshot."""
+        if self.corrupt:
+            yield (
+                "Warning: the cluster had the alarm CORRUPT when this snapshot was saved, so its members had different "
+                "data. The restore gives all members the data of the snapshot, and disarms the alarm."
+            )
+        if self.blamed:
+            yield f"Warning: the alarm names {self.blamed}, so its data may be the damaged ones. Use another member."
+        if self.snapshot.auth_switch:
+            yield "Authentication: it is on in the snapshot, and is turned off. Every client can use all keys."
+        elif self.auth_limits is not None:
+            rights = "; ".join(self.auth_limits) or "all clients can read and write all keys"
+            yield f"Authentication: it is on, with the users of the snapshot: {rights}."
+
+    @property
+    def _revisions(self) -> str:
+        """The members that do not simply start as they were, and as they are configured."""
+        kept = f" The last good revision starts on {', '.join(self.kept)}, not the configured one."
+        untried = f" The configured revision starts on {', '.join(self.untried)}, where it was never healthy."
+        return (kept if self.kept else "") + (untried if self.untried else "")
 
     @property
     def _better(self) -> str:
-        """A backup that loses less."""
+        """A backup that may lose less."""
         if self.newer is None:
             return ""
-        id_, time = self.newer.id[:SHORT], f"{self.newer.time:%Y-%m-%d %H:%M} UTC"
-        return (
-            f"\nLess is lost with backup {id_} of {time}, which has revision {self.newer.revision}. To use it, do not "
-            f"continue, and run the command with --from {id_}."
-        )
+        higher = f"{_named(self.newer)}, with the higher revision {self.newer.revision}"
+        return f"\nThe store has {higher}. {_to_use(self.newer)}"
 
     @property
     def _upgrade(self) -> str:
@@ -100,6 +160,7 @@ class Restored:
     members: tuple[str, ...]
     former: str  # the place of the former data on each host
     lost: tuple[str, ...]
+    kept: tuple[str, ...] = ()  # members with their last good revision, which is not the configured one
 
     def __str__(self) -> str:
         """The text for the user."""
@@ -109,6 +170,11 @@ class Restored:
             f"The former data of each host are in {self.former}. Delete them when nobody needs them any more.",
             f"Kubernetes: {AFTERWARDS}.",
         ]
+        if self.kept:
+            lines.append(
+                f"The last good revision runs on {', '.join(self.kept)}. The next 'pulumi up' continues the change to "
+                "the configured one. If that change failed, correct the configuration first."
+            )
         if self.lost:
             lines.append(f"Remove {names} from the configuration, or give them new hosts. Then run 'pulumi up'.")
         return "\n".join(lines)
@@ -121,10 +187,11 @@ class Restored:
             "revision": self.revision,
             "members": self.members,
             "former_data": self.former,
+            "not_as_configured": self.kept,
         }
 
 
-def finished(seen: Observation, desired: Desired, lost: tuple[str, ...]) -> Restored:
+def finished(seen: Observation, desired: Desired, lost: tuple[str, ...], kept: tuple[str, ...] = ()) -> Restored:
     """The result that this observation shows."""
     [token] = {host.identity.token for host in seen.hosts if host.identity}
     return Restored(
@@ -134,4 +201,28 @@ def finished(seen: Observation, desired: Desired, lost: tuple[str, ...]) -> Rest
         members=tuple(target.name for target in desired.members),
         former=f"{FORMER}{token}",
         lost=lost,
+        kept=kept,
     )
+
+
+def disagreeing_backup(store: Sequence[Backup], chosen: str) -> Backup | None:
+    """The backup whose order and revision contradict those of the chosen one. `store` begins with the last one made."""
+    place = next((place for place, backup in enumerate(store) if backup.id == chosen), None)
+    if place is None:
+        return None
+    revision = _revision(store[place])
+    earlier = [backup for backup in store[place + 1 :] if _revision(backup) > revision]
+    later = [backup for backup in store[:place] if _revision(backup) < revision]
+    return max(earlier, key=_revision) if earlier else next(iter(later), None)
+
+
+def _revision(backup: Backup) -> int:
+    return backup.revision or 0
+
+
+def _named(backup: Backup) -> str:
+    return f"backup {backup.id[:SHORT]} of {backup.time:%Y-%m-%d %H:%M} UTC"
+
+
+def _to_use(backup: Backup) -> str:
+    return f"To use {backup.id[:SHORT]}, do not continue, and run the command with --from {backup.id[:SHORT]}."

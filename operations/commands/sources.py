@@ -4,7 +4,8 @@ import asyncio
 import hashlib
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -38,6 +39,9 @@ class Source:
     revision: int = 0  # of the snapshot; 0 if it is not known yet
     newest: int = 0  # the highest revision of all backups in the store
     backup: str = ""  # its ID in the store
+    store: tuple[Backup, ...] = ()  # all backups, the one that was made last first
+    login: str = field(default="", repr=False)  # to the store; empty: that of each host
+    member: str = ""  # who has just saved it
     size: int = 0  # bytes of a backup
     file: Path | None = None  # or its place on this machine
     rescued: bool = False  # from a member that does not answer
@@ -52,7 +56,8 @@ async def choose(asked: str, desired: Desired, seen: Observation, hosts: Hosts) 
     if (member := spelled(asked, names)) in names:
         return await _from_member(member, desired, seen, hosts)
     if ID.fullmatch(asked.lower()):  # also if a file has this name: its path is ./NAME
-        return _from_store(asked.lower(), await _backups(desired, seen, hosts), desired, seen.clock)
+        backups, login = await _backups(desired, seen, hosts)
+        return replace(_from_store(asked.lower(), backups, desired, seen.clock), login=login)
     return _from_file(_file(asked))
 
 
@@ -90,21 +95,39 @@ def _file(asked: str) -> Path:
 
 
 async def _fetch(source: Source, name: str, hosts: Hosts) -> None:
-    done = await backup_program.run(name, "fetch", hosts, source.backup, RESTORED, source.sha256, str(source.size))
+    arguments = (source.backup, RESTORED, source.sha256, str(source.size))
+    done = await backup_program.run(name, "fetch", hosts, *arguments, login=source.login)
     if done.code:
         raise OperationError(f"{name}: {done.cause}")
 
 
-async def _backups(desired: Desired, seen: Observation, hosts: Hosts) -> list[Backup]:
+async def _backups(desired: Desired, seen: Observation, hosts: Hosts) -> tuple[list[Backup], str]:
+    """The backups in the store, and the login that has read them."""
     others = [host.name for host in seen.hosts if host.data]
     member = f", or a member that has data: {', '.join(others)}" if others else ""
     names = installed(seen)
     if not names:
         raise RefusalError(f"{desired.cluster} has no backup store. Name a snapshot file with --from{member}")
     try:
-        return await stored(names, hosts)
+        return await _read_store(names, desired.store_login.get_secret_value(), hosts)
     except OperationError as error:
         raise OperationError(f"{error}\nWithout the store, name a snapshot file with --from{member}") from None
+
+
+async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[Backup], str]:
+    """Uses the configured login: while a cluster is down, `pulumi up` may not get a new one to the hosts.
+
+    The configuration can also be ahead of the store, or name another store than the hosts use.
+    """
+    try:
+        return await stored(names, hosts, login), login
+    except OperationError as error:
+        if not login:
+            raise
+        say("trying the login to the backup store that the hosts have")
+        with suppress(OperationError):
+            return await stored(names[:1], hosts), ""
+        raise error from None
 
 
 def _from_store(asked: str, known: list[Backup], desired: Desired, now: float) -> Source:
@@ -131,6 +154,7 @@ def _from_store(asked: str, known: list[Backup], desired: Desired, now: float) -
         revision=backup.revision or 0,
         newest=max(one.revision or 0 for one in known),
         backup=backup.id,
+        store=tuple(known),
         size=backup.size or 0,
     )
 
@@ -144,8 +168,8 @@ async def _from_member(name: str, desired: Desired, seen: Observation, hosts: Ho
     await recovery_files.save(path, snapshot(name, desired, seen, hosts))
     say(f"the snapshot of {name}, with all secrets of the cluster, is in {path}")
     if host.status:
-        return replace(_from_file(path, f"the data of {name}"), revision=host.status.revision)
-    return replace(_from_file(path, f"a copy of the data of {name}"), rescued=True)
+        return replace(_from_file(path, f"the data of {name}"), revision=host.status.revision, member=name)
+    return replace(_from_file(path, f"a copy of the data of {name}"), rescued=True, member=name)
 
 
 def _from_file(path: Path, words: str = "") -> Source:

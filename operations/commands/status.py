@@ -13,6 +13,7 @@ from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.summary import NOTHING, condition, voting
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state import space
+from etcd_cluster.operations.state.accounts import tools_user
 from etcd_cluster.operations.state.alarms import raised
 from etcd_cluster.operations.state.authorities import Renewal
 from etcd_cluster.operations.state.backups import Backups
@@ -56,16 +57,21 @@ class Status(Strict):
     members: tuple[Condition, ...]
     clients: Mapping[str, datetime] = Field(default={})  # when the certificate of each client expires
     rejected: tuple[str, ...] = ()  # clients that cannot connect because of a certificate
+    denied: tuple[str, ...] = ()  # certificates that get 'permission denied', because authentication is on in etcd
     warnings: tuple[str, ...] = ()  # about the size of the database
     renewal: Renewal | None = Field(default=None, exclude_if=lambda known: known is None)  # of the authorities
     backups: Backups | None = Field(default=None, exclude_if=lambda known: known is None)
 
     @property
     def as_desired(self) -> bool:
-        """Whether every member is healthy and matches the configuration."""
-        return self.preview.steps == NOTHING and all(
-            one.health == "healthy" and one.outdated is False and not one.changed and not one.alarms
-            for one in self.members
+        """Whether every member is healthy and matches the configuration, and no client is locked out."""
+        return (
+            not self.denied
+            and self.preview.steps == NOTHING
+            and all(
+                one.health == "healthy" and one.outdated is False and not one.changed and not one.alarms
+                for one in self.members
+            )
         )
 
 
@@ -100,10 +106,18 @@ def judged(seen: Observation, inspections: dict[str, Inspection], desired: Desir
         preview=preview(seen, desired),
         members=members,
         clients=desired.clients,
+        denied=_denied(inspections, desired),
         warnings=space.warnings(seen, desired),
         renewal=desired.renewal,
         backups=seen.backups,
     )
+
+
+def _denied(inspections: dict[str, Inspection], desired: Desired) -> tuple[str, ...]:
+    tools = [tools_user(name) for name, inspected in inspections.items() if inspected.denied]
+    accounts = next((inspected.accounts for inspected in inspections.values() if inspected.accounts), None)
+    clients = accounts.without_rights(desired.clients) if accounts else []
+    return tuple(sorted([*tools, *clients]))
 
 
 def _condition(

@@ -8,6 +8,7 @@ from rich.console import Console
 from rich.table import Table
 
 from etcd_cluster.operations.commands.status import Condition, Status
+from etcd_cluster.operations.state.accounts import describe_denial
 from etcd_cluster.operations.state.names import once
 from etcd_cluster.operations.state.units import duration, size
 
@@ -82,6 +83,8 @@ def notes(status: Status) -> list[str]:
     for run in sorted({one.held for one in status.members} - {""}):
         lines.append(f"{', '.join(one.name for one in status.members if one.held == run)}: locked by {run}")
     lines += [f"this client cannot connect: {client}" for client in status.rejected]
+    if status.denied:
+        lines.append(describe_denial(status.denied))
     lines += [f"warning: {warning}" for warning in status.warnings]
     if status.clients:
         ends = ", ".join(f"{name} {end.date().isoformat()}" for name, end in sorted(status.clients.items()))

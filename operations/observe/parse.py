@@ -75,7 +75,13 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         defragmenting=bool(values["defragmenting"]),
         defrag_problem=values["defrag_problem"][:LINE],
         backups=backups.read(values["backups"]),
-        restore=Restore.read(values["prepared"], values["begun"], beside=bool(values["beside"])),
+        restore=Restore.read(
+            values["prepared"],
+            values["begun"],
+            beside=bool(values["beside"]),
+            undo=values["undo"],
+            former_data_lost=bool(values["former_data"]),
+        ),
     )
 
 

@@ -1,7 +1,7 @@
 """Replaces the data of all members by a snapshot. Pure.
 
 A restore loses writes. So only the command `restore` plans one, after a person has agreed, and every other command
-refuses to change a cluster whose restore has begun.
+refuses to change a cluster whose restore has begun. Until the first client port opens, a restore can be given up.
 """
 
 from collections.abc import Collection, Iterable
@@ -10,21 +10,25 @@ from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.firewall import restored
 from etcd_cluster.operations.plan.refusals import listed, refusal
 from etcd_cluster.operations.plan.restore_steps import (
+    BeginAbort,
     BeginRestore,
     CheckRestored,
+    FinishAbort,
     FinishRestore,
     PrepareRestore,
     ReplaceData,
+    ReturnFormerData,
     Snapshot,
     StartRestored,
+    SwitchRestored,
 )
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.alarms import raised
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import without
 from etcd_cluster.operations.state.observed import Host, Observation
-from etcd_cluster.operations.state.restores import Restore
+from etcd_cluster.operations.state.restores import Restore, Undo
 
 BY_HAND = "docs/recovery-by-hand.md"
 LEAST_BUMP = 10**9  # revisions that etcd skips: more than a cluster writes in a week
@@ -46,22 +50,27 @@ def participants(seen: Observation, desired: Desired, lost: Collection[str]) -> 
     and joins again after the restore.
     """
     names = {target.name for target in desired.members}
-    begun = next((host.restore for host in seen.hosts if host.restore and host.restore.begun), None)
-    first = {one.partition("=")[0] for one in begun.members.split(",")} if begun else names
+    begun = begun_restore(seen)
+    if _is_aborted(seen):
+        return _refuse_aborted(seen, desired)
+    first = _first_members(begun) if begun else names
     former = {name for host in seen.hosts for name in host.peers} - names - set(lost)
     if former and begun is None:
         return _former_members(former | {*seen.why_unreachable}, desired)
     able = {host.name for host in seen.hosts if begun is None or _has_part(host, begun.token)}
-    if there := set(lost) & able:
-        return refusal(f"the hosts of {listed(there)} answer, so they are not lost. Remove them from --lost.")
-    if away := tuple(one for one in seen.unreachable if one.name in first - set(lost)):
-        return _unreachable(Observation(hosts=seen.hosts, unreachable=away), lost)
+    if refused := _refuse_lost(seen, first, able, lost):
+        return refused
     if begun is None:
         left = _only(desired, names - set(lost))
         return left if left.members else refusal(f"a restore needs one of the hosts ({listed(names)}) at least.")
-    if 2 * len(first & able) <= len(first):
-        return _too_few(first - able, desired)
+    if not _has_majority(seen, begun):
+        return _too_few(first - able, seen, desired)
     return without(seen, _only(desired, first), frozenset(first - able))
+
+
+def begun_restore(seen: Observation) -> Restore | None:
+    """The record of a restore that has begun, and is neither finished nor given up."""
+    return next((host.restore for host in _begun_hosts(seen)), None)
 
 
 def restoring(seen: Observation, desired: Desired, snapshot: Snapshot | None = None) -> Plan | Refusal:
@@ -71,12 +80,14 @@ def restoring(seen: Observation, desired: Desired, snapshot: Snapshot | None = N
     """
     if seen.unreachable:
         return _unreachable(seen)
-    begun = [host for host in seen.hosts if host.restore and host.restore.begun]
+    if _is_aborted(seen):
+        return _refuse_aborted(seen, desired)
+    begun = _begun_hosts(seen)
     snapshot = next((_recorded(host.restore) for host in begun if host.restore), snapshot)
     if snapshot is None or (not begun and not snapshot.again and is_restored(seen, snapshot.origin.sha256)):
         return ()
     replaced = {host.name for host in seen.hosts if _is_replaced(host, snapshot.token)}
-    if begun and any(host.restore is None and _has_part(host, snapshot.token) for host in seen.hosts):
+    if begun and _is_open(seen, snapshot.token):
         # Clients write already. A member that lost its data since then joins again without data, like any other one.
         return (FinishRestore(members=_sorted(begun)),)
     waiting = [host for host in seen.hosts if host.name not in replaced]
@@ -97,6 +108,35 @@ def preparing(seen: Observation, desired: Desired, snapshot: Snapshot) -> Plan |
     return steps if isinstance(steps, Refusal) else tuple(one for one in steps[:1] if isinstance(one, PrepareRestore))
 
 
+def abort_participants(seen: Observation, desired: Desired, lost: Collection[str]) -> Desired | Refusal:
+    """The desired state with the members on whose hosts the restore is given up."""
+    begun = begun_restore(seen)
+    if begun is None:
+        unread = f" These hosts are unreachable: {seen.unreachable_text}." if seen.unreachable else ""
+        return refusal(f"{desired.cluster} has no unfinished restore, so there is nothing to give up.{unread}")
+    able = {host.name for host in seen.hosts if _has_part(host, begun.token)}
+    return _refuse_lost(seen, _first_members(begun), able, lost) or _only(desired, able)
+
+
+def aborting(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The steps that give up a restore that has begun; none if there is none. `desired` has only the participants."""
+    if seen.unreachable:
+        return _unreachable(seen)
+    if obstacle := _abort_obstacle(seen):
+        return refusal(
+            f"the restore of {desired.cluster} cannot be given up: {obstacle}.",
+            f"Finish it: {command_line('restore', desired.stack)}",
+        )
+    begun = _begun_hosts(seen)
+    waiting = [host for host in begun if _undo(host) != "returned"]
+    steps: list[Step] = []
+    if running := _sorted(host for host in waiting if _undo(host) != "begun" or host.unit.started):
+        steps.append(BeginAbort(members=running))
+    if waiting:
+        steps.append(ReturnFormerData(members=_sorted(waiting)))
+    return (*steps, FinishAbort(members=_sorted(begun))) if begun else ()
+
+
 def is_restored(seen: Observation, sha256: str) -> bool:
     """Whether the cluster was restored from this snapshot. Another restore would lose what was written since then."""
     origins = [host.identity.origin for host in seen.hosts if host.identity and host.data]
@@ -105,20 +145,95 @@ def is_restored(seen: Observation, sha256: str) -> bool:
 
 def refuse_restoring(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal of every other change while a restore is not finished."""
-    if begun := [host.name for host in seen.hosts if host.restore and host.restore.begun]:
+    if _is_aborted(seen):
+        return _refuse_aborted(seen, desired)
+    if begun := _sorted(_begun_hosts(seen)):
         return refusal(
             f"the restore of {desired.cluster} is not finished on {listed(begun)}, so nothing else is changed.",
-            f"Finish it: {command_line('restore', desired.stack)}",
+            ways_out(seen, desired),
         )
     return None
 
 
+def ways_out(seen: Observation, desired: Desired) -> str:
+    """The commands that end a restore that has begun."""
+    finish = f"Finish it: {command_line('restore', desired.stack)}"
+    return (
+        finish if _abort_obstacle(seen) else f"{finish}\nOr give it up, and get the former data back: {_abort(desired)}"
+    )
+
+
+def _abort(desired: Desired) -> str:
+    return command_line("restore --abort", desired.stack)
+
+
+def _abort_obstacle(seen: Observation) -> str:
+    """Why the restore cannot be given up; empty if it can."""
+    begun = begun_restore(seen)
+    if begun is None:
+        return ""
+    if _is_open(seen, begun.token) or "impossible" in map(_undo, seen.hosts):
+        return "it has begun to open the client ports, so clients may have written to the restored data"
+    if not all(map(_undo, _begun_hosts(seen))):
+        return "an earlier version of this program began it, and did not keep the former identities of the members"
+    gone = [host.name for host in seen.hosts if host.restore and host.restore.former_data_lost]
+    # If the restore cannot be finished either, the former data of the other hosts are all that is left.
+    if gone and not _is_aborted(seen) and _has_majority(seen, begun):
+        return f"the former data of {listed(gone)} do not exist any more"
+    return ""
+
+
+def _refuse_aborted(seen: Observation, desired: Desired) -> Refusal:
+    return refusal(
+        f"the restore of {desired.cluster} is being given up, and this is not finished on",
+        f"{listed(_sorted(_begun_hosts(seen)))}, so nothing else is changed. Finish giving it up: {_abort(desired)}",
+    )
+
+
+def _refuse_lost(seen: Observation, first: set[str], able: set[str], lost: Collection[str]) -> Refusal | None:
+    """The refusal if `lost` does not name exactly those of the members `first` whose hosts are unreachable."""
+    if there := set(lost) & able:
+        return refusal(f"the hosts of {listed(there)} answer, so they are not lost. Remove them from --lost.")
+    if away := tuple(one for one in seen.unreachable if one.name in first - set(lost)):
+        return _unreachable(Observation(hosts=seen.hosts, unreachable=away), lost)
+    return None
+
+
+def _begun_hosts(seen: Observation) -> list[Host]:
+    return [host for host in seen.hosts if host.restore and host.restore.begun]
+
+
+def _undo(host: Host) -> Undo:
+    return host.restore.undo if host.restore else ""
+
+
+def _is_aborted(seen: Observation) -> bool:
+    return any(_undo(host) in {"begun", "returned"} for host in seen.hosts)
+
+
+def _is_open(seen: Observation, token: str) -> bool:
+    """Whether the restore is finished on a host."""
+    return any(host.restore is None and _has_part(host, token) for host in seen.hosts)
+
+
+def _first_members(begun: Restore) -> set[str]:
+    return {member.partition("=")[0] for member in begun.members.split(",")}
+
+
+def _has_majority(seen: Observation, begun: Restore) -> bool:
+    first = _first_members(begun)
+    able = {host.name for host in seen.hosts if _has_part(host, begun.token)}
+    return 2 * len(first & able) > len(first)
+
+
 def _started(seen: Observation, desired: Desired, replaced: set[str]) -> Plan:
     names = tuple(target.name for target in desired.members)
-    idle = tuple(name for name in names if name not in replaced or not seen[name].unit.started)
+    wrong = tuple(name for name in names if name in replaced and is_outdated(seen[name], desired.target(name)))
+    idle = tuple(name for name in names if name not in replaced or name in wrong or not seen[name].unit.started)
     recorded = all(host.last_good == host.current and not (host.status and raised(host.status)) for host in seen.hosts)
     healthy = not idle and recorded and not health_issues(seen, desired)
     return (
+        *([SwitchRestored(members=wrong)] if wrong else []),
         *([StartRestored(members=idle)] if idle else []),
         *([] if healthy else [CheckRestored(members=names)]),
         FinishRestore(members=names),
@@ -131,7 +246,14 @@ def _has_begun(host: Host, closed: str) -> bool:
 
 
 def _recorded(known: Restore) -> Snapshot:
-    return Snapshot(token=known.token, origin=known.origin, source=known.source, bump=known.bump)
+    return Snapshot(
+        token=known.token,
+        origin=known.origin,
+        source=known.source,
+        bump=known.bump,
+        minor=known.minor,
+        auth_switch=known.auth_switch,
+    )
 
 
 def _is_prepared(host: Host, token: str) -> bool:
@@ -174,8 +296,11 @@ def _former_members(names: Iterable[str], desired: Desired) -> Refusal:
     )
 
 
-def _too_few(names: Iterable[str], desired: Desired) -> Refusal:
+def _too_few(names: Iterable[str], seen: Observation, desired: Desired) -> Refusal:
+    by_hand = f"Restore the snapshot by hand, as {BY_HAND} describes."
+    again = f"Give it up with '{_abort(desired)}', then run the command again."
     return refusal(
         f"the restore of {desired.cluster} that has begun cannot be finished: {listed(names)} lost the restored data,",
-        f"and the other members are no majority. Restore the snapshot by hand, as {BY_HAND} describes.",
+        "and the other members are no majority.",
+        by_hand if _abort_obstacle(seen) else again,
     )

@@ -12,6 +12,8 @@ class Snapshot(Strict):
     origin: Origin
     source: str  # in words
     bump: int  # revisions that etcd skips, so that no client takes the new data for old ones
+    minor: str = ""  # the version of etcd that it needs; empty for 3.5
+    auth_switch: int = 0  # its byte that turns authentication off; 0: nothing is turned off
     again: bool = False  # also if the cluster was restored from this snapshot before
 
 
@@ -34,6 +36,12 @@ class ReplaceData(Step):
     template = "replace the data of {names}, and keep the former data beside them"
 
 
+class SwitchRestored(Step):
+    """Stops members that have the restored data and a wrong revision, and switches them to the right one."""
+
+    template = "stop {names}, and switch to another revision"
+
+
 class StartRestored(Step):
     """Starts the members, one after the other."""
 
@@ -47,6 +55,24 @@ class CheckRestored(Step):
 
 
 class FinishRestore(Step):
-    """Opens the client port on each host, and deletes the snapshot and the record of the restore."""
+    """Records on all hosts that there is no way back. Then opens each client port, and deletes the restore's files."""
 
     template = "open the client port on {names}"
+
+
+class BeginAbort(Step):
+    """Records on each host that the restore is given up, and stops etcd."""
+
+    template = "give up the restore and stop etcd on {names}"
+
+
+class ReturnFormerData(Step):
+    """Deletes the restored data of each member, and gives it its former data, identity and revision."""
+
+    template = "move the former data of {names} back"
+
+
+class FinishAbort(Step):
+    """Loads the former firewall on each host, starts etcd if it ran before, and deletes the files of the restore."""
+
+    template = "open the client port on {names}, and start the members that ran before"

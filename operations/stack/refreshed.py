@@ -5,6 +5,8 @@ Since then members may have joined or left, logins may have changed, and the mac
 
 from typing import TYPE_CHECKING, Any
 
+from pydantic import SecretStr
+
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
@@ -39,7 +41,8 @@ def as_configured(desired: Desired, name: str, spec: "ClusterSpec") -> Desired:
 
     members = tuple(target.model_copy(update={"host": login(target, spec)}) for target in desired.members)
     returning = str(spec.version) if name in spec.members else ""
-    return desired.model_copy(update={"members": members, "returning": returning})
+    store_login = SecretStr(spec.backup.login_file if spec.backup else "")
+    return desired.model_copy(update={"members": members, "returning": returning, "store_login": store_login})
 
 
 def caught_up(desired: Desired, name: str, exported: dict[str, Any], *, whole: bool, current: bool = False) -> Desired:

@@ -1,8 +1,21 @@
 """What hosts have recorded of the restore of a snapshot. Pure."""
 
-from typing import Self
+import json
+from typing import Literal, Self
 
-from etcd_cluster.operations.state.desired import Strict
+from etcd_cluster.operations.state.desired import Revision, Strict
+
+# Whether the restore can be given up on a host, and how far that is. Empty: an earlier version of this program began
+# the restore, and did not keep the former identity.
+Undo = Literal["", "possible", "impossible", "begun", "returned"]
+
+
+class LastGood(Strict):
+    """The revision with which a member was last healthy."""
+
+    revision: Revision
+    configuration: str  # the text of its etcd.yml
+    expires: float  # the first of its certificates, in seconds since 1970
 
 
 class Origin(Strict):
@@ -23,12 +36,19 @@ class Restore(Strict):
     revision: int = 0  # of the snapshot
     cluster_id: str  # of the restored cluster, and of this member in it
     member_id: str
-    begun: bool = False  # etcd was stopped for it. From then on, it has to be finished
+    minor: str = ""  # the version of etcd that the snapshot needs; empty for 3.5
+    auth_switch: int = 0  # the byte of the snapshot that turns authentication off; 0: nothing is turned off
+    begun: bool = False  # etcd was stopped for it. From then on, it has to be finished or given up
+    undo: Undo = ""
+    former_data_lost: bool = False  # the host had data when the restore began, and somebody has deleted them
     beside: bool = True  # the restored data are still beside those of the member
 
     @classmethod
-    def read(cls, prepared: str, begun: str, *, beside: bool) -> Self | None:
+    def read(
+        cls, prepared: str, begun: str, *, beside: bool, undo: str = "", former_data_lost: bool = False
+    ) -> Self | None:
         """The record of the host: the text of the file for a prepared restore, and of that for one that has begun."""
         if not prepared and not begun:
             return None
-        return cls.model_validate_json(begun or prepared).model_copy(update={"begun": bool(begun), "beside": beside})
+        progress = {"begun": True, "undo": undo, "former_data_lost": former_data_lost} if begun else {}
+        return cls.model_validate(json.loads(begun or prepared) | progress | {"beside": beside})

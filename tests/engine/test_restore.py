@@ -1,5 +1,6 @@
 """`restore` after each kind of loss, as an administrator runs it."""
 
+import json
 import re
 import shutil
 import subprocess
@@ -20,6 +21,7 @@ MEMBERS, STORE = ("m1", "m2", "m3"), "m4"
 RESTIC = {"archive": ".cache/restic/restic.deb"}
 COMMAND = re.compile(r"^ *(\S+ -m operations restore .+?) *$", re.MULTILINE)
 LOSE_DATA = "systemctl kill --signal=KILL etcd; rm -r /opt/etcd/data/*"
+COPY_DATA = "systemctl kill -s STOP etcd; cp -a /opt/etcd/data/member /root/older; systemctl kill -s CONT etcd"
 SERVE = """
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=store \
   -addext subjectAltName=IP:{address} -keyout /root/store.key -out /root/store.crt 2>&1
@@ -32,6 +34,23 @@ HOLD_UP = (
     "systemd-run --quiet --collect --unit=hold-up "
     f"bash -c 'until {{condition}}; do sleep 0.02; done; flock {LOCK} sleep 60'"
 )
+REFUSES = """
+mkdir -p /run/systemd/system/etcd.service.d
+cat >/run/systemd/system/etcd.service.d/refuses.conf <<END
+[Service]
+ExecStartPre=+/bin/sh -c "! grep -qx heartbeat-interval:.150 /opt/etcd/current/cfg/etcd.yml"
+RestartSec=500ms
+END
+systemctl daemon-reload
+"""
+FILES = "cd /opt/etcd; readlink current proved; cat identity.json initial.yml firewall.nft cfg/etcd.yml; ls . data"
+ENABLE_AUTHENTICATION = """
+etcdctl user add root:password && etcdctl user grant-role root root
+etcdctl auth enable
+cd /opt/etcd/ssl
+/opt/etcd/current/bin/etcdctl --cacert client-ca.crt --cert tools.crt --key tools.key --endpoints https://127.0.0.1:2379 \
+  --user root:password snapshot save /srv/shared/auth.db
+"""
 # First ends the scripts of the killed run, which wait for the lock. Then what still waits for its condition.
 LET_GO = (
     f"kill -KILL $(find /proc/[0-9]*/fd -lname {LOCK} | cut -d/ -f3 | sort -u) 2>/dev/null; "
@@ -94,6 +113,83 @@ def test_a_cluster_that_lost_all_data_is_restored_from_a_directory(
     lose_and_restore_everything(stack, machines, tmp_path)
 
 
+def value(machines: Machines, key: str) -> str:
+    return machines.run("m2", f"etcdctl get {key} --print-value-only").strip()
+
+
+def kill_restore(stack: Stack, machines: Machines, reached: str, *arguments: str) -> None:
+    """Starts a restore, and kills it when this condition is true on m1."""
+    argv = ["./lab/run", "python", "-m", "operations", *arguments, "--yes", "--stack", stack.name]
+    process = subprocess.Popen(argv, cwd=PROJECT)
+    try:
+        machines.run("m1", f"timeout 60 bash -c 'until {reached}; do sleep 0.1; done' >/dev/null 2>&1")
+    finally:
+        kill_tree(process)
+        on_all(machines, LET_GO)
+
+
+def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(stack: Stack, machines: Machines) -> None:
+    on_all(machines, REFUSES)
+    stack.configure({"settings": {"heartbeat_interval": "150ms"}})
+    assert "and is healthy again" in stack.run("up", "--yes", "--skip-preview").text
+    machines.run("m1", "etcdctl put later written")
+    before = [machines.run(name, FILES) for name in MEMBERS]
+    spread = ("restore", "--again", "--as-configured")
+    crashes = "test -e /opt/etcd/restore/begun.json && systemctl show -p SubState etcd | grep auto-restart"
+
+    kill_restore(stack, machines, crashes, *spread)
+    assert f"-m operations restore --abort --stack {stack.name}" in run_operations(stack, "status").stdout
+    assert json.loads(restore(stack, "--abort", "--json").stdout)["healthy"]
+    assert [machines.run(name, FILES) for name in MEMBERS] == before
+    assert value(machines, "later") == "written"
+
+    kill_restore(stack, machines, crashes, *spread)
+    on_all(machines, "rm -r /opt/etcd/restore/undo")  # as the second release has left it
+    assert "The last good revision runs on m1, m2, m3" in restore(stack).stdout
+    assert value(machines, "later") == ""
+
+    assert "The last good revision starts on m1, m2, m3" in restore(stack, "--again").stderr
+    on_all(machines, "rm /run/systemd/system/etcd.service.d/refuses.conf; systemctl daemon-reload")
+    stack.configure({"settings": {}})
+    stack.up()
+
+
+def test_a_snapshot_with_authentication_is_refused_with_the_option_that_restores_it(
+    stack: Stack, machines: Machines
+) -> None:
+    machines.run("m1", "etcdctl put protected value")
+    machines.run("m1", ENABLE_AUTHENTICATION)
+    status = run_operations(stack, "status")
+    assert status.returncode == 4
+    assert "get 'permission denied': m1-tools, m2-tools, m3-tools" in status.stdout
+    file = str(PROJECT / ".lab/machines" / machines.name / "shared/auth.db")
+
+    refused = run_operations(stack, "restore", "--from", file, "--yes")
+    assert refused.returncode == 3
+    assert "admin, apiserver, m1-tools, m2-tools, m3-tools would get 'permission denied'" in refused.stderr
+    assert "What is lost" not in refused.stderr
+    restore(stack, "--from", file, "--disable-auth")
+    admin = [PROJECT / "lab/run", "sh", "-c", f"{stack.output('etcdctl')} get protected --print-value-only"]
+    assert subprocess.run(admin, cwd=PROJECT, capture_output=True, text=True).stdout == "value\n"
+
+
+def test_latest_is_the_backup_made_last_after_all_hosts_went_back_to_older_disks(
+    stack: Stack, machines: Machines
+) -> None:
+    on_all(machines, COPY_DATA)
+    machines.run("m1", "for number in {1..30}; do etcdctl put first/$number x; done")
+    earlier = json.loads(run_operations(stack, "backup", "--json").stdout)["id"][:8]
+    on_all(machines, f"{LOSE_DATA}; systemctl stop etcd; mv /root/older /opt/etcd/data/member")
+    on_all(machines, "systemctl start etcd")
+    machines.run("m1", "etcdctl put second written")
+    last = json.loads(run_operations(stack, "backup", "--json").stdout)["id"][:8]
+
+    question = restore(stack, "--from", "latest").stderr
+    assert f"Restore of test from backup {last}" in question
+    assert f"Time and revision of the backups disagree: backup {earlier}" in question
+    assert value(machines, "second") == "written"
+
+
 def test_a_cluster_that_lost_all_data_is_restored_from_an_s3_server(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:
@@ -124,13 +220,7 @@ def test_a_killed_restore_blocks_other_changes(
     """
     for name in held:
         machines.run(name, HOLD_UP.format(condition=condition))
-    argv = ["./lab/run", "python", "-m", "operations", *AGAIN, "--yes", "--stack", stack.name]
-    process = subprocess.Popen(argv, cwd=PROJECT)
-    try:
-        machines.run("m1", f"timeout 60 bash -c 'until {reached}; do sleep 0.1; done' >/dev/null 2>&1")
-    finally:
-        kill_tree(process)
-        on_all(machines, LET_GO)
+    kill_restore(stack, machines, reached, *AGAIN)
     refused = stack.run("up", "--yes", "--skip-preview")
     assert refused.code != 0
     assert "the restore of test is not finished on m" in refused.text

@@ -1,18 +1,29 @@
 # shellcheck shell=bash
-# From here on, the restore has to be finished: records this, keeps all clients out, and stops etcd. After a boot, etcd
-# does not start again before the restore does it. Needs what firewall.sh needs.
+# From here on, the restore has to be finished or given up: records this, keeps all clients out, and stops etcd. After a
+# boot, etcd does not start again before the restore does it. Needs what firewall.sh needs.
+undo="$ROOT/restore/undo"
+
+save_former_state() { # everything that the restore changes, except the data
+  local file
+  rm -rf "$undo"
+  mkdir "$undo"
+  for file in identity.json initial.yml current proved endpoints firewall.nft; do
+    [[ ! -e "$ROOT/$file" ]] || cp -P "$ROOT/$file" "$undo"
+  done
+  sed -n '/^# BEGIN etcd-cluster$/,/^# END etcd-cluster$/p' "$HOSTS" >"$undo/hosts" 2>/dev/null || true
+  systemctl show -p UnitFileState -p ActiveState etcd.service >"$undo/unit"
+  [[ ! -e "$ROOT/data/member" ]] || : >"$undo/had_data"
+  find "$undo" ! -type l -exec sync {} +
+  put "$undo/state" <<<possible
+  sync "$undo"
+}
+
 lock
 if [[ -e "$ROOT/restore/prepared.json" ]]; then
+  [[ -e "$ROOT/restore/begun.json" ]] || save_former_state
   mv -fT "$ROOT/restore/prepared.json" "$ROOT/restore/begun.json"
   sync "$ROOT/restore"
 fi
 [[ -e "$ROOT/restore/begun.json" ]] || stop_with 65 "the restore is not prepared on this host any more"
 update_firewall
-if loaded; then
-  systemctl disable --quiet etcd.service
-  # A leader tries for seconds to move its leadership, although all members stop. Its log is on the disk already.
-  if ! timeout 2 systemctl stop etcd.service; then
-    systemctl kill --signal=KILL etcd.service || true
-    systemctl stop etcd.service
-  fi
-fi
+halt_etcd

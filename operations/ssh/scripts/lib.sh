@@ -109,6 +109,11 @@ archive_data() { # etcd cannot start with these data again
   [[ ! -e "$ROOT/data/member" ]] || mv -T "$ROOT/data/member" "$ROOT/data/left-$(date -u +%Y%m%dT%H%M%SZ)"
 }
 
+lost_former_data() { # TOKEN: whether the host had data before this restore, which are now neither in their place nor beside it
+  [[ -e "$ROOT/restore/undo/had_data" && ! -e "$ROOT/data/before-$1" ]] || return 1
+  [[ ! -e "$ROOT/data/member" ]] || grep -qsF "\"$1\"" "$ROOT/identity.json"
+}
+
 loaded() { [[ "$(systemctl show -p LoadState --value etcd.service)" == loaded ]]; }
 
 enable_unit() { # UNIT. Until systemd is reloaded, `systemctl isolate multi-user.target` stops a unit that was just enabled

@@ -127,6 +127,11 @@ from_file defrag_problem "$ROOT/defrag/problem"
 from_file initial "$ROOT/initial.yml"
 from_file prepared "$ROOT/restore/prepared.json"
 from_file begun "$ROOT/restore/begun.json"
+if [[ -e "$ROOT/restore/undo/state" ]]; then
+  from_file undo "$ROOT/restore/undo/state"
+  token=$(sed -nE 's/.*"token": ?"([^"]*)".*/\1/p' "$ROOT/restore/begun.json" 2>/dev/null || true)
+  if lost_former_data "$token" && [[ -z "$(unmounted)" ]]; then report former_data lost; fi
+fi
 # Not one that is being made: its name ends in .new. After the restored data were moved into their place, it is empty.
 if compgen -G "$ROOT/data/restored-*[0-9a-f]" >/dev/null; then report beside there; fi
 firewall_state

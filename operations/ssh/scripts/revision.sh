@@ -24,6 +24,12 @@ activate() { # REVISION RELEASE SETTINGS CREDENTIALS RESTART
   keep_last_three
 }
 
+activate_existing() { # REVISION
+  local made="$ROOT/revisions/$1" place parts=()
+  for place in bin settings ssl; do parts+=("$(basename "$(readlink "$made/$place")")"); done
+  activate "$1" "${parts[@]}" "$(<"$made/restart")"
+}
+
 restart() {
   systemctl reset-failed etcd.service 2>/dev/null || true
   systemctl restart --no-block etcd.service

@@ -4,6 +4,5 @@
 lock
 former="$ROOT/revisions/$REVISION"
 [[ -d "$former" ]] || stop_with 66 "revision $REVISION does not exist any more. Restore the former configuration, then run 'pulumi up'"
-part() { basename "$(readlink "$former/$1")"; }
-activate "$REVISION" "$(part bin)" "$(part settings)" "$(part ssl)" "$(cat "$former/restart")"
+activate_existing "$REVISION"
 [[ "$RESTARTED" != yes ]] || restart

@@ -33,6 +33,7 @@ remove_files() {
   fi
   rm -f "$ROOT"/{endpoints,firewall.nft,firewall.loaded,initial.yml,identity.json}
   rm -f "$ROOT"/restore/{etcd.db,prepared.json,begun.json}{,.part,.new}
+  [[ ! -e "$ROOT/restore/undo/unit" ]] || rm -rf "$ROOT/restore/undo"
   rmdir "$ROOT/restore" 2>/dev/null || true
   rmdir "$ROOT/data" "$ROOT" 2>/dev/null || true
 }

@@ -1,7 +1,7 @@
 """Simulates the scripts of a restore, and asserts that no client writes to a cluster that is not complete."""
 
 import json
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.script import CHANGED
@@ -21,6 +21,9 @@ class Restorable(World):
     begun: dict[str, str] = field(default_factory=dict)
     beside: dict[str, str] = field(default_factory=dict)  # the tokens of restored data that are not in place yet
     former: dict[str, list[str | None]] = field(default_factory=dict)  # data that were moved aside
+    undo: dict[str, str] = field(default_factory=dict)
+    saved: dict[str, Machine] = field(default_factory=dict)  # the hosts when the restore began
+    former_list: dict[str, int] = field(default_factory=dict)
 
     @property
     def members(self) -> set[str]:
@@ -37,6 +40,8 @@ class Restorable(World):
         for other in self.members:
             assert other in {*self.prepared, *self.begun} or self.machines[other].data in self.beside.values()
         if name in self.prepared:
+            if name not in self.begun:
+                self.undo[name], self.saved[name], self.former_list = "possible", replace(machine), self.listed
             self.begun[name] = self.prepared.pop(name)
         machine.files = "\n".join(values[text] for text in TEXTS)
         machine.wanted, machine.running = False, None
@@ -55,13 +60,43 @@ class Restorable(World):
         self.listed = {other: hexadecimal(other, token) for other in self.members}
         self._activate(machine, values)
 
+    def _commit_restore(self, name: str, *_: object) -> None:
+        assert self.undo[name] in {"possible", "impossible"}
+        self.undo[name] = "impossible"
+
+    def _begin_abort(self, name: str, machine: Machine, _: dict[str, str]) -> None:
+        assert "impossible" not in self.undo.values(), "a client port may have been open"
+        self.undo[name] = "begun"
+        machine.wanted, machine.running = False, None
+
+    def _return_former_data(self, name: str, machine: Machine, _: dict[str, str]) -> None:
+        assert "possible" not in self.undo.values(), "a host can still finish the restore"
+        assert not machine.wanted
+        if self.former.get(name):
+            machine.data = self.former[name].pop()
+        for part in ("member", "initial", "identity", "current", "last_good"):
+            setattr(machine, part, getattr(self.saved[name], part))
+        self.undo[name], self.listed = "returned", self.former_list
+
+    def _finish_abort(self, name: str, machine: Machine, _: dict[str, str]) -> None:
+        assert set(self.undo.values()) == {"returned"}, "a former member starts beside restored data"
+        machine.files = self.saved[name].files
+        self.launch(name, machine)
+        del self.begun[name], self.undo[name]
+        self.beside.pop(name, None)
+
+    def _abandon_restore(self, name: str, *_: object) -> None:
+        del self.prepared[name], self.beside[name]
+
     def _finish_restore(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         assert self.begun.keys() < self.members or all(map(self.healthy, self.members)), "clients came in too early"
+        assert set(self.undo.values()) == {"impossible"}, "a port opens, but a host can still give the restore up"
         machine.files = "\n".join(values[text] for text in TEXTS)
         self.begun.pop(name, None)
 
     def _seen(self, name: str) -> str:
         records = {"prepared": self.prepared.get(name, ""), "begun": self.begun.get(name, "")}
+        records["undo"] = self.undo.get(name, "")
         records |= {"beside": "there"} if name in self.beside else {}
         return super()._seen(name).replace("\nmark end\n", printed(records).removeprefix("mark").rstrip("\n") + "\n")
 

@@ -1,4 +1,4 @@
-"""A restore that is killed anywhere is finished by the same command."""
+"""A restore that is killed anywhere is finished by the same command, or given up."""
 
 import asyncio
 import itertools
@@ -10,7 +10,7 @@ import pytest
 
 from etcd_cluster.operations.apply.reconcile import converge, follow
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.plan.restore import restoring
+from etcd_cluster.operations.plan.restore import aborting, restoring
 from etcd_cluster.operations.plan.restore_steps import Snapshot
 from etcd_cluster.operations.state.restores import Origin
 from tests.operations.apply.restorable import Restorable, ids, restorable
@@ -58,7 +58,7 @@ def boundaries(size: int) -> range:
 
 @pytest.mark.parametrize("size", [1, 3])
 def test_a_restore_killed_anywhere_is_finished_by_the_same_command(size: int) -> None:
-    assert len(boundaries(size)) == 12 * size
+    assert len(boundaries(size)) == 14 * size
     for cut in boundaries(size):
         place = cluster(size)
         with pytest.raises(KilledError):
@@ -92,3 +92,47 @@ def test_a_restore_that_has_begun_stops_every_other_change_and_names_the_command
         with pytest.raises(RefusalError, match=r"Finish it: .* restore --stack s"):
             converged(place)
         assert place.changes == changes
+
+
+def abort(place: Restorable, cut: int | None = None) -> None:
+    place.held = set()
+    place.cut = None if cut is None else 2 * place.changes + cut
+    asyncio.run(follow(aborting, place.wanted, place))
+
+
+def killed_restore(size: int, cut: int) -> Restorable:
+    place = cluster(size)
+    with pytest.raises(KilledError):
+        restore(place, cut=cut)
+    return place
+
+
+@pytest.mark.parametrize("size", [1, 2])
+def test_a_restore_is_given_up_until_it_opens_a_port_also_if_that_is_killed_anywhere(size: int) -> None:
+    for cut in boundaries(size):
+        if not (place := killed_restore(size, cut)).begun:
+            continue
+        if "impossible" in place.undo.values():
+            with pytest.raises(RefusalError, match=r"cannot be given up: .* client ports.* Finish it: "):
+                abort(place)
+            continue
+        for second in range(6 * size):
+            place = killed_restore(size, cut)
+            with suppress(KilledError):
+                abort(place, second)
+            abort(place)
+            assert not [*place.begun, *place.prepared, *place.beside]
+            asyncio.run(place.sleep(2))
+            changes = place.changes
+            assert json.loads(converged(place))["cluster_id"] == place.wanted.known_cluster
+            assert place.changes == changes
+
+
+def test_a_restore_that_is_partly_given_up_is_not_finished_and_every_refusal_names_the_command() -> None:
+    place = killed_restore(3, 20)
+    with pytest.raises(KilledError):
+        abort(place, 1)
+    place.cut = None
+    for command in (restore, converged):
+        with pytest.raises(RefusalError, match=r"Finish giving it up: .* restore --abort --stack s$"):
+            command(place)

@@ -6,15 +6,19 @@ import os
 import signal
 import threading
 from collections.abc import Callable
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from pydantic import SecretStr
 
 from etcd_cluster.operations.commands import arguments, restore
 from etcd_cluster.operations.commands.restore_texts import Proposal
 from etcd_cluster.operations.commands.sources import Source
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError, StoppedError
+from etcd_cluster.operations.observe.snapshot import Contents
 from etcd_cluster.operations.plan.restore import LEAST_BUMP, participants
+from etcd_cluster.operations.state.accounts import READ, Accounts, Permission
 from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from etcd_cluster.operations.state.restores import Origin, Restore
@@ -37,7 +41,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
     known = {"backups": HostBackups(every=1), "clock": 43200}
     hosts = tuple(one.model_copy(update=known) for one in confirmed()[0].hosts[:1])
     origin = Origin(former=(), sha256="aa")
-    record = Restore(token="t", members="", origin=origin, source="", bump=9, cluster_id="", member_id="")
+    record = Restore(token="t", members="", origin=origin, source="", bump=9, revision=7, cluster_id="", member_id="")
 
     async def observe(*_: object) -> Observation:
         return Observation(hosts=hosts)
@@ -48,6 +52,8 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
     async def clients(*_: object) -> tuple[str, ...]:
         return ()
+
+    snapshot_has(monkeypatch, Contents())
 
     def connected(_: object, work: Callable) -> object:
         async def use() -> object:
@@ -60,7 +66,18 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
         monkeypatch.setattr(restore, name, stand_in)
 
 
-def answered(*argv: str, typed: str | None = None) -> None:
+def snapshot_has(monkeypatch: pytest.MonkeyPatch, contents: Contents) -> None:
+    monkeypatch.setattr(restore, "read_on_host", lambda *_: asyncio.sleep(0, contents))
+
+
+def question(capsys: pytest.CaptureFixture[str], *argv: str, **desired: object) -> str:
+    """What the command prints before it asks."""
+    with pytest.raises(StoppedError):
+        answered(*argv, typed="no\n", **desired)
+    return capsys.readouterr().err
+
+
+def answered(*argv: str, typed: str | None = None, **changes: object) -> None:
     """Runs the command. Without `typed`, standard input is /dev/null."""
     reader, writer = os.pipe()
     os.write(writer, (typed or "").encode())
@@ -68,7 +85,7 @@ def answered(*argv: str, typed: str | None = None) -> None:
     with open(os.devnull if typed is None else reader) as answers, pytest.MonkeyPatch.context() as patch:
         patch.setattr("sys.stdin", answers)
         desired = confirmed()[1]
-        alone = desired.model_copy(update={"members": desired.members[:1]})  # all hosts are one directory
+        alone = desired.model_copy(update={"members": desired.members[:1]} | changes)  # all hosts are one directory
         restore.answer(arguments.read(["restore", "--stack", "prod", *argv]), alone)
 
 
@@ -156,7 +173,7 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
             for one in seen.hosts
         )
         source = Source(words="", sha256="aa", revision=revision - 100)
-        planned = restore._snapshot(asked, desired, Observation(hosts=hosts), source)
+        planned = restore._snapshot(asked, desired, Observation(hosts=hosts), source, Contents())
         assert source.revision + planned.bump >= revision + LEAST_BUMP
         revision = source.revision + planned.bump
     assert revision < 2**53, "programs in JavaScript cannot read larger numbers"
@@ -167,7 +184,8 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
     [
         ({"m1": 60, "m2": 62}, "m2 was at revision 62, so these are the last 12 changes."),
         ({"m1": 51}, "m1 was at revision 51, so this is the last change."),
-        ({"m1": 50, "m2": 40}, "No member that answers has newer ones."),
+        ({"m1": 50, "m2": 40}, "No member that answers has a higher revision."),
+        ({"m1": 3, "m2": 2}, "m1 is only at revision 3: the members went back to older data, or have other data."),
         ({"m1": 50 + LEAST_BUMP}, "The snapshot is from before the last restore, so all later changes are lost too."),
         ({}, "No member answers, so it is not known how many there are."),
     ],
@@ -175,9 +193,111 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
 def test_the_question_names_what_is_lost(known: dict[str, int], lost: str) -> None:
     seen, desired = confirmed()
     asked = arguments.read(["restore", "--stack", "prod"])
-    snapshot = restore._snapshot(asked, desired, seen, Source(words="a backup", sha256="aa"))
+    snapshot = restore._snapshot(asked, desired, seen, Source(words="a backup", sha256="aa"), Contents())
     proposal = Proposal(
         cluster="c", snapshot=snapshot, revision=50, known=known, members=("m1", "m2"), lost=("m3",), clients=()
     )
     assert f"\nWhat is lost: all changes after revision 50. {lost}" in str(proposal)
     assert [expected for _, expected in proposal.questions] == [("m3",), ("c",)]
+
+
+CLIENTS = dict.fromkeys(("admin", "monitor"), datetime(2030, 1, 1, tzinfo=UTC))
+USERS = {"m1-tools": ("root",), "admin": ("root",), "monitor": ("reader",)}
+ROLES = {"reader": (Permission(kind=READ, key="/"),)}
+
+
+@pytest.mark.parametrize(
+    ("changed", "named"),
+    [({"m1-tools": ("reader",)}, "m1-tools"), ({"admin": ()}, "admin"), ({"monitor": ("deleted",)}, "monitor")],
+)
+def test_users_that_lock_a_certificate_out_are_refused_before_the_question(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys, changed: dict[str, tuple[str, ...]], named: str
+) -> None:
+    snapshot_has(monkeypatch, Contents(accounts=Accounts(users=USERS | changed, roles=ROLES), auth_switch=99))
+    with pytest.raises(RefusalError, match=f": {named} would get 'permission denied'.* with --disable-auth"):
+        answered("--yes", clients=CLIENTS)
+    assert not (tmp_path / FILE).exists()
+    assert "it is on in the snapshot, and is turned off" in question(capsys, "--disable-auth", clients=CLIENTS)
+
+
+def test_users_that_fit_are_restored_and_their_limits_are_named(monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+    snapshot_has(monkeypatch, Contents(accounts=Accounts(users=USERS, roles=ROLES), auth_switch=99))
+    assert "with the users of the snapshot: monitor can only read '/'." in question(capsys, clients=CLIENTS)
+
+
+def test_the_alarm_corrupt_in_a_snapshot_is_named(monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+    snapshot_has(monkeypatch, Contents(corrupt=True))
+    assert "the cluster had the alarm CORRUPT when this snapshot was saved" in question(capsys)
+
+
+@pytest.mark.parametrize(
+    ("error", "advice"),
+    [
+        ("etcdserver: permission denied", "run 'etcdctl --user root auth disable'"),
+        ("etcdserver: mvcc: database space exceeded", "free-space --stack s"),
+        ("context deadline exceeded", "status --stack s"),
+    ],
+)
+def test_no_success_is_reported_if_a_client_cannot_write(
+    tmp_path: Path, error: str, advice: str
+) -> None:
+    etcdctl = tmp_path / "ROOT/current/bin/etcdctl"
+    etcdctl.parent.mkdir(parents=True)
+    etcdctl.write_text(f"#!/bin/bash\necho '{{}}' >&2; echo 'Error: {error}' >&2; exit 1\n")
+    etcdctl.chmod(0o755)
+    with pytest.raises(OperationError, match=f"a write and a read at m1 failed: {error}\n.*{advice}"):
+        answered("--yes")
+
+
+def listed(programs: Callable[[str, str], Path], *backups: dict[str, object]) -> None:
+    programs("list", f"echo '{json.dumps([NEW | {'sha256': 'aa'} | backup for backup in backups])}'")
+
+
+@pytest.mark.parametrize(
+    ("source", "other"),
+    [
+        ("latest", "bb of 1970-01-01 10:00 UTC was made earlier, but has the higher revision 31"),
+        ("bb", "aa of 1970-01-01 10:00 UTC was made later, but has the lower revision 7"),
+    ],
+)
+def test_backups_whose_order_and_revisions_disagree_are_named_before_the_question(
+    programs, capsys, source: str, other: str
+) -> None:
+    listed(programs, {"id": "aa"}, {"id": "cc", "revision": 8}, {"id": "bb", "revision": 31})
+    text = question(capsys, "--from", source)
+    assert f"Time and revision of the backups disagree: backup {other}." in text
+    assert "No member that answers" not in text
+
+
+def test_a_later_backup_with_a_higher_revision_is_offered_without_a_warning(programs, capsys) -> None:
+    listed(programs, {"id": "aa", "revision": 31}, {"id": "bb"})
+    text = question(capsys, "--from", "bb")
+    assert "with the higher revision 31. To use aa, do not continue" in text
+    assert "disagree" not in text
+
+
+def test_a_backup_of_another_cluster_replaces_all_data(programs, capsys) -> None:
+    listed(programs, {"cluster_id": "f0"})
+    assert "The backup is of another cluster, so all data that this cluster has now are lost too." in question(capsys)
+
+
+@pytest.mark.engine  # a mount needs root
+@pytest.mark.parametrize(("accepted", "tried"), [("new", "new new"), ("old", "new old old")])
+def test_the_configured_login_to_the_store_is_used_first_and_the_host_keeps_its_own(
+    programs, tmp_path: Path, capsys, accepted: str, tried: str
+) -> None:
+    file, log = tmp_path / "ROOT/backup/credentials", tmp_path / "logins"
+    file.write_text("old")
+    login = f'echo "$(<{file})" >>{log}; [[ "$(<{file})" == {accepted} ]] || exit 1'
+    programs("list", f"{login}; echo '{json.dumps([NEW | {'sha256': 'aa'}])}'")
+    programs("fetch", f"{login}; {FETCH}")
+    assert "What is lost" in question(capsys, store_login=SecretStr("new"))
+    assert log.read_text().split() == tried.split()
+    assert file.read_text() == "old"
+
+
+def test_giving_up_needs_a_restore_that_has_begun_and_takes_no_source() -> None:
+    with pytest.raises(RefusalError, match="c has no unfinished restore, so there is nothing to give up"):
+        answered("--abort")
+    with pytest.raises(SystemExit):
+        answered("--abort", "--from", "m1")

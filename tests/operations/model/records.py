@@ -21,7 +21,7 @@ def identity_of(number: int, identity: real.Data | None, former: int) -> Identit
 
 
 @cache
-def restore_of(number: int, restore: real.Restore | None) -> Restore | None:
+def restore_of(number: int, restore: real.Restore | None, *, former_data_lost: bool) -> Restore | None:
     if restore is None:
         return None
     return Restore(
@@ -34,6 +34,8 @@ def restore_of(number: int, restore: real.Restore | None) -> Restore | None:
         begun=restore.begun,
         beside=not restore.placed,
         bump=9,
+        undo=restore.undo,
+        former_data_lost=former_data_lost,
     )
 
 

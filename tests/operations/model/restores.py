@@ -1,17 +1,25 @@
 """Simulates the steps of a restore, and asserts that no data are lost and that no client comes in too early."""
 
+from collections.abc import Callable
+from functools import cache
 from itertools import count
 
 from etcd_cluster.operations.plan import restore
 from etcd_cluster.operations.plan import restore_steps as planned
+from etcd_cluster.operations.plan.restore_revisions import with_healthy_revisions
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
-from etcd_cluster.operations.state.restores import Origin
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import LastGood, Origin
 from tests.operations.model.cluster import Cluster, Data, Entry, Host, Initial, Restore
-from tests.operations.model.comings import Change, Doing, confirmed, reached
+from tests.operations.model.comings import Change, Doing, reached
 from tests.operations.model.effects import side_by_side
 from tests.operations.model.judged import whole
 from tests.operations.model.records import SNAPSHOT
+from tests.operations.model.revisions import REVISIONS, revised
 from tests.operations.model.seen import look, observation, wanted
+
+RETURNED = ("identity", "initial", "current", "last_good", "former")
 
 
 def fresh(one: Cluster) -> int:
@@ -21,14 +29,15 @@ def fresh(one: Cluster) -> int:
     return next(token for token in count(one.token + 1) if token not in tokens)
 
 
+@cache
 def restoring(one: Cluster, token: int) -> Plan | Refusal:
     """The plan of the command `restore`, in a run that makes the cluster with this number."""
     seen = observation(look(one))
     members = restore.participants(seen, wanted(one.target), ())
     if isinstance(members, Refusal):
         return members
-    names = {target.name for target in members.members}
-    seen = seen.model_copy(update={"hosts": tuple(host for host in seen.hosts if host.name in names)})
+    seen = _only(seen, members)
+    members = _with_revisions(one, seen, members)
     if restore.refuse_restoring(seen, members):
         return restore.restoring(seen, members)
     origin = Origin(former=(f"c{one.token}",), sha256=SNAPSHOT)
@@ -36,7 +45,39 @@ def restoring(one: Cluster, token: int) -> Plan | Refusal:
     return restore.restoring(seen, members, snapshot)
 
 
-def doing(step: Step, one: Cluster) -> Doing:
+@cache
+def aborting(one: Cluster) -> Plan | Refusal:
+    """The plan of the command `restore --abort`."""
+    seen = observation(look(one))
+    members = restore.abort_participants(seen, wanted(one.target), ())
+    return members if isinstance(members, Refusal) else restore.aborting(_only(seen, members), members)
+
+
+def _only(seen: Observation, members: Desired) -> Observation:
+    names = {target.name for target in members.members}
+    return seen.model_copy(update={"hosts": tuple(host for host in seen.hosts if host.name in names)})
+
+
+def _with_revisions(one: Cluster, seen: Observation, members: Desired) -> Desired:
+    everybody = " ".join(f"{member.peer_url} {member.client_url}" for member in members.voters)
+    last_good = {
+        f"m{number}": LastGood(revision=revised(host.last_good), configuration=everybody, expires=1)
+        for number, host in enumerate(one.hosts, 1)
+        if host.last_good
+    }
+    return with_healthy_revisions(seen, members, last_good, "")
+
+
+@cache
+def _revision(one: Cluster, number: int) -> str:
+    """The name of the revision that the restore gives this member."""
+    everybody = wanted(one.target)
+    alone = everybody.model_copy(update={"members": (everybody.target(f"m{number}"),)})
+    [target] = _with_revisions(one, observation(look(one)), alone).members
+    return next(name for name, revision in REVISIONS.items() if revision == target.revision)
+
+
+def doing(step: Step, one: Cluster) -> Doing:  # noqa: PLR0911
     """The states after this step."""
     numbers = tuple(int(name[1:]) for name in step.members)
     match step:
@@ -47,24 +88,98 @@ def doing(step: Step, one: Cluster) -> Doing:
             return side_by_side(one, numbers, lambda n: lambda c: _begun(c, n))
         case planned.ReplaceData():
             return side_by_side(one, numbers, lambda n: lambda c: _replaced(c, n))
+        case planned.SwitchRestored():
+            return _then(side_by_side(one, numbers, _stopped), numbers, _switched)
         case planned.StartRestored():
             return side_by_side(one, numbers, _launched)
         case planned.CheckRestored():
             last_good = whole(one._replace(alarm=False), numbers, leaving_urls=True) and set(numbers) == set(
                 _there(one)
             )
-            return side_by_side(one._replace(alarm=False), numbers, confirmed) if last_good else Doing((), None)
+            return side_by_side(one._replace(alarm=False), numbers, _recorded) if last_good else Doing((), None)
         case planned.FinishRestore():
-            return side_by_side(one, numbers, lambda n: lambda c: _finished(c, n))
+            committed = side_by_side(one, numbers, lambda n: lambda c: _with_undo(c, n, "impossible"))
+            return _then(committed, numbers, lambda n: lambda c: _finished(c, n))
+        case _:
+            return _aborting(step, one, numbers)
+
+
+def _aborting(step: Step, one: Cluster, numbers: tuple[int, ...]) -> Doing:
+    match step:
+        case planned.BeginAbort():
+            marked = side_by_side(one, numbers, lambda n: lambda c: _with_undo(c, n, "begun"))
+            return _then(marked, numbers, _stopped)
+        case planned.ReturnFormerData():
+            return side_by_side(one, numbers, lambda n: lambda c: _returned(c, n))
+        case planned.FinishAbort():
+            for number, host in enumerate(one.hosts, 1):
+                one = one.put(number, restore=None) if host.restore and not host.restore.begun else one
+            return side_by_side(one, numbers, lambda n: lambda c: _resumed(c, n))
         case _:
             raise NotImplementedError(type(step).__name__)
+
+
+def _then(first: Doing, numbers: tuple[int, ...], change: Callable[[int], Change]) -> Doing:
+    """The states of a step that makes a second change after the first one is done on all hosts."""
+    assert first.done
+    second = side_by_side(first.done, numbers, change)
+    return Doing((*first.all, *second.cut), second.done)
+
+
+def _stopped(number: int) -> Change:
+    return lambda one: one.put(number, wanted=False, running=None, opened=False)
+
+
+def _switched(number: int) -> Change:
+    return lambda one: one.put(number, current=_revision(one, number))
+
+
+def _recorded(number: int) -> Change:
+    return lambda one: one.put(number, last_good=one.hosts[number - 1].current)
+
+
+def _with_undo(one: Cluster, number: int, undo: str) -> Cluster:
+    reached(one, number)
+    restore = one.hosts[number - 1].restore
+    assert restore
+    if undo == "impossible" and not restore.undo:
+        return one
+    assert restore.undo in {"possible", undo}, f"m{number}: the restore is both finished and given up"
+    return one.put(number, restore=restore._replace(undo=undo))
+
+
+def _returned(one: Cluster, number: int) -> Cluster:
+    reached(one, number)
+    host = one.hosts[number - 1]
+    assert host.restore
+    assert host.restore.saved
+    restored = Data(host.restore.token, 1)
+    for other in one.hosts:
+        assert not (other.wanted and other.data == restored), "a member runs with the restored data"
+        assert other.closed or other.identity != restored, "clients may have written to the restored data"
+        assert not other.restore or other.restore.undo != "possible", "a host can still finish the restore"
+    token, listed = host.restore.replaces
+    files = {name: getattr(host.restore.saved, name) for name in RETURNED}
+    data = host.restore.aside or (None if host.data == restored else host.data)
+    record = host.restore._replace(undo="returned", aside=None)
+    return one._replace(token=token, listed=listed).put(number, restore=record, data=data, **files)
+
+
+def _resumed(one: Cluster, number: int) -> Cluster:
+    reached(one, number)
+    assert all(host.restore.undo == "returned" for host in one.hosts if host.restore), "a host has restored data"
+    restore = one.hosts[number - 1].restore
+    assert restore
+    assert restore.saved
+    allowed = restore.saved.allowed or _allowed(one)
+    return one.put(number, restore=None, closed=False, allowed=allowed, wanted=restore.saved.wanted)
 
 
 def _prepared(one: Cluster, number: int, ready: Restore) -> Cluster:
     reached(one, number)
     known = one.hosts[number - 1].restore
     assert known is None or not known.begun or known.token == ready.token, f"m{number} has begun another restore"
-    return one.put(number, restore=ready._replace(begun=known is not None and known.begun))
+    return one.put(number, restore=known._replace(placed=False) if known and known.begun else ready)
 
 
 def _begun(one: Cluster, number: int) -> Cluster:
@@ -74,6 +189,9 @@ def _begun(one: Cluster, number: int) -> Cluster:
         assert host.restore or host.former or host == Host(), f"m{number} stops, but m{other} is not prepared"
     restore = one.hosts[number - 1].restore
     assert restore
+    if not restore.begun:
+        saved = one.hosts[number - 1]._replace(restore=None)
+        restore = restore._replace(undo="possible", saved=saved, replaces=(one.token, one.listed))
     stopped = {"wanted": False, "running": None, "opened": False}
     return one.put(number, restore=restore._replace(begun=True), allowed=_allowed(one), closed=True, **stopped)
 
@@ -94,11 +212,11 @@ def _replaced(one: Cluster, number: int) -> Cluster:
     known = Data(token, 1)
     return one.put(
         number,
-        restore=host.restore._replace(placed=True),
+        restore=host.restore._replace(placed=True, aside=host.restore.aside or host.data),
         data=known,
         identity=known,
         initial=Initial("existing", token, ()),
-        current=one.target.revision,
+        current=_revision(one, number),
         former=one.target.known_cluster,
     )
 

@@ -156,7 +156,7 @@ def _host(number: int, host: real.Host, report: Report | None) -> Host:
         clock=0,
         disk_size=2,
         disk_free=1,
-        restore=restore_of(number, host.restore),
+        restore=restore_of(number, host.restore, former_data_lost=host.lost_former_data),
     )
 
 

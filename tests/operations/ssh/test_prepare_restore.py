@@ -1,17 +1,23 @@
 """The script that restores a snapshot beside the data of a running member."""
 
+import asyncio
 import json
 import subprocess
+from contextlib import closing
 from hashlib import sha256
+from http.client import HTTPConnection
+from pathlib import Path
 
 import pytest
 
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.observe.snapshot import Contents, read_contents
 from tests.etcd.cases import RELEASES
 from tests.etcd.test_start import release
 from tests.operations.directory import Place
 from tests.operations.ssh.real_member import PEER_URL, running
 from tests.operations.ssh.test_scripts_on_a_directory import place
-from tests.snapshots import DAMAGES, Damage
+from tests.snapshots import DAMAGES, Damage, snapshot_file
 
 __all__ = ["place"]
 
@@ -46,7 +52,18 @@ def prepare(
     (place.bin / "chown").chmod(0o755)
     given = {"RELEASE": version or "1", "SHA256": sha256(snapshot).hexdigest(), "TOKEN": restore, "BUMP": "1000"}
     given |= {"NAME": "m1", "PEER_URL": PEER_URL, "MEMBERS": f"m2={OTHER_URL},m1={PEER_URL}"}
-    return place.run("prepare_restore", RECORD=json.dumps({"token": restore, "backup": "b1"}), **given | values)
+    given |= {"SETTINGS": "s", "CREDENTIALS": "c", "AUTH_SWITCH": "0"}
+    place.settings("s")
+    return place.run(
+        "prepare_restore", "checksum", RECORD=json.dumps({"token": restore, "backup": "b1"}), **given | values
+    )
+
+
+def contents(snapshot: bytes) -> Contents:
+    async def read(offset: int, length: int) -> bytes:
+        return snapshot[offset : offset + length]
+
+    return asyncio.run(read_contents(read))
 
 
 def restored(place: Place) -> list[str]:
@@ -83,17 +100,77 @@ def test_a_member_starts_from_the_directory_with_the_recorded_ids(
 
 @pytest.mark.engine
 @pytest.mark.parametrize("version", RELEASES)
-@pytest.mark.parametrize("source", RELEASES)
-def test_only_data_of_a_later_minor_version_are_refused(
-    place: Place, snapshots: Snapshots, source: str, version: str
+def test_every_release_restores_data_of_its_own_and_of_earlier_minor_versions(
+    place: Place, snapshots: Snapshots, version: str
 ) -> None:
-    done = prepare(place, snapshots[source], version)
-    if source <= version:
-        assert done.stderr == ""
-    else:
-        assert done.returncode == 66
-        assert f"has data of etcd {source[:3]}, and this cluster runs etcd {version}, which cannot" in done.stderr
-        assert not restored(place)
+    for source in (source for source in RELEASES if source <= version):
+        assert prepare(place, snapshots[source], version, f"t{source}").stderr == ""
+
+
+@pytest.mark.engine
+@pytest.mark.parametrize("version", RELEASES)
+def test_a_snapshot_shows_the_minor_version_that_it_needs(snapshots: Snapshots, version: str) -> None:
+    assert contents(snapshots[version]) == Contents(minor=version[:3] if version >= "3.6" else "")
+
+
+@pytest.mark.engine
+@pytest.mark.parametrize("version", RELEASES)
+def test_users_and_roles_are_read_from_a_snapshot_and_authentication_is_turned_off(
+    place: Place, tmp_path: Path, version: str
+) -> None:
+    many = [f"{'long' * 100}{number}" for number in range(12)]  # so that the users need several pages
+    with running(version, tmp_path / "data") as member:
+        member.etcdctl("put", "a", "protected")
+        member.etcdctl("role", "add", "kubernetes")
+        member.etcdctl("role", "grant-permission", "kubernetes", "--prefix", "readwrite", "/registry/")
+        member.etcdctl("role", "grant-permission", "kubernetes", "read", "a")
+        for user in ("apiserver", *many):
+            member.etcdctl("user", "add", user, "--no-password")
+        member.etcdctl("user", "add", "root:password")
+        member.etcdctl("user", "grant-role", "root", "root")
+        member.etcdctl("user", "grant-role", "apiserver", "kubernetes")
+        member.etcdctl("snapshot", "save", tmp_path / "off.db")
+        member.etcdctl("auth", "enable")
+        member.etcdctl("--user=root:password", "snapshot", "save", tmp_path / "on.db")
+    assert contents((tmp_path / "off.db").read_bytes()).accounts is None
+    snapshot = (tmp_path / "on.db").read_bytes()
+    found = contents(snapshot)
+    assert found.accounts
+    assert found.accounts.users == {"root": ("root",), "apiserver": ("kubernetes",)} | dict.fromkeys(many, ())
+    assert [*map(str, found.accounts.permissions("apiserver"))] == ["read and write '/registry/'", "read 'a'"]
+
+    switch = {"AUTH_SWITCH": str(found.auth_switch), "MEMBERS": f"m1={PEER_URL}"}
+    assert (
+        "its own checksum is wrong"
+        in prepare(place, snapshot[:-1] + bytes([snapshot[-1] ^ 1]), version, **switch).stderr
+    )
+    assert prepare(place, snapshot, version, **switch).stderr == ""
+    assert (place.root / "restore/etcd.db").read_bytes() == snapshot
+    with running(version, place.root / "data/restored-t2") as member:
+        assert member.etcdctl("get", "a", "--print-value-only") == "protected\n"
+        assert "apiserver" in member.etcdctl("user", "list").split()
+        member.etcdctl("auth", "enable")
+        assert member.etcdctl("--user=root:password", "put", "a", "b") == "OK\n"
+
+
+@pytest.mark.engine
+@pytest.mark.parametrize("version", RELEASES)
+def test_the_alarm_corrupt_is_read_from_a_snapshot(tmp_path: Path, version: str) -> None:
+    with running(version, tmp_path / "data") as member:
+        request = json.dumps({"action": "ACTIVATE", "memberID": member.status()["MemberID"], "alarm": "CORRUPT"})
+        with closing(HTTPConnection(member.endpoint.removeprefix("http://"))) as connection:
+            connection.request("POST", "/v3/maintenance/alarm", request)
+            assert b"CORRUPT" in connection.getresponse().read()
+        member.etcdctl("snapshot", "save", tmp_path / "etcd.db")
+    assert contents((tmp_path / "etcd.db").read_bytes()).corrupt
+
+
+@pytest.mark.engine
+def test_a_snapshot_with_damaged_pages_is_an_error_without_a_traceback(snapshots: Snapshots) -> None:
+    whole = snapshots[RELEASES[0]]
+    for damaged in (b"", snapshot_file(), whole[:8192], whole[:8192] + b"\xff" * len(whole)):
+        with pytest.raises(OperationError, match="the snapshot is damaged"):
+            contents(damaged)
 
 
 @pytest.mark.engine
@@ -142,3 +219,8 @@ def test_the_snapshot_has_to_be_that_of_the_restore_and_needs_space(place: Place
     done = prepare(place, b"snapshot")
     assert f"need 128 MiB in {place.root}/data, but only 9 MiB are free. Free up space" in done.stderr
     assert not restored(place)
+
+
+def test_a_revision_that_is_not_on_the_host_is_found_before_the_restore_begins(place: Place) -> None:
+    place.upload("releases/1/etcdutl", "")
+    assert "credentials/other/server.crt does not exist" in prepare(place, b"snapshot", CREDENTIALS="other").stderr

@@ -1,0 +1,32 @@
+"""Refuses a snapshot with which the restored cluster would not serve its clients. Pure."""
+
+from etcd_cluster.operations.plan.refusals import listed, refusal
+from etcd_cluster.operations.plan.restore_revisions import can_read
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.accounts import Accounts, locked_out
+from etcd_cluster.operations.state.desired import Desired
+
+
+def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
+    """etcd 3.6 restores data of 3.7, but does not start with them."""
+    versions = {target.revision.version for target in desired.members if not can_read(target.revision, snapshot_minor)}
+    if not versions:
+        return None
+    return refusal(
+        f"the snapshot has data of etcd {snapshot_minor}, and this cluster runs etcd {listed(versions)}, which cannot",
+        f"read them. Choose an earlier backup, or set release.version to a release of etcd {snapshot_minor} and run",
+        "'pulumi up' first. Then run the command again.",
+    )
+
+
+def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusal | None:
+    """Users and roles are data: a restore brings back those of the snapshot."""
+    names = locked_out(accounts, desired) if accounts else []
+    if not names:
+        return None
+    return refusal(
+        "the snapshot is of an etcd with authentication, and its users do not fit the certificates of",
+        f"{desired.cluster}: {listed(names)} would get 'permission denied'. Nothing was changed. To restore the data",
+        "with authentication turned off, run the command again with --disable-auth. Then every client with a",
+        "certificate of this cluster can read and write all keys. The users and roles stay in the data.",
+    )

@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+# Loads the former firewall, starts etcd if it ran before the restore, and deletes the files of the restore. Needs what
+# firewall.sh needs, for a host that had no firewall.
+undo="$ROOT/restore/undo"
+lock
+grep -qsx returned "$undo/state" || stop_with 65 "the former data are not back on this host"
+# shellcheck disable=SC2034  # used by update_firewall
+if [[ -e "$undo/firewall.nft" && -e "$undo/endpoints" ]]; then
+  FIREWALL=$(<"$undo/firewall.nft")
+  ENDPOINTS=$(<"$undo/endpoints")
+  HOSTS_BLOCK=$(<"$undo/hosts")
+fi
+update_firewall
+if grep -qx UnitFileState=enabled "$undo/unit"; then enable_unit etcd.service; fi
+if grep -qxE 'ActiveState=(active|activating)' "$undo/unit"; then
+  systemctl reset-failed etcd.service 2>/dev/null || true
+  systemctl start --no-block etcd.service
+fi
+delete_restore

@@ -1,0 +1,13 @@
+# shellcheck shell=bash
+# Writes KEY at the member ENDPOINT, reads it and deletes it, as a client does. Fails with the error of etcd.
+ask() {
+  local answer
+  answer=$(here --command-timeout=20s "$@" 2>&1) || stop_with 66 "$(tail -n 1 <<<"$answer" | sed 's/^Error: //')"
+  echo "$answer"
+}
+
+value=written-$RANDOM$RANDOM
+ask put "$KEY" "$value" >/dev/null
+read=$(ask get "$KEY" --print-value-only)
+[[ "$read" == *"$value"* ]] || stop_with 66 "a read does not return what was just written"
+ask del "$KEY" >/dev/null

@@ -1,0 +1,100 @@
+"""A restore after a change that failed or is paused, killed anywhere: it is finished, or given up."""
+
+import pytest
+
+from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.steps import Refusal
+from tests.operations.model.cluster import Cluster, Host
+from tests.operations.model.judged import whole
+from tests.operations.model.restore_search import aborted, begun, finished, is_aborted, reachable, running
+from tests.operations.model.restores import aborting, doing, fresh, restoring
+from tests.operations.model.search import Search
+from tests.operations.model.seen import look, observation, wanted
+
+MEMBERS = (1, 2, 3)
+
+
+def asking(one: Cluster, revision: str, pause: int = 0) -> Cluster:
+    return one._replace(target=one.target._replace(revision=revision, pause=pause))
+
+
+def changed(revision: str, pause: int = 0) -> Cluster:
+    """A healthy cluster after `pulumi up` has rolled back, or has paused."""
+    search = Search()
+    one = asking(running(search, 3), revision, pause)
+    while following := search.after(one).done:
+        one = following
+    assert whole(one, MEMBERS)
+    return one
+
+
+def as_far_as_possible(one: Cluster) -> Cluster:
+    """The cluster after a restore whose members do not become healthy."""
+    token = fresh(one)
+    while following := doing(restoring(one, token)[0], one).done:
+        one = following
+    return one
+
+
+def revisions(one: Cluster) -> list[str | None]:
+    return [host.running for host in one.hosts]
+
+
+CHANGES = pytest.mark.parametrize(
+    ("revision", "pause"), [("refused", 0), ("faster", 1), ("new", 1)], ids=["failed", "paused", "paused upgrade"]
+)
+
+
+@CHANGES
+def test_every_member_keeps_the_revision_with_which_it_was_healthy(revision: str, pause: int) -> None:
+    start = changed(revision, pause)
+    assert revisions(start).count(revision) == pause
+    for one in reachable(start, 0):
+        ended = finished(aborted(one) if is_aborted(one) else one)
+        assert whole(ended, MEMBERS)
+        assert ended.token > start.token
+        assert revisions(ended) == revisions(start)
+
+
+@CHANGES
+def test_until_the_ports_open_the_refusal_names_the_way_back_and_it_leads_to_the_former_hosts(
+    revision: str, pause: int
+) -> None:
+    start = changed(revision, pause)
+    for one in filter(begun, reachable(start, 0)):
+        opening = any(host.restore and host.restore.undo == "impossible" for host in one.hosts)
+        refused = plan(observation(look(one)), wanted(one.target))
+        assert isinstance(refused, Refusal)
+        assert ("restore --abort --stack" in refused.words) != opening
+        if opening:
+            assert isinstance(aborting(one), Refusal)
+        else:
+            assert aborted(one).hosts == start.hosts
+
+
+def test_a_restore_that_the_second_release_left_with_the_failed_revision_is_finished() -> None:
+    one = changed("refused")
+    token = fresh(one)
+    for _ in range(3):
+        one = doing(restoring(one, token)[0], one).done
+    for number, host in enumerate(one.hosts, 1):
+        one = one.launch(number, current="refused", restore=host.restore._replace(undo="", saved=None))
+    assert revisions(one) == [None] * 3
+    assert "an earlier version of this program began it" in aborting(one).words
+    for killed in reachable(one, 0):
+        assert revisions(finished(killed)) == ["plain"] * 3
+
+
+def test_a_reinstalled_host_gets_the_configured_revision_and_then_the_corrected_one() -> None:
+    stuck = as_far_as_possible(changed("refused").put(3, **Host()._asdict()))
+    assert revisions(stuck) == ["plain", "plain", None]
+    assert revisions(finished(asking(stuck, "plain"))) == ["plain"] * 3
+    former = aborted(stuck)
+    assert former.quorum
+    assert (former.hosts[2].data, former.hosts[2].identity, former.hosts[2].wanted) == (None, None, False)
+
+
+def test_a_restore_is_not_given_up_if_former_data_were_deleted() -> None:
+    stuck = as_far_as_possible(changed("refused").put(3, **Host()._asdict()))
+    stuck = stuck.put(1, restore=stuck.hosts[0].restore._replace(aside=None))
+    assert "cannot be given up: the former data of m1 do not exist any more. Finish it" in aborting(stuck).words
