@@ -18,7 +18,8 @@ exit codes:
   1    failed: run the command again
   2    the command line, or the desired state, is not valid
   3    refused: the message has the reason and the fix
-  4    `status`: a member is not healthy, or does not match the configuration; `compare`: the stacks differ
+  4    `status`: a member is not healthy, or does not match the configuration, or a client is locked out;
+       `compare`: the stacks differ
   130  interrupted: run the command again"""
 STACK = "--stack production"
 FOR_PEOPLE = {  # what it does, and the arguments of an example

@@ -8,7 +8,7 @@ import asyncio
 import json
 import secrets
 import sys
-from collections.abc import Callable, Coroutine, Iterator
+from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -21,10 +21,16 @@ from etcd_cluster.operations.commands.backups import is_corrupt
 from etcd_cluster.operations.commands.clients import connected
 from etcd_cluster.operations.commands.consent import NO_TERMINAL, agree, nobody_answers
 from etcd_cluster.operations.commands.restore_abort import abort
-from etcd_cluster.operations.commands.restore_texts import Proposal, Restored, disagreeing_backup, finished
+from etcd_cluster.operations.commands.restore_texts import (
+    Proposal,
+    Restored,
+    describe_failed_trial,
+    disagreeing_backup,
+    finished,
+    revision_advice,
+)
 from etcd_cluster.operations.commands.transfer import RESTORED
 from etcd_cluster.operations.errors import InvalidInputError, NotHealthyError, OperationError, RefusalError, ScriptError
-from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.last_good import read_last_good
 from etcd_cluster.operations.observe.snapshot import Contents, read_on_host
@@ -49,7 +55,7 @@ from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.lock import signature
-from etcd_cluster.operations.state.accounts import describe_denial, describe_limits, tools_user
+from etcd_cluster.operations.state.accounts import describe_limits
 from etcd_cluster.operations.state.backups import Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import spelled
@@ -128,12 +134,7 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
     await hosts.lock(target.name for target in desired.members)
     source = await sources.choose(asked.source, desired, seen, hosts)
     if is_restored(seen, source.sha256) and not asked.again:
-        words = (
-            f"{desired.cluster} was restored from this snapshot already, so nothing was changed. To lose what was "
-            "written since then, add --again"
-        )
-        await _try_as_client(desired, hosts)
-        return _answer(asked, finished(seen, desired, ()), words)
+        return await _restored_already(asked, desired, seen, hosts)
     try:
         await sources.deliver(source, [target.name for target in desired.members], hosts)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
@@ -169,6 +170,18 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
         releases=_releases(seen, restored),
     )
     return Prepared(seen=seen, restored=restored, snapshot=snapshot, proposal=proposal)
+
+
+async def _restored_already(asked: Arguments, desired: Desired, seen: Observation, hosts: Hosts) -> Answer:
+    words = (
+        f"{desired.cluster} was restored from this snapshot already, so nothing was changed. To lose what was "
+        "written since then, add --again"
+    )
+    try:
+        await _try_as_client(desired, hosts)  # the run that restored it may have been killed before this
+    except OperationError as error:
+        raise OperationError(f"{error}\n{words}") from None
+    return _answer(asked, finished(seen, desired, ()), words)
 
 
 async def _choose_revisions(
@@ -251,28 +264,12 @@ async def _restore(
         if begun_restore(seen) is None:
             raise
         unhealthy = error.unhealthy if isinstance(error, NotHealthyError) else frozenset()
-        lines = [str(error), *_revision_advice(unhealthy, kept, seen, desired), "The restore is not finished."]
-        raise OperationError("\n".join(lines) + f" {ways_out(seen, desired)}") from None
+        advice = revision_advice(kept, unhealthy & {*_untried(seen, restored)}) if unhealthy else []
+        ending = f"The restore is not finished. {ways_out(seen, desired)}"
+        raise OperationError("\n".join([str(error), *advice, ending])) from None
     await _try_as_client(desired, hosts)
     result = finished(seen, desired, prepared.proposal.lost if prepared else (), kept)
     return _answer(asked, result, str(result))
-
-
-def _revision_advice(
-    unhealthy: frozenset[str], kept: tuple[str, ...], seen: Observation, desired: Desired
-) -> Iterator[str]:
-    """How members that do not become healthy get another revision."""
-    if not unhealthy:
-        return
-    if kept:
-        yield f"The last good revision starts on {', '.join(kept)}. To use the configured one, add --as-configured."
-    healthy_before = {host.name for host in seen.hosts if host.last_good == host.current}
-    if untried := sorted(unhealthy - healthy_before):
-        yield f"The configured revision starts on {', '.join(untried)}, where it was never healthy."
-    yield (
-        f"If the configuration of {desired.cluster} is the cause, correct it and run 'pulumi up' first: it uploads the "
-        "files, and then refuses to go on."
-    )
 
 
 async def _try_as_client(desired: Desired, hosts: Hosts) -> None:
@@ -284,15 +281,7 @@ async def _try_as_client(desired: Desired, hosts: Hosts) -> None:
     try:
         await side_by_side(hosts, [target.name for target in desired.members], trial)
     except ScriptError as error:
-        advice = f"This shows what to do: {command_line('status', desired.stack)}"
-        if "permission denied" in error.stderr:
-            advice = f"The cause: {describe_denial([tools_user(error.name)])}"
-        elif "space exceeded" in error.stderr:
-            advice = f"The database is full. Repair it: {command_line('free-space', desired.stack)}"
-        raise OperationError(
-            f"{desired.cluster} has the data of the snapshot, but a write and a read at {error.name} failed: "
-            f"{error.stderr}\n{advice}"
-        ) from None
+        raise OperationError(describe_failed_trial(error.name, error.stderr, desired)) from None
 
 
 def _answer(asked: Arguments, result: Restored, words: str) -> Answer:

@@ -1,10 +1,13 @@
 """The texts that a restore prints before it changes anything, and at its end. Pure."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.plan.refusals import listed
 from etcd_cluster.operations.plan.restore import LEAST_BUMP
 from etcd_cluster.operations.plan.restore_steps import Snapshot
+from etcd_cluster.operations.state.accounts import describe_denial, tools_user
 from etcd_cluster.operations.state.backups import SHORT, Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
@@ -203,6 +206,31 @@ def finished(seen: Observation, desired: Desired, lost: tuple[str, ...], kept: t
         lost=lost,
         kept=kept,
     )
+
+
+def revision_advice(kept: Collection[str], untried: Collection[str]) -> list[str]:
+    """How members that do not become healthy get another revision. `untried` were never healthy with theirs."""
+    lines = []
+    if untried:
+        lines.append(
+            f"The configured revision starts on {listed(untried)}, where it was never healthy. If it is the cause, "
+            "correct the configuration and run 'pulumi up' first: it uploads the files, and then refuses to go on."
+        )
+    if kept:
+        lines.append(
+            f"The last good revision starts on {listed(kept)}. If it cannot work any more, add --as-configured."
+        )
+    return lines
+
+
+def describe_failed_trial(name: str, error: str, desired: Desired) -> str:
+    """The error if a client cannot write and read at this member of the restored cluster."""
+    advice = f"This shows what to do: {command_line('status', desired.stack)}"
+    if "permission denied" in error:
+        advice = f"The cause: {describe_denial([tools_user(name)])}"
+    elif "space exceeded" in error:
+        advice = f"The database is full. Repair it: {command_line('free-space', desired.stack)}"
+    return f"{desired.cluster} has the data of the snapshot, but a write and a read at {name} failed: {error}\n{advice}"
 
 
 def disagreeing_backup(store: Sequence[Backup], chosen: str) -> Backup | None:

@@ -12,8 +12,6 @@ if [[ -e "$undo/firewall.nft" && -e "$undo/endpoints" ]]; then
 fi
 update_firewall
 if grep -qx UnitFileState=enabled "$undo/unit"; then enable_unit etcd.service; fi
-if grep -qxE 'ActiveState=(active|activating)' "$undo/unit"; then
-  systemctl reset-failed etcd.service 2>/dev/null || true
-  systemctl start --no-block etcd.service
-fi
+systemctl reset-failed etcd.service 2>/dev/null || true
+if grep -qxE 'ActiveState=(active|activating)' "$undo/unit"; then systemctl start --no-block etcd.service; fi
 delete_restore

@@ -38,8 +38,15 @@ def after(one: Cluster, *, aborts: bool) -> list[Cluster]:
     for refused in (steps for steps in plans if isinstance(steps, Refusal)):
         assert "--abort" in refused.words or not [*unclear(refused)], report(one, refused, [*unclear(refused)])
     if aborts:
-        plans.append(aborting(one))
-    return [state for steps in plans for state in _after(one, steps)]
+        return [state for steps in (*plans, aborting(one)) for state in _after(one, steps)]
+    return [_without_way_back(state) for steps in plans for state in _after(one, steps)]
+
+
+def _without_way_back(one: Cluster) -> Cluster:
+    """The hosts as the second release leaves them. These have far fewer states."""
+    forgotten = {"undo": "", "saved": None, "aside": None}
+    hosts = [host._replace(restore=host.restore._replace(**forgotten)) if host.restore else host for host in one.hosts]
+    return one._replace(hosts=tuple(hosts))
 
 
 def _after(one: Cluster, steps: Plan | Refusal) -> list[Cluster]:

@@ -63,14 +63,16 @@ def _with_revisions(one: Cluster, seen: Observation, members: Desired) -> Desire
     last_good = {
         f"m{number}": LastGood(revision=revised(host.last_good), configuration=everybody, expires=1)
         for number, host in enumerate(one.hosts, 1)
-        if host.last_good
+        if host.last_good and host.last_good != one.target.revision
     }
-    return with_healthy_revisions(seen, members, last_good, "")
+    return with_healthy_revisions(seen, members, last_good, "") if last_good else members
 
 
 @cache
 def _revision(one: Cluster, number: int) -> str:
     """The name of the revision that the restore gives this member."""
+    if one.hosts[number - 1].last_good in {None, one.target.revision}:
+        return one.target.revision
     everybody = wanted(one.target)
     alone = everybody.model_copy(update={"members": (everybody.target(f"m{number}"),)})
     [target] = _with_revisions(one, observation(look(one)), alone).members
