@@ -88,13 +88,20 @@ async def stored(names: Sequence[str], hosts: Hosts, login: str = "") -> list[Ba
         try:
             done = await backup_program.run(name, "list", hosts, login=login)
             if done.code == 0:
-                return LIST.validate_json(done.output)
+                return _last_made_first(LIST.validate_json(done.output))
             problem = f"{name}: {done.cause}"
         except (UnreachableError, ScriptError, ValidationError) as error:
             problem = str(error) if isinstance(error, OperationError) else f"{name}: bin/list printed no valid list"
         say(problem)
         problems.append(problem)
     raise OperationError("\n".join(["no host can read the list of backups:", *problems]))
+
+
+def _last_made_first(backups: list[Backup]) -> list[Backup]:
+    """Hosts with the scripts of version 0.2.0 print no order, and list the backups by revision."""
+    if all(backup.order for backup in backups):
+        return backups
+    return sorted(backups, key=lambda backup: backup.rank, reverse=True)
 
 
 async def _backup(asked: Arguments, cluster: str, name: str, seen: Observation, hosts: Hosts) -> Answer:

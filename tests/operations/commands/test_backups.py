@@ -203,3 +203,8 @@ def test_a_member_that_the_alarm_corrupt_names_is_asked_last() -> None:
     alarm = f"memberID:{int(status.member_id, 16)}  alarm:CORRUPT "
     hosts[1] = hosts[1].model_copy(update={"status": status.model_copy(update={"errors": (alarm,)})})
     assert backups.installed(Observation(hosts=tuple(hosts))) == ["m3", "m1", "m2"]
+
+
+def test_the_backup_made_last_is_first_also_if_the_host_lists_by_revision(programs: Callable[[str, str], Path]) -> None:
+    programs("list", f"echo '{json.dumps([OLD | {'revision': 31}, NEW])}'")
+    assert [backup["id"] for backup in json.loads(answered("backups", "--json").text)] == [NEW["id"], OLD["id"]]
