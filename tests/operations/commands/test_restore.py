@@ -238,9 +238,7 @@ def test_the_alarm_corrupt_in_a_snapshot_is_named(monkeypatch: pytest.MonkeyPatc
         ("context deadline exceeded", "status --stack s"),
     ],
 )
-def test_no_success_is_reported_if_a_client_cannot_write(
-    tmp_path: Path, error: str, advice: str
-) -> None:
+def test_no_success_is_reported_if_a_client_cannot_write(tmp_path: Path, error: str, advice: str) -> None:
     etcdctl = tmp_path / "ROOT/current/bin/etcdctl"
     etcdctl.parent.mkdir(parents=True)
     etcdctl.write_text(f"#!/bin/bash\necho '{{}}' >&2; echo 'Error: {error}' >&2; exit 1\n")
