@@ -57,7 +57,7 @@ async def choose(asked: str, desired: Desired, seen: Observation, hosts: Hosts) 
         return await _from_member(member, desired, seen, hosts)
     if ID.fullmatch(asked.lower()):  # also if a file has this name: its path is ./NAME
         backups, login = await _backups(desired, seen, hosts)
-        return replace(_from_store(asked.lower(), _last_made_first(backups), desired, seen.clock), login=login)
+        return replace(_from_store(asked.lower(), backups, desired, seen.clock), login=login)
     return _from_file(_file(asked))
 
 
@@ -128,13 +128,6 @@ async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[
         with suppress(OperationError):
             return await stored(names[:1], hosts), ""
         raise error from None
-
-
-def _last_made_first(backups: list[Backup]) -> list[Backup]:
-    """Hosts with the scripts of version 0.2.0 print no order, and list the backups by revision."""
-    if all(backup.order for backup in backups):
-        return backups
-    return sorted(backups, key=lambda backup: backup.rank, reverse=True)
 
 
 def _from_store(asked: str, known: list[Backup], desired: Desired, now: float) -> Source:

@@ -79,12 +79,6 @@ def test_the_newest_backup_is_not_taken_for_sure_if_its_time_is_in_the_future(st
     assert chosen("4f0c21ab").backup == "4f0c21ab"
 
 
-def test_latest_is_the_backup_made_last_also_if_the_hosts_list_by_revision(store: list[Backup]) -> None:
-    """The scripts of the second release do, and a cluster that is down gets no new ones."""
-    store.reverse()
-    assert chosen("latest").backup == "4f0c21ab"
-
-
 @pytest.mark.parametrize("asked", ["a b.db", "./a b.db", "~/a b.db", " a b.db "])
 def test_a_file_is_found_as_people_type_its_name(asked: str) -> None:
     saved("a b.db")
