@@ -132,9 +132,10 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     on_all(machines, REFUSES)
     stack.configure({"settings": {"heartbeat_interval": "150ms"}})
     assert "and is healthy again" in stack.run("up", "--yes", "--skip-preview").text
+    backup = json.loads(run_operations(stack, "backup", "--json").stdout)["id"]  # a timer may make a later one
     machines.run("m1", "etcdctl put later written")
     before = [machines.run(name, FILES) for name in MEMBERS]
-    spread = ("restore", "--again", "--as-configured")
+    spread = ("restore", "--from", backup, "--as-configured")
     crashes = "test -e /opt/etcd/restore/begun.json && systemctl show -p SubState etcd | grep auto-restart"
 
     kill_restore(stack, machines, crashes, *spread)
