@@ -48,8 +48,8 @@ ENABLE_AUTHENTICATION = """
 etcdctl user add root:password && etcdctl user grant-role root root
 etcdctl auth enable
 cd /opt/etcd/ssl
-/opt/etcd/current/bin/etcdctl --cacert client-ca.crt --cert tools.crt --key tools.key --endpoints https://127.0.0.1:2379 \
-  --user root:password snapshot save /srv/shared/auth.db
+/opt/etcd/current/bin/etcdctl --cacert client-ca.crt --cert tools.crt --key tools.key \
+  --endpoints https://127.0.0.1:2379 --user root:password snapshot save /srv/shared/auth.db
 """
 # First ends the scripts of the killed run, which wait for the lock. Then what still waits for its condition.
 LET_GO = (
