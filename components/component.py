@@ -1,13 +1,17 @@
 """The base of all components."""
 
+import asyncio
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Coroutine, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, TypeVar
 
 import pulumi
 
 FRAMES = 7  # six of Pulumi's SDK, and the line that creates the resource
+
+Result = TypeVar("Result")
 
 
 class Component(pulumi.ComponentResource):
@@ -48,3 +52,9 @@ def in_turn(value: pulumi.Output[str], after: Sequence[pulumi.Resource]) -> pulu
 
     turn: pulumi.Output[str] = pulumi.Output.from_input(created())
     return pulumi.Output.all(value, turn).apply(lambda known: known[0])
+
+
+def run_in_thread(work: Coroutine[Any, Any, Result]) -> Result:
+    """The result, before any resource is registered. This thread has an event loop, which cannot wait for another."""
+    with ThreadPoolExecutor(1) as thread:
+        return thread.submit(asyncio.run, work).result()

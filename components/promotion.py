@@ -1,15 +1,14 @@
 """Lets changes wait until another stack has run them, and records what this stack runs, for stacks that follow it."""
 
-import asyncio
 import json
-from collections.abc import Coroutine, Mapping
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Mapping
 from datetime import UTC, datetime
-from typing import Any, TypeVar
+from typing import Any
 
 import pulumi
 
 from etcd_cluster.components.cluster.cluster import Cluster
+from etcd_cluster.components.component import run_in_thread
 from etcd_cluster.components.stack_state import UnreadableStackError, last_outputs, own_name, recorded_resources
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.spec import ClusterSpec
@@ -26,8 +25,6 @@ from etcd_cluster.operations.stack.outputs import from_file
 from etcd_cluster.operations.stack.project import circle
 
 OVERRIDES = "promotion_overrides"  # the output with each reason that was written with a change, by time
-
-Result = TypeVar("Result")
 
 
 def record(spec: ClusterSpec, last: Mapping[str, Any], cluster: Cluster) -> None:
@@ -117,7 +114,7 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str) -> bool:
         return True
     from etcd_cluster.components.cluster.probe import cluster_ids  # noqa: PLC0415  slow to import
 
-    on_hosts = _run_in_thread(cluster_ids(_backend_name(pulumi.get_stack())))
+    on_hosts = run_in_thread(cluster_ids(_backend_name(pulumi.get_stack())))
     return not on_hosts or spec.restored_cluster in on_hosts  # the cluster may have been restored onto new hosts
 
 
@@ -165,13 +162,7 @@ def _unhealthy(other: str) -> list[str]:
     """The members of the other stack that are not healthy now; none if its hosts cannot be reached from here."""
     from etcd_cluster.components.cluster.probe import issues  # noqa: PLC0415  slow to import
 
-    found, unread = _run_in_thread(issues(_backend_name(other)))
+    found, unread = run_in_thread(issues(_backend_name(other)))
     if unread:
         pulumi.log.info(f"the members of {other} were not checked: {unread}")
     return found
-
-
-def _run_in_thread(check: Coroutine[Any, Any, Result]) -> Result:
-    """This thread has an event loop, which cannot wait for another one."""
-    with ThreadPoolExecutor(1) as thread:
-        return thread.submit(asyncio.run, check).result()

@@ -2,9 +2,9 @@
 
 import asyncio
 from collections.abc import Collection
-from concurrent.futures import ThreadPoolExecutor
 
 from etcd_cluster.components import stack_state
+from etcd_cluster.components.component import run_in_thread
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.clients import lasting_clients
 from etcd_cluster.operations.ssh.connections import Connections
@@ -15,9 +15,7 @@ from etcd_cluster.operations.state.desired import Desired
 def reason_to_check_again(accepted: Collection[str]) -> str:
     """Why the last check may not cover all clients; empty if it has accepted each one that is connected now."""
     try:
-        desired = _last_desired()
-        with ThreadPoolExecutor(1) as thread:  # this thread has an event loop, which cannot wait for another one
-            clients = thread.submit(asyncio.run, _clients(desired)).result()
+        clients = run_in_thread(_clients(_last_desired()))
     except OperationError as error:
         return f"the clients that are connected now could not be listed: {error}"
     new = sorted(clients - set(accepted))
