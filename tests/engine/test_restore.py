@@ -27,6 +27,11 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 
   -addext subjectAltName=IP:{address} -keyout /root/store.key -out /root/store.crt 2>&1
 systemd-run --quiet /srv/shared/s3 :9000 backups /root/store.crt /root/store.key
 """
+# A restored cluster has no backup yet, so a timer would make one at any moment, and `latest` would be another backup.
+NO_TIMER = """
+mkdir -p /run/systemd/system/etcd-backup.service.d
+printf '[Unit]\\nConditionPathExists=/never\\n' >/run/systemd/system/etcd-backup.service.d/never.conf
+"""
 AGAIN = ("restore", "--from", "m1", "--again")
 LOCK = "/run/etcd-operations.lock"
 # Holds up the next script that changes the host, after this condition has become true.
@@ -63,6 +68,7 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
     """Three machines for members, and one for the store, which is a member at the end."""
     lab("restic")
     with made("restore", 4) as those:
+        on_all(those, NO_TIMER)
         yield those
 
 
@@ -132,7 +138,7 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     on_all(machines, REFUSES)
     stack.configure({"settings": {"heartbeat_interval": "150ms"}})
     assert "and is healthy again" in stack.run("up", "--yes", "--skip-preview").text
-    backup = json.loads(run_operations(stack, "backup", "--json").stdout)["id"]  # a timer may make a later one
+    backup = json.loads(run_operations(stack, "backup", "--json").stdout)["id"]
     machines.run("m1", "etcdctl put later written")
     before = [machines.run(name, FILES) for name in MEMBERS]
     spread = ("restore", "--from", backup, "--as-configured")
