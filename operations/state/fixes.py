@@ -1,0 +1,279 @@
+"""Advice as data: what a person does to get out of a state. All texts of advice are rendered from it. Pure.
+
+A fix has ways, the best one first. Take the first way that is possible, and do all its actions in their order.
+"""
+
+from typing import Annotated, Literal
+
+from pydantic import Field
+
+from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.state.desired import Strict
+
+
+def _listed(names: tuple[str, ...]) -> str:
+    return ", ".join(names)
+
+
+def _hosts(members: tuple[str, ...]) -> str:
+    return f"the {'host' if len(members) == 1 else 'hosts'} of {_listed(members)}"
+
+
+class Again(Strict):
+    """Run the command again that printed this advice, with more options or without some."""
+
+    action: Literal["again"] = "again"
+    add: tuple[str, ...] = ()
+    remove: tuple[str, ...] = ()  # options, each with its value
+
+    def __str__(self) -> str:
+        """The action in words."""
+        without = f" without {' '.join(self.remove)}" if self.remove else ""
+        added = f"{' and' if without else ''} with {' '.join(self.add)}" if self.add else ""
+        return f"run the command again{without}{added}"
+
+
+class Pulumi(Strict):
+    """Run `pulumi` with these arguments."""
+
+    action: Literal["pulumi"] = "pulumi"
+    arguments: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"run 'pulumi {' '.join(self.arguments)}'"
+
+
+class Command(Strict):
+    """Run a command of this program for the stack."""
+
+    action: Literal["command"] = "command"
+    arguments: tuple[str, ...]
+    stack: str
+
+    def __str__(self) -> str:
+        """The command is on a line of its own, so that it can be copied."""
+        return f"run:\n  {command_line(' '.join(self.arguments), self.stack)}\n"
+
+
+class OnHost(Strict):
+    """Run a command as root on the hosts of these members."""
+
+    action: Literal["on_host"] = "on_host"
+    members: tuple[str, ...]
+    command: str
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"run '{self.command}' on {_listed(self.members)}"
+
+
+class MoveAway(Strict):
+    """Give these files and directories another name on the hosts, if they exist."""
+
+    action: Literal["move_away"] = "move_away"
+    members: tuple[str, ...]
+    paths: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        *first, last = self.paths
+        paths = f"{_listed(tuple(first))} and {last}" if first else last
+        return f"move {paths} away on {_listed(self.members)}"
+
+
+class BringBack(Strict):
+    """Make the hosts reachable: power, network, login."""
+
+    action: Literal["bring_back"] = "bring_back"
+    members: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"make {_hosts(self.members)} reachable"
+
+
+class SwitchOff(Strict):
+    """Keep the hosts switched off until they are reinstalled."""
+
+    action: Literal["switch_off"] = "switch_off"
+    members: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"keep {_hosts(self.members)} switched off until a reinstallation"
+
+
+class Repair(Strict):
+    """Follow the fix that `status` has for each of these members."""
+
+    action: Literal["repair"] = "repair"
+    members: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"repair {_listed(self.members)}"
+
+
+class Mount(Strict):
+    """Mount the file system with the data, or an empty one in its place."""
+
+    action: Literal["mount"] = "mount"
+    member: str
+    path: str
+    empty: bool = False
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"mount an empty file system at {self.path}" if self.empty else f"attach the disk and mount {self.path}"
+
+
+class FreeSpace(Strict):
+    """Delete other files from the file system of this path, or make it larger."""
+
+    action: Literal["free_space"] = "free_space"
+    member: str
+    path: str
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"free up space in the file system of {self.path}"
+
+
+class SetKey(Strict):
+    """Write a value into the configuration. `key` is a path, as for `pulumi config set --path`."""
+
+    action: Literal["set_key"] = "set_key"
+    key: str
+    value: str
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f'set {self.key} to "{self.value}"'
+
+
+class RaiseKey(Strict):
+    """Write a higher value into the configuration."""
+
+    action: Literal["raise_key"] = "raise_key"
+    key: str
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"raise {self.key}"
+
+
+class RevertKeys(Strict):
+    """Give these keys of the configuration the values that they had before the change."""
+
+    action: Literal["revert_keys"] = "revert_keys"
+    keys: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"restore the former {'value' if len(self.keys) == 1 else 'values'} of {' and '.join(self.keys)}"
+
+
+class RemoveMembers(Strict):
+    """Remove these members from the configuration."""
+
+    action: Literal["remove_members"] = "remove_members"
+    members: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"remove {_listed(self.members)} from the configuration"
+
+
+class WriteHostKey(Strict):
+    """Read the key of a reinstalled host on its console, and write it into the configuration."""
+
+    action: Literal["write_host_key"] = "write_host_key"
+    member: str
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"read /etc/ssh/ssh_host_ed25519_key.pub on its console, write it into members.{self.member}.host_key"
+
+
+class Wait(Strict):
+    """Wait for something that ends by itself."""
+
+    action: Literal["wait"] = "wait"
+    until: str
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"wait until {self.until}"
+
+
+class ByHand(Strict):
+    """What needs the judgement of a person. `task` is a fixed name for programs, `words` an imperative."""
+
+    action: Literal["by_hand"] = "by_hand"
+    task: str
+    words: str
+    members: tuple[str, ...] = ()
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return self.words
+
+
+Action = Annotated[
+    Again
+    | Pulumi
+    | Command
+    | OnHost
+    | MoveAway
+    | BringBack
+    | SwitchOff
+    | Repair
+    | Mount
+    | FreeSpace
+    | SetKey
+    | RaiseKey
+    | RevertKeys
+    | RemoveMembers
+    | WriteHostKey
+    | Wait
+    | ByHand,
+    Field(discriminator="action"),
+]
+AGAIN = Again()
+UP = Pulumi(arguments=("up",))
+
+
+class Way(Strict):
+    """Actions that lead out together."""
+
+    when: str = ""  # the condition, for people
+    actions: tuple[Action, ...]
+    note: str = ""  # sentences about what the actions do, or what must not be done
+    loses_data: bool = False  # acknowledged writes may be lost
+
+    def __str__(self) -> str:
+        """The condition, the actions in their order, and the note."""
+        *first, last = (str(action) for action in self.actions)
+        actions = f"{', '.join(first)}, then {last}" if first else last
+        actions = actions.replace("\n, ", "\n")
+        sentence = f"If {self.when}, {actions}" if self.when else actions[0].upper() + actions[1:]
+        return joined(sentence if sentence.endswith("\n") else f"{sentence}.", self.note)
+
+
+Fix = tuple[Way, ...]
+
+
+def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = False) -> Way:
+    """A way with these actions."""
+    return Way(when=when, actions=actions, note=note, loses_data=loses_data)
+
+
+def joined(*texts: str) -> str:
+    """The texts one after the other. One that ends with a line break has a line that can be copied."""
+    return "".join(text if text.endswith("\n") else f"{text} " for text in texts if text).removesuffix(" ")
+
+
+def advised(problem: str, fix: Fix) -> str:
+    """The problem, and then its fix."""
+    return joined(problem, *map(str, fix)).rstrip()
