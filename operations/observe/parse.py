@@ -50,6 +50,7 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         name=member.name,
         unit=_unit(values["unit"]),
         journal="\n".join(map(_plain, values["journal"].splitlines())),
+        installed=not values["installed"],
         current=current,
         release=release,
         last_good=last_good,

@@ -54,6 +54,17 @@ def understood(printed: str, cluster: str) -> ClusterSpec | None:
     return parse(keys(values), secrets=secrets)
 
 
+def with_written_key(target: DesiredMember, spec: ClusterSpec) -> DesiredMember:
+    """The member with the configured host key, if its address is the same.
+
+    Without quorum, `pulumi up` is refused before it records the key of a reinstalled host.
+    """
+    declared = spec.members.get(target.name)
+    if target.data_volume or not isinstance(declared, SshMember) or str(declared.address) != str(target.address):
+        return target
+    return target.model_copy(update={"host": target.host.model_copy(update={"host_key": declared.host_key})})
+
+
 def login(target: DesiredMember, spec: ClusterSpec) -> Access:
     """The login for the host of a member, from the configuration.
 

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 LOGINS = {"vacate", "last-backup", "restore"}  # commands that need only the current logins
 WHOLE = {"guard", "shutdown"}  # commands that get only their own member, but may need the others too
+WRITTEN_KEYS = {"leave", "restore"}  # commands that have to tell a reinstalled host from an unreachable one
 
 
 def refreshed(command: str, desired: Desired, name: str) -> Desired:
@@ -32,7 +33,17 @@ def refreshed(command: str, desired: Desired, name: str) -> Desired:
             desired = desired.model_copy(update={"export_error": str(error)})
         else:
             desired = caught_up(desired, name, exported, whole=command in WHOLE, current=command == "guard")
+    if spec and command in WRITTEN_KEYS:
+        desired = _with_written_keys(desired, name, spec)
     return as_configured(desired, name, spec) if spec else desired
+
+
+def _with_written_keys(desired: Desired, name: str, spec: "ClusterSpec") -> Desired:
+    """The member `name` keeps its recorded key: it leaves its former machine, and must not change the new one."""
+    from etcd_cluster.operations.stack.configured import with_written_key  # noqa: PLC0415
+
+    members = tuple(target if target.name == name else with_written_key(target, spec) for target in desired.members)
+    return desired.model_copy(update={"members": members})
 
 
 def as_configured(desired: Desired, name: str, spec: "ClusterSpec") -> Desired:

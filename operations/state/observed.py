@@ -75,6 +75,7 @@ class Host(Strict):
     name: str
     unit: Unit
     journal: str  # its last lines, if the unit is not running
+    installed: bool = True  # the host has a release of etcd
     current: str | None  # the revision for the next start
     release: str | None = None  # the release of the current revision
     last_good: str | None = None  # the last good revision: the member was healthy with it
@@ -125,6 +126,11 @@ class Host(Strict):
     def touched(self) -> bool:
         """Whether the host has files of a member: data or an identity."""
         return self.data or self.identity is not None
+
+    @property
+    def is_bare(self) -> bool:
+        """Whether the host has neither a release nor files of a member, as after a reinstallation."""
+        return not (self.installed or self.touched or self.unmounted or self.unit.started)
 
     @property
     def token(self) -> str | None:

@@ -120,6 +120,7 @@ fi
 report current "$current"$'\n'"$release"
 report last_good "$last_good"$'\n'"$last_good_release"
 report running "$running"
+compgen -G "$ROOT/releases/*/etcd" >/dev/null || report installed no
 from_file restart "$ROOT/revisions/${running:-none}/restart"
 from_file identity "$ROOT/identity.json"
 from_file boot /proc/sys/kernel/random/boot_id

@@ -104,3 +104,19 @@ def test_the_last_backup_uses_the_logins_of_the_configuration_and_the_members_of
     monkeypatch.setattr(export, "exported", None)  # a run that was interrupted may have recorded members that never ran
     now = refreshed("last-backup", Desired(cluster="c", stack="s", members=(recorded(),)), "")
     assert [(target.name, target.host.user) for target in now.members] == [("m2", "root")]
+
+
+@pytest.mark.parametrize(
+    ("command", "name", "keys"), [("restore", "", [1, 7, 3]), ("leave", "m1", [1, 7, 3]), ("leave", "m2", [1, 2, 3])]
+)
+def test_the_written_key_of_a_reinstalled_host_is_used_before_a_run_has_recorded_it(
+    monkeypatch: pytest.MonkeyPatch, command: str, name: str, keys: list[int]
+) -> None:
+    """Not by the member that leaves this host, and not for m3: its former host is at another address."""
+    members = existing("m1", "m2", "m3")
+    members["m2"]["host_key"] = host_key(7)
+    members["m3"] |= {"host_key": host_key(8), "address": "192.0.2.99"}
+    monkeypatch.setattr(configured, "configured", lambda *_: understood(printed(members=members), "c"))
+    monkeypatch.setattr(export, "exported", lambda _: {})
+    desired = Desired(cluster="c", stack="s", members=tuple(recorded(f"m{place}", place) for place in (1, 2, 3)))
+    assert [one.host.host_key for one in refreshed(command, desired, name).members] == [*map(host_key, keys)]
