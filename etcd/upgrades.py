@@ -1,6 +1,7 @@
 """Which other releases a running cluster can change to, one member at a time. Pure."""
 
 from collections.abc import Collection, Mapping
+from dataclasses import dataclass
 
 from etcd_cluster.etcd.versions import MINORS, Version
 
@@ -9,10 +10,19 @@ from etcd_cluster.etcd.versions import MINORS, Version
 REQUIRED_BEFORE = {"3.6": Version(3, 5, 32), "3.7": Version(3, 6, 11)}
 
 
+@dataclass(frozen=True)
+class Obstacle:
+    """Why the members cannot change to a release. With neither `first` nor `downgrade`, members are unhealthy."""
+
+    words: str
+    first: str = ""  # the minor version whose latest release has to come first
+    downgrade: bool = False  # the user has to ask for the downgrade
+
+
 def obstacle(
     running: Mapping[str, Version], wanted: Version, *, unhealthy: Collection[str], asked: str = "", ordered: str = ""
-) -> str:
-    """Why the members cannot change to the release `wanted` now, and the fix; empty if they can.
+) -> Obstacle | None:
+    """Why the members cannot change to the release `wanted` now; None if they can.
 
     `asked` is the minor version of release.downgrade in the configuration. `ordered` is the minor version of a
     downgrade that is already enabled in etcd.
@@ -20,49 +30,42 @@ def obstacle(
     behind = {name: version for name, version in running.items() if _minor(version) < _minor(wanted)}
     ahead = {name: version for name, version in running.items() if _minor(version) > _minor(wanted)}
     if far := {name: version for name, version in running.items() if abs(_minor(version) - _minor(wanted)) > 1}:
-        between = sorted({_between(version, wanted) for version in far.values()})
-        return (
-            f"etcd can change only one minor version at a time, but {_listed(far)}. "
-            f"Change to a release of {between[0]} first."
-        )
+        between = min(_between(version, wanted) for version in far.values())
+        return Obstacle(f"etcd can change only one minor version at a time, but {_listed(far)}.", first=between)
     if behind:
         return _upward(behind, wanted, unhealthy if len(behind) == len(running) else ())
     if ahead and len(ahead) == len(running):
         return _downward(ahead, wanted, unhealthy if ordered != wanted.minor else (), asked)
-    return ""
+    return None
 
 
-def _upward(behind: Mapping[str, Version], wanted: Version, unhealthy: Collection[str]) -> str:
+def _upward(behind: Mapping[str, Version], wanted: Version, unhealthy: Collection[str]) -> Obstacle | None:
     floor = REQUIRED_BEFORE.get(wanted.minor)
     if floor and (low := {name: version for name, version in behind.items() if version < floor}):
-        return (
+        return Obstacle(
             f"every member must run {floor} or a later release of {floor.minor} before the first member runs "
-            f"{wanted.minor}, but {_listed(low)}. Change to the latest release of {floor.minor} first."
+            f"{wanted.minor}, but {_listed(low)}.",
+            first=floor.minor,
         )
     if unhealthy:
-        return (
+        return Obstacle(
             f"all members must be healthy before an upgrade from {next(iter(behind.values())).minor} to "
-            f"{wanted.minor}, but these are not: {', '.join(sorted(unhealthy))}. Restore the former release in the "
-            "configuration, repair these members, then upgrade again."
+            f"{wanted.minor}, but these are not: {', '.join(sorted(unhealthy))}."
         )
-    return ""
+    return None
 
 
-def _downward(ahead: Mapping[str, Version], wanted: Version, unhealthy: Collection[str], asked: str) -> str:
+def _downward(ahead: Mapping[str, Version], wanted: Version, unhealthy: Collection[str], asked: str) -> Obstacle | None:
     """If all members run the later minor version, only etcd itself can downgrade their data."""
     if asked != wanted.minor:
-        return (
-            f"all members run a later minor version ({_listed(ahead)}), and {wanted} cannot read their data. "
-            f'To let etcd downgrade the data, set release.downgrade to "{wanted.minor}" and run the command again. '
-            "Otherwise, restore the later release in the configuration."
-        )
+        words = f"all members run a later minor version ({_listed(ahead)}), and {wanted} cannot read their data."
+        return Obstacle(words, downgrade=True)
     if unhealthy:
-        return (
+        return Obstacle(
             f"all members must be healthy before etcd downgrades the data to {wanted.minor}, but these are not: "
-            f"{', '.join(sorted(unhealthy))}. Restore the later release in the configuration, repair these members, "
-            "then downgrade again."
+            f"{', '.join(sorted(unhealthy))}."
         )
-    return ""
+    return None
 
 
 def _minor(version: Version) -> int:

@@ -38,6 +38,10 @@ def _main(asked: Arguments) -> int:
         return _answered(asked, "" if asked.stack else sys.stdin.read())
     except OperationError as error:
         say(f"{asked.command} {ENDS.get(error.exit_code, 'failed')}: {error}", last=True)
+        if asked.json:
+            from etcd_cluster.operations.plan.steps import printed_error  # noqa: PLC0415  slow to import
+
+            sys.stdout.write(printed_error(error) + "\n")
         return error.exit_code
     except KeyboardInterrupt:
         say(f"{asked.command} was interrupted. Run the command again to continue", last=True)

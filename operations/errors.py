@@ -1,6 +1,13 @@
 """Errors that end an operation, with the exit code of each."""
 
 from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from etcd_cluster.operations.sentences import advised
+
+if TYPE_CHECKING:  # slow to import
+    from etcd_cluster.operations.state.fixes import Way
+    from etcd_cluster.operations.state.health import HealthIssue
 
 # Parts of errors of etcd and etcdctl: an election, or a member that is busy or has just stopped. etcd may have made the
 # change all the same.
@@ -14,9 +21,16 @@ RETRYABLE = (
 
 
 class OperationError(Exception):
-    """Ends an operation; `exit_code` is the exit code of the process."""
+    """Ends an operation; `exit_code` is the exit code of the process. Its text is the problem, then the fix.
+
+    `issues` are those of the members that the fix says to repair.
+    """
 
     exit_code = 1
+
+    def __init__(self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = ()) -> None:
+        super().__init__(advised(problem, fix))
+        self.problem, self.fix, self.issues = problem, fix, tuple(issues)
 
 
 class RefusalError(OperationError):
@@ -24,8 +38,10 @@ class RefusalError(OperationError):
 
     exit_code = 3
 
-    def __init__(self, words: str, *, retryable: bool = False) -> None:
-        super().__init__(words)
+    def __init__(
+        self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = (), retryable: bool = False
+    ) -> None:
+        super().__init__(problem, *fix, issues=issues)
         self.retryable = retryable  # another operation of the same run may remove the cause
 
 
@@ -49,8 +65,10 @@ class UnreachableError(OperationError):
 class NotHealthyError(OperationError):
     """A step was done, but its result did not come in time; `unhealthy` has the names of unhealthy members."""
 
-    def __init__(self, words: str, unhealthy: Iterable[str] = ()) -> None:
-        super().__init__(words)
+    def __init__(
+        self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = (), unhealthy: Iterable[str] = ()
+    ) -> None:
+        super().__init__(problem, *fix, issues=issues)
         self.unhealthy = frozenset(unhealthy)
 
 

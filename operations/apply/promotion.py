@@ -6,6 +6,7 @@ from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Repair, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.member_list import narrowed
 from etcd_cluster.operations.state.observed import Entry, Host
@@ -46,8 +47,9 @@ async def promote(entry: Entry, name: str, through: Host, desired: Desired, host
 async def _explained(name: str, reason: str, desired: Desired, hosts: Hosts) -> NotHealthyError:
     """etcd reports only that the learner is not in sync. The reason is on the learner's host."""
     now = await observe(desired, hosts)
-    why = [str(issue) for issue in health_issues(now, narrowed(now, desired, name)) if issue.member == name]
+    why = [issue for issue in health_issues(now, narrowed(now, desired, name)) if issue.member == name]
     heading = (
         f"{name} cannot be promoted to a voter: {reason}. This did not change within {desired.limits.described('step')}"
     )
-    return NotHealthyError("\n".join([f"{heading}.", *why, f"Repair {name}, then run the command again."]))
+    problem = "".join(f"{line}\n" for line in (f"{heading}.", *why))
+    return NotHealthyError(problem, way(Repair(members=(name,)), AGAIN), issues=why)

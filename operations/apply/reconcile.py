@@ -10,7 +10,6 @@ from etcd_cluster.operations.errors import (
     ChangedError,
     NotHealthyError,
     OperationError,
-    RefusalError,
     ScriptError,
     UnreachableError,
 )
@@ -72,7 +71,7 @@ async def _follow(
         if isinstance(steps, Refusal):
             surprises += 1
             if not started or surprises > SURPRISES:
-                raise RefusalError(steps.words, retryable=steps.retryable)
+                raise steps.error()
             seen = await _again(desired, hosts)  # a single missing answer must not leave the change unfinished
             continue
         if not steps or isinstance(steps[0], Pause):

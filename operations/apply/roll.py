@@ -12,11 +12,16 @@ from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.fixes import UP, ByHand, RevertKeys, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down, restarted
 from etcd_cluster.operations.state.member_list import without
 from etcd_cluster.operations.state.observed import Host, Observation, minor
 
 OTHERS = "Members that were changed before keep their new revision. The remaining members were not changed."
+AFTER_ROLLBACK = (
+    way(ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP),
+    way(RevertKeys(), UP, when="you want to undo the change"),
+)
 
 
 async def roll_back(
@@ -32,12 +37,12 @@ async def roll_back(
     if former is None or host.name not in why.unhealthy:
         raise why
     if words := final(await observe(desired, hosts), host.name, release):
-        raise NotHealthyError(f"{why}\n{words}", unhealthy=why.unhealthy) from None
+        raise NotHealthyError(f"{why.problem}{words}", *why.fix, issues=why.issues, unhealthy=why.unhealthy) from None
     say(f"{host.name}: not healthy with its new revision, rolling back to revision {former}")
     values = {"REVISION": former, "RESTARTED": "yes" if step.restarted else "no"}
     await hosts.run(host.name, Script("rollback", values, parts=("revision",)))
     result = (
-        f"{host.name} was not healthy with its new revision:\n{why}\n"
+        f"{host.name} was not healthy with its new revision:\n{why.problem}"
         f"{host.name} was rolled back to revision {former} and"
     )
     others = "" if again else OTHERS
@@ -55,8 +60,8 @@ async def roll_back(
                 f"{host.name} has the new release again. Repair the first problem above, then run the command again "
                 "with the same release. The health check after the rollback reported"
             )
-        raise NotHealthyError(f"{result} {how}:\n{error}\n{others}".rstrip()) from None
-    raise NotHealthyError(f"{result} is healthy again. {others}".rstrip()) from None
+        raise NotHealthyError(f"{result} {how}:\n{error.problem}{others}", *error.fix, issues=error.issues) from None
+    raise NotHealthyError(f"{result} is healthy again. {others}".rstrip(), *AFTER_ROLLBACK) from None
 
 
 def switch(desired: Desired, name: str, *, restarted: bool) -> Script:

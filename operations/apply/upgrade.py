@@ -9,10 +9,12 @@ from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, RevertKeys, way
 from etcd_cluster.operations.state.health import HealthIssue
 from etcd_cluster.operations.state.observed import Observation
 
 REFUSED = 67  # exit code of check_v2store.sh if it finds v2 data
+REMOVE_V2 = "remove the v2 data as etcd's guide 'Upgrade etcd from v3.5 to v3.6' describes"
 
 
 async def check_before_upgrade(minor: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
@@ -31,9 +33,9 @@ async def _without_v2_data(desired: Desired, hosts: Hosts) -> None:
         if error.code != REFUSED:
             raise
         raise RefusalError(
-            f"{error.name}: etcd 3.6 cannot read the data of this member: {error.stderr}\nNo member was upgraded. "
-            "etcd's guide 'Upgrade etcd from v3.5 to v3.6' describes how to remove the v2 data. Remove them, then "
-            "run the command again."
+            f"{error.name}: etcd 3.6 cannot read the data of this member: {error.stderr}\nNo member was upgraded.",
+            way(ByHand(task="remove_v2_data", words=REMOVE_V2, members=(error.name,)), AGAIN),
+            way(RevertKeys(keys=("release",)), UP, when="you still need these data"),
         ) from None
 
 

@@ -8,7 +8,7 @@ from collections.abc import Collection
 from itertools import count
 
 from etcd_cluster.operations.apply.reconcile import PAUSE, SURPRISES
-from etcd_cluster.operations.errors import OperationError, RefusalError, ScriptError
+from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.cluster import observe, received
 from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.plan.refusals import FOREIGN
@@ -60,7 +60,7 @@ async def _shutdown(name: str, desired: Desired, hosts: Hosts) -> None:
         return
     healthy = await _healthy(seen, desired, hosts)
     if refusal := refuse_stop(name, seen, desired, healthy):
-        raise RefusalError(refusal.words, retryable=refusal.retryable)
+        raise refusal.error()
     if name in seen.why_unreachable:
         why = seen.why_unreachable[name]
         say(f"{name}: etcd was not stopped, because the host is unreachable ({why}). The cluster works without {name}")
@@ -168,7 +168,7 @@ def unhealthy(
 ) -> tuple[HealthIssue, ...]:
     """The health issues that `guard` waits for. None if the machine has no cluster, and is not `awaited` in one."""
     if name not in seen.reached:
-        return (absent(seen, desired.target(name)),)
+        return (absent(seen, desired, desired.target(name)),)
     host = seen[name]
     if host.identity is None and host.entries is None and not awaited:
         return ()

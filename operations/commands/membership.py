@@ -3,7 +3,6 @@
 import asyncio
 
 from etcd_cluster.operations.apply.reconcile import follow
-from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.plan import membership_refusals
 from etcd_cluster.operations.plan.firewall import preceded
 from etcd_cluster.operations.plan.leave import leaving, nothing_to_leave
@@ -14,6 +13,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import bring_back
 
 
 async def join(name: str, desired: Desired, hosts: Hosts) -> None:
@@ -27,8 +27,8 @@ async def join(name: str, desired: Desired, hosts: Hosts) -> None:
     unknown = seen.unreachable and not any(host.identity for host in seen.hosts)
     cluster_id = await asyncio.to_thread(export.known_cluster, desired.stack) if unknown else ""
     if cluster_id:
-        refused = membership_refusals.joining_in_the_dark(name, seen.unreachable_text)
-        raise RefusalError(refused.words, retryable=refused.retryable)
+        back = bring_back(seen, desired)
+        raise membership_refusals.joining_in_the_dark(name, seen.unreachable_text, back, desired.stack).error()
     if seen.entries is not None:
         say(f"{name} is a member of the cluster")
 

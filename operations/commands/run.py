@@ -28,6 +28,7 @@ from etcd_cluster.operations.stack.lock import alone, signature
 from etcd_cluster.operations.stack.no_cluster import forget
 from etcd_cluster.operations.stack.refreshed import refreshed
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Command, way
 
 VERBS = {"join": join, "leave": leave, "shutdown": shutdown, "vacate": uninstall}
 ONE_LOOK = {
@@ -94,8 +95,8 @@ async def _check_unchanged(stack: str, desired: Desired, hosts: Connections) -> 
     await hosts.lock(target.name for target in desired.members)
     if await asyncio.to_thread(export.read, stack) != desired:
         raise RefusalError(
-            f"another run changed the desired state of {stack} after this command had read it. "
-            "Check the new state with 'status', then run the command again."
+            f"another run changed the desired state of {stack} after this command had read it.",
+            way(Command(arguments=("status",), stack=stack), AGAIN),
         )
 
 

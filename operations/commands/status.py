@@ -18,7 +18,8 @@ from etcd_cluster.operations.state.alarms import raised
 from etcd_cluster.operations.state.authorities import Renewal
 from etcd_cluster.operations.state.backups import Backups
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Strict
-from etcd_cluster.operations.state.health import health_issues, is_outdated
+from etcd_cluster.operations.state.fixes import Fix
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import without
 from etcd_cluster.operations.state.observed import Host, Observation
 
@@ -30,6 +31,7 @@ class Condition(Strict):
     host: str
     unit: str = ""
     health: str  # "healthy", or the health issue
+    fix: Fix = ()  # of the health issue
     leader: bool = False
     learner: bool = False
     version: str = ""
@@ -88,14 +90,14 @@ def judged(seen: Observation, inspections: dict[str, Inspection], desired: Desir
     # Voters are healthy without the others: while a member joins, the member list is not the desired one.
     voters = voting(seen, desired)
     others = without(seen, desired, frozenset(target.name for target in voters.members))
-    issues = {issue.member: issue.words for part in (voters, others) for issue in health_issues(seen, part)}
+    issues = {issue.member: issue for part in (voters, others) for issue in health_issues(seen, part)}
     applied = max((host.status.applied for host in seen.hosts if host.status), default=0)
     members = tuple(
         _condition(
             target,
             seen.reached.get(target.name),
             inspections.get(target.name, Inspection()),
-            health=issues.get(target.name, "healthy"),
+            issue=issues.get(target.name),
             applied=applied,
         )
         for target in desired.members
@@ -121,9 +123,10 @@ def _denied(inspections: dict[str, Inspection], desired: Desired) -> tuple[str, 
 
 
 def _condition(
-    target: DesiredMember, host: Host | None, inspected: Inspection, *, health: str, applied: int
+    target: DesiredMember, host: Host | None, inspected: Inspection, *, issue: HealthIssue | None, applied: int
 ) -> Condition:
-    known = Condition(name=target.name, host=target.host.address, health=health, wanted=target.revision.id)
+    health, fix = (issue.words, issue.fix) if issue else ("healthy", ())
+    known = Condition(name=target.name, host=target.host.address, health=health, fix=fix, wanted=target.revision.id)
     if host is None:
         return known
     values: dict[str, object] = {

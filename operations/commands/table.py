@@ -101,7 +101,7 @@ def notes(status: Status) -> list[str]:
     if preview.refusal:
         return [*lines, f"refused: {preview.refusal}"]
     if preview.steps:
-        return [*lines, f"plan: {preview.steps}"]
+        return [*lines, f"plan: {preview.steps}", *preview.advice.splitlines()]
     return [*lines, f"no plan, because these hosts are unreachable: {preview.blind}", *filter(None, [preview.advice])]
 
 

@@ -7,7 +7,8 @@ from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired, LimitName, Limits
-from etcd_cluster.operations.state.health import HealthIssue, disagreements, health_issues
+from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.health import HealthIssue, disagreements, health_issues, repair
 from etcd_cluster.operations.state.observed import Observation
 
 Judge = Callable[[Observation, Desired], tuple[HealthIssue, ...]]
@@ -17,7 +18,7 @@ STABLE_SECONDS = 1.0  # seconds between the two checks that have to pass
 # of the CPU of a slow host.
 POLL = 0.2
 CRASHES = 3  # restarts during the wait that count as a crash loop
-REPAIR = "Repair these members, then run the command again. The run continues from the current state."
+CONTINUES = "The run continues from the current state."
 QUIET, EVERY = 3.0, 10.0  # seconds until the first progress line, and between two of them
 SAME = 60.0  # seconds between two progress lines while nothing changes
 
@@ -102,5 +103,6 @@ def _late(limit: str) -> str:
 
 
 def _not_healthy(why: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
-    details = "\n".join(map(str, issues))
-    return NotHealthyError(f"{why}:\n{details}\n{REPAIR}", unhealthy=(issue.member for issue in issues))
+    details = "".join(f"{issue}\n" for issue in issues)
+    fix = way(repair(issues), AGAIN, note=CONTINUES)
+    return NotHealthyError(f"{why}:\n{details}", fix, issues=issues, unhealthy=(issue.member for issue in issues))

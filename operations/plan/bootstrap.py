@@ -6,13 +6,14 @@ from etcd_cluster.operations.plan.steps import Bootstrap, Plan, RecordMembers, R
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import bring_back
 
 
 def bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     """No reachable host has data: bootstraps a new cluster, but only if every host answers."""
     names = tuple(target.name for target in desired.members)
     if seen.unreachable:
-        return refusals.unreachable_before_bootstrap(seen.unreachable_text)
+        return refusals.unreachable_before_bootstrap(seen.unreachable_text, bring_back(seen, desired))
     strangers = [host.name for host in seen.hosts if host.status or (host.unit.started and host.initial is None)]
     if strangers:
         return refusals.foreign_etcd(strangers)

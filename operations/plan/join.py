@@ -3,6 +3,7 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import membership_refusals, refusals
+from etcd_cluster.operations.plan.lost_quorum import advice
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore import refuse_restoring
 from etcd_cluster.operations.plan.steps import (
@@ -32,6 +33,7 @@ from etcd_cluster.operations.state.member_list import (
     others,
 )
 from etcd_cluster.operations.state.observed import Entry, Host, Observation
+from etcd_cluster.operations.state.unreachable import reach
 
 
 def joining(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
@@ -45,10 +47,12 @@ def joining(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     if refusal := refuse_restoring(seen, desired) or refuse_hosts(seen, desired):
         return refusal
     if name not in seen.reached:
-        return membership_refusals.unreachable_newcomer(name, seen.why_unreachable.get(name, "not checked"))
+        reason = seen.why_unreachable.get(name, "not checked")
+        return membership_refusals.unreachable_newcomer(name, reason, reach(seen, desired, [name]))
     host, entries = seen[name], seen.entries
     if entries is None:
-        return () if host.touched else membership_refusals.joining_without_quorum(name)
+        refused = membership_refusals.joining_without_quorum(name, health_issues(seen, desired), advice(seen, desired))
+        return () if host.touched else refused
     entry = listed(seen, desired, name)
     if (
         entry is not None

@@ -9,6 +9,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.member_list import entry_of, listed, named, without
 from etcd_cluster.operations.state.observed import Entry, Observation
+from etcd_cluster.operations.state.unreachable import bring_back
 
 
 def leaving(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
@@ -17,11 +18,12 @@ def leaving(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
         return refusal
     unknown = {other: reason for other, reason in seen.why_unreachable.items() if other != name}
     if unknown and seen.entries is None and not _others(seen, name):
-        return membership_refusals.leaving_in_the_dark(name, unknown)
+        return membership_refusals.leaving_in_the_dark(name, unknown, bring_back(seen, desired, unknown), desired.stack)
     if nothing_to_leave(seen, desired, name):
         return ()
     if seen.entries is None:
-        return membership_refusals.leaving_without_quorum(name, _others(seen, name))
+        issues = health_issues(seen, desired)
+        return membership_refusals.leaving_without_quorum(name, _others(seen, name), issues, desired.stack)
     aside = ArchiveData(members=(name,), reason="this member was removed")
     entry = listed(seen, desired, name)
     if entry is None:

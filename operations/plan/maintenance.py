@@ -6,7 +6,7 @@ No observation shows that one of their steps is done, so each plan also gets the
 from collections.abc import Collection, Sequence
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.lost_quorum import advice, refuse_unreachable
 from etcd_cluster.operations.plan.maintenance_steps import Compact, Defragment, Reboot, SaveSnapshot, TryWrite
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.restore import refuse_restoring
@@ -14,7 +14,8 @@ from etcd_cluster.operations.plan.rollout import new_leader
 from etcd_cluster.operations.plan.steps import DisarmAlarms, MoveLeader, Plan, Refusal, Step
 from etcd_cluster.operations.state import alarms
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.fixes import AGAIN, UP, way
+from etcd_cluster.operations.state.health import health_issues, repair
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -47,8 +48,9 @@ def rebooting(seen: Observation, desired: Desired, names: Collection[str], done:
         return refusal
     if untested := [name for name in left if seen[name].current != seen[name].last_good]:
         return refusals.refusal(
-            f"the last change of {refusals.listed(untested)} is not finished. After a reboot, etcd would start with a",
-            "revision that has passed no health check. Run 'pulumi up', then run the command again.",
+            f"the last change of {refusals.listed(untested)} is not finished. After a reboot, etcd would start with a "
+            "revision that has passed no health check.",
+            way(UP, AGAIN),
         )
     return _in_turn(Reboot, left, seen, first)
 
@@ -69,15 +71,15 @@ def _in_turn(kind: type[Step], names: Collection[str], seen: Observation, unheal
 
 
 def _refuse_unhealthy(seen: Observation, desired: Desired, besides: Collection[str] = ()) -> Refusal | None:
-    if refusal := refuse_restoring(seen, desired) or refuse_foreign(seen, desired):
+    if refusal := refuse_restoring(seen, desired) or refuse_foreign(seen, desired) or refuse_unreachable(seen, desired):
         return refusal
-    if seen.unreachable:
-        return refusals.unreachable_host(seen.unreachable_text, advice(seen, desired))
     if raised := alarms.lasting(seen, desired):
         return refusals.alarms(raised, desired.stack)
-    if lines := [str(issue) for issue in health_issues(seen, desired) if issue.member not in besides]:
+    if issues := [issue for issue in health_issues(seen, desired) if issue.member not in besides]:
         return refusals.refusal(
-            "not all members are healthy, and this command would interrupt one more. Repair these members, for example",
-            "\n".join(["with 'pulumi up', then run the command again:", *lines, advice(seen, desired)]).rstrip(),
+            "not all members are healthy, and this command would interrupt one more.",
+            way(repair(issues) if any(issue.fix for issue in issues) else UP, AGAIN),
+            *advice(seen, desired),
+            issues=issues,
         )
     return None

@@ -14,8 +14,9 @@ def membership(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The steps that change the member list, in their order: replace lost members, add new ones, remove others."""
     if seen.entries is None:
         lost = [host.name for host in seen.hosts if not host.data]
-        whole = len(lost) == len(desired.members)
-        return membership_refusals.lost_without_quorum(lost, advice(seen, desired), all_lost=whole) if lost else ()
+        if not lost:
+            return ()
+        return membership_refusals.lost_without_quorum(lost, health_issues(seen, desired), advice(seen, desired))
     joins = entrances(seen, desired, *seen.reached)
     leaves = _leaves(seen, desired)
     if isinstance(joins, Refusal) or not joins:

@@ -4,6 +4,7 @@ from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import unmounted
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import issue_of
 from etcd_cluster.operations.state.member_list import not_restored
 from etcd_cluster.operations.state.observed import Observation
 
@@ -27,5 +28,5 @@ def refuse_former(seen: Observation) -> Refusal | None:
 
 def refuse_hidden(seen: Observation) -> Refusal | None:
     """The refusal if the identity of a member can be on a disk that is not mounted. Its host only looks empty."""
-    hidden = {host.name: unmounted(host) for host in seen.hosts if host.unmounted and not host.identity}
+    hidden = [issue_of(host, found) for host in seen.hosts if not host.identity and (found := unmounted(host))]
     return refusals.needs_repair(hidden) if hidden else None

@@ -3,7 +3,7 @@
 from etcd_cluster.operations.plan import refusals, rollout
 from etcd_cluster.operations.plan.bootstrap import bootstrap, finish_bootstrap
 from etcd_cluster.operations.plan.firewall import preceded
-from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.lost_quorum import advice, refuse_unreachable
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore import refuse_restoring
 from etcd_cluster.operations.plan.steps import Plan, Refusal
@@ -30,9 +30,8 @@ def _plan(seen: Observation, desired: Desired) -> Plan | Refusal:
         return rollout.plan(seen, desired)
     if desired.known_cluster:
         names = (target.name for target in desired.members)
-        help_text = advice(seen, desired)
-        unreachable = refusals.unreachable_host(seen.unreachable_text, help_text) if seen.unreachable else None
-        return unreachable or refusals.cluster_lost(desired.known_cluster, names, help_text)
+        lost = refusals.cluster_lost(desired.known_cluster, names, advice(seen, desired))
+        return refuse_unreachable(seen, desired) or lost
     if any(host.data for host in seen.hosts):
         return finish_bootstrap(seen, desired)
     return bootstrap(seen, desired)

@@ -5,11 +5,16 @@ from collections.abc import Collection
 from etcd_cluster.operations.plan.blocked import blocked
 from etcd_cluster.operations.plan.lost_quorum import advice
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.steps import Refusal, RemoveMember, Roll, Step
-from etcd_cluster.operations.plan.summary import described, in_words
+from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
+from etcd_cluster.operations.plan.summary import described, in_words, unpause
+from etcd_cluster.operations.sentences import advised
+from etcd_cluster.operations.state.causes import cause
 from etcd_cluster.operations.state.desired import Desired, Strict
+from etcd_cluster.operations.state.fixes import UP, Fix, way
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair
 from etcd_cluster.operations.state.member_list import listed, matches_entry
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import reach
 
 
 class Preview(Strict):
@@ -19,7 +24,8 @@ class Preview(Strict):
     steps: str = ""  # in their order, or "nothing to change"
     refusal: str = ""
     blind: str = ""  # the unreachable hosts, because of which there is no plan
-    advice: str = ""  # if the cluster has no quorum
+    advice: str = ""  # the fix as text, if `refusal` does not have it, and `pulumi up` alone is not enough
+    fix: Fix = ()  # what to do now; none if the cluster matches the configuration
 
 
 def preview(
@@ -33,11 +39,9 @@ def preview(
     alive = any(host.touched for host in seen.hosts)
     state = described(seen, desired)
     if unreachable := sorted(absent - set(recreated)):
-        return Preview(
-            state=state,
-            blind="; ".join(f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable),
-            advice=advice(seen, desired) if alive else "",
-        )
+        fix = (*reach(seen, desired, unreachable), *(advice(seen, desired) if alive else ()))
+        blind = "; ".join(f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable)
+        return Preview(state=state, blind=blind, advice=advised("", fix), fix=fix)
     if recreated and not alive and desired.known_cluster:
         return Preview(state=state, blind=seen.unreachable_text or "their machines are recreated")
     if recreated and not alive:
@@ -47,13 +51,27 @@ def preview(
     there = desired.model_copy(update={"members": tuple(w for w in desired.members if w.name not in absent)})
     steps = blocked(seen, desired, recreated, joining) or plan(_without_causes(seen, joining), there)
     if isinstance(steps, Refusal):
-        return Preview(state=state, refusal=steps.words)
+        return Preview(state=state, refusal=steps.words, fix=steps.fix)
     # Replacing the machine of a member does what the plan would do for this member.
     moved = _moved(seen, desired, joining)
     steps = tuple(step for step in steps if not _concerns(step, desired, recreated, moved))
-    return Preview(
-        state=state, steps=in_words((*_made(seen, desired, recreated, joining), *steps), len(desired.members))
-    )
+    words = in_words((*_made(seen, desired, recreated, joining), *steps), len(desired.members))
+    if issues := _need_a_person(seen, desired, {*recreated, *joining}):
+        lines = "\n".join(f"{issue.member}: {one}" for issue in issues for one in issue.fix)
+        return Preview(state=state, steps=words, advice=lines, fix=(way(repair(issues)),))
+    return Preview(state=state, steps=words, fix=_go_on(steps, desired))
+
+
+def _need_a_person(seen: Observation, desired: Desired, renewed: Collection[str]) -> list[HealthIssue]:
+    """The members that no step can start, because of a known fault of their hosts."""
+    faulty = {host.name for host in seen.hosts if cause(host, seen)} - set(renewed)
+    return [issue for issue in health_issues(seen, desired) if issue.member in faulty and issue.fix]
+
+
+def _go_on(steps: Plan, desired: Desired) -> Fix:
+    if steps and isinstance(steps[0], Pause):
+        return unpause(desired)
+    return (way(UP),) if steps else ()
 
 
 def _without_causes(seen: Observation, joining: Collection[str]) -> Observation:

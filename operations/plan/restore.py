@@ -6,7 +6,6 @@ refuses to change a cluster whose restore has begun. Until the first client port
 
 from collections.abc import Collection, Iterable
 
-from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.firewall import restored
 from etcd_cluster.operations.plan.refusals import listed, refusal
 from etcd_cluster.operations.plan.restore_steps import (
@@ -25,10 +24,12 @@ from etcd_cluster.operations.plan.restore_steps import (
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.alarms import raised
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Again, BringBack, ByHand, Command, Fix, SwitchOff, way
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import without
 from etcd_cluster.operations.state.observed import Host, Observation
 from etcd_cluster.operations.state.restores import Restore, Undo
+from etcd_cluster.operations.state.unreachable import bring_back
 
 BY_HAND = "docs/recovery-by-hand.md"
 LEAST_BUMP = 10**9  # revisions that etcd skips: more than a cluster writes in a week
@@ -56,13 +57,13 @@ def participants(seen: Observation, desired: Desired, lost: Collection[str]) -> 
     first = _first_members(begun) if begun else names
     former = {name for host in seen.hosts for name in host.peers} - names - set(lost)
     if former and begun is None:
-        return _former_members(former | {*seen.why_unreachable}, desired)
+        return _former_members(former | {*seen.why_unreachable}, lost)
     able = {host.name for host in seen.hosts if begun is None or _has_part(host, begun.token)}
-    if refused := _refuse_lost(seen, first, able, lost):
+    if refused := _refuse_lost(seen, desired, first, able, lost):
         return refused
     if begun is None:
         left = _only(desired, names - set(lost))
-        return left if left.members else refusal(f"a restore needs one of the hosts ({listed(names)}) at least.")
+        return left if left.members else _no_host(names)
     if not _has_majority(seen, begun):
         return _too_few(first - able, seen, desired)
     return without(seen, _only(desired, first), frozenset(first - able))
@@ -79,7 +80,7 @@ def restoring(seen: Observation, desired: Desired, snapshot: Snapshot | None = N
     `desired` has only the participants.
     """
     if seen.unreachable:
-        return _unreachable(seen)
+        return _unreachable(seen, desired)
     if _is_aborted(seen):
         return _refuse_aborted(seen, desired)
     begun = _begun_hosts(seen)
@@ -113,19 +114,20 @@ def abort_participants(seen: Observation, desired: Desired, lost: Collection[str
     begun = begun_restore(seen)
     if begun is None:
         unread = f" These hosts are unreachable: {seen.unreachable_text}." if seen.unreachable else ""
-        return refusal(f"{desired.cluster} has no unfinished restore, so there is nothing to give up.{unread}")
+        fix = [bring_back(seen, desired)] if seen.unreachable else []
+        return refusal(f"{desired.cluster} has no unfinished restore, so there is nothing to give up.{unread}", *fix)
     able = {host.name for host in seen.hosts if _has_part(host, begun.token)}
-    return _refuse_lost(seen, _first_members(begun), able, lost) or _only(desired, able)
+    return _refuse_lost(seen, desired, _first_members(begun), able, lost) or _only(desired, able)
 
 
 def aborting(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The steps that give up a restore that has begun; none if there is none. `desired` has only the participants."""
     if seen.unreachable:
-        return _unreachable(seen)
+        return _unreachable(seen, desired)
     if obstacle := _abort_obstacle(seen):
         return refusal(
             f"the restore of {desired.cluster} cannot be given up: {obstacle}.",
-            f"Finish it: {command_line('restore', desired.stack)}",
+            way(_restore(desired), note="This finishes the restore."),
         )
     begun = _begun_hosts(seen)
     waiting = [host for host in begun if _undo(host) != "returned"]
@@ -150,21 +152,20 @@ def refuse_restoring(seen: Observation, desired: Desired) -> Refusal | None:
     if begun := _sorted(_begun_hosts(seen)):
         return refusal(
             f"the restore of {desired.cluster} is not finished on {listed(begun)}, so nothing else is changed.",
-            ways_out(seen, desired),
+            *ways_out(seen, desired),
         )
     return None
 
 
-def ways_out(seen: Observation, desired: Desired) -> str:
+def ways_out(seen: Observation, desired: Desired) -> Fix:
     """The commands that end a restore that has begun."""
-    finish = f"Finish it: {command_line('restore', desired.stack)}"
-    return (
-        finish if _abort_obstacle(seen) else f"{finish}\nOr give it up, and get the former data back: {_abort(desired)}"
-    )
+    finish = way(_restore(desired), when="you want to finish it")
+    give_up = way(_restore(desired, "--abort"), when="you want to give it up and get the former data back")
+    return (way(_restore(desired), note="This finishes it."),) if _abort_obstacle(seen) else (finish, give_up)
 
 
-def _abort(desired: Desired) -> str:
-    return command_line("restore --abort", desired.stack)
+def _restore(desired: Desired, *options: str) -> Command:
+    return Command(arguments=("restore", *options), stack=desired.stack)
 
 
 def _abort_obstacle(seen: Observation) -> str:
@@ -185,17 +186,22 @@ def _abort_obstacle(seen: Observation) -> str:
 
 def _refuse_aborted(seen: Observation, desired: Desired) -> Refusal:
     return refusal(
-        f"the restore of {desired.cluster} is being given up, and this is not finished on",
-        f"{listed(_sorted(_begun_hosts(seen)))}, so nothing else is changed. Finish giving it up: {_abort(desired)}",
+        f"the restore of {desired.cluster} is being given up, and this is not finished on "
+        f"{listed(_sorted(_begun_hosts(seen)))}, so nothing else is changed.",
+        way(_restore(desired, "--abort")),
     )
 
 
-def _refuse_lost(seen: Observation, first: set[str], able: set[str], lost: Collection[str]) -> Refusal | None:
+def _refuse_lost(
+    seen: Observation, desired: Desired, first: set[str], able: set[str], lost: Collection[str]
+) -> Refusal | None:
     """The refusal if `lost` does not name exactly those of the members `first` whose hosts are unreachable."""
     if there := set(lost) & able:
-        return refusal(f"the hosts of {listed(there)} answer, so they are not lost. Remove them from --lost.")
+        rest = ("--lost", ",".join(sorted(set(lost) - there))) if set(lost) - there else ()
+        problem = f"the hosts of {listed(there)} answer, so they are not lost."
+        return refusal(problem, way(Again(remove=("--lost",), add=rest)))
     if away := tuple(one for one in seen.unreachable if one.name in first - set(lost)):
-        return _unreachable(Observation(hosts=seen.hosts, unreachable=away), lost)
+        return _unreachable(Observation(hosts=seen.hosts, unreachable=away), desired, lost)
     return None
 
 
@@ -277,30 +283,36 @@ def _has_part(host: Host, token: str) -> bool:
     return token in {host.restore and host.restore.token, host.identity and host.identity.token}
 
 
-def _unreachable(seen: Observation, lost: Iterable[str] = ()) -> Refusal:
+def _no_host(names: Collection[str]) -> Refusal:
+    back = way(BringBack(members=tuple(sorted(names))), Again(remove=("--lost",)))
+    return refusal(f"a restore needs one of the hosts ({listed(names)}) at least.", back)
+
+
+def _unreachable(seen: Observation, desired: Desired, lost: Collection[str] = ()) -> Refusal:
     """Two of three hosts with the old data are a quorum of the old cluster when they return."""
+    named = Again(remove=("--lost",) if lost else (), add=("--lost", ",".join(sorted({*lost, *seen.why_unreachable}))))
     return refusal(
-        f"a restore needs the hosts of all members, and these are unreachable: {seen.unreachable_text}.",
+        f"a restore needs the hosts of all members, and these are unreachable: {seen.unreachable_text}. "
         "If they return later with their old data, they can become a second cluster that accepts writes.",
-        "Make these hosts reachable, then run the command again. If they are lost for good, add this to",
-        f"the command: --lost {','.join(sorted({*lost, *seen.why_unreachable}))}",
+        bring_back(seen, desired),
+        way(named, when="they are lost for good"),
     )
 
 
-def _former_members(names: Iterable[str], desired: Desired) -> Refusal:
+def _former_members(names: Iterable[str], lost: Collection[str]) -> Refusal:
+    members = tuple(sorted(names))
+    named = Again(remove=("--lost",) if lost else (), add=("--lost", ",".join(sorted({*lost, *members}))))
     return refusal(
-        f"the cluster has members that are unreachable, or not in the configuration any more: {listed(names)}.",
+        f"the cluster has members that are unreachable, or not in the configuration any more: {listed(members)}. "
         "With their data, they can become a second cluster that accepts writes.",
-        "Switch these hosts off until they are reinstalled, then name them:",
-        f"{command_line('restore', desired.stack)} --lost {','.join(sorted(names))}",
+        way(SwitchOff(members=members), named),
     )
 
 
 def _too_few(names: Iterable[str], seen: Observation, desired: Desired) -> Refusal:
-    by_hand = f"Restore the snapshot by hand, as {BY_HAND} describes."
-    again = f"Give it up with '{_abort(desired)}', then run the command again."
+    by_hand = way(ByHand(task="restore_by_hand", words=f"restore the snapshot by hand, as {BY_HAND} describes"))
     return refusal(
-        f"the restore of {desired.cluster} that has begun cannot be finished: {listed(names)} lost the restored data,",
+        f"the restore of {desired.cluster} that has begun cannot be finished: {listed(names)} lost the restored data, "
         "and the other members are no majority.",
-        by_hand if _abort_obstacle(seen) else again,
+        by_hand if _abort_obstacle(seen) else way(_restore(desired, "--abort"), AGAIN),
     )

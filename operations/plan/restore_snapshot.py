@@ -5,6 +5,7 @@ from etcd_cluster.operations.plan.restore_revisions import can_read
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import Accounts, locked_out
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, UP, Again, ByHand, ChangeRelease, way
 
 
 def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
@@ -13,9 +14,10 @@ def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
     if not versions:
         return None
     return refusal(
-        f"the snapshot has data of etcd {snapshot_minor}, and this cluster runs etcd {listed(versions)}, which cannot",
-        f"read them. Choose an earlier backup, or set release.version to a release of etcd {snapshot_minor} and run",
-        "'pulumi up' first. Then run the command again.",
+        f"the snapshot has data of etcd {snapshot_minor}, and this cluster runs etcd {listed(versions)}, which cannot "
+        "read them.",
+        way(ChangeRelease(minor=snapshot_minor), UP, AGAIN),
+        way(ByHand(task="choose_backup", words="name an earlier backup with --from"), when="the release has to stay"),
     )
 
 
@@ -25,8 +27,12 @@ def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusa
     if not names:
         return None
     return refusal(
-        "the snapshot is of an etcd with authentication, and its users do not fit the certificates of",
-        f"{desired.cluster}: {listed(names)} would get 'permission denied'. Nothing was changed. To restore the data",
-        "with authentication turned off, run the command again with --disable-auth. Then every client with a",
-        "certificate of this cluster can read and write all keys. The users and roles stay in the data.",
+        "the snapshot is of an etcd with authentication, and its users do not fit the certificates of "
+        f"{desired.cluster}: {listed(names)} would get 'permission denied'. Nothing was changed.",
+        way(
+            Again(add=("--disable-auth",)),
+            when="authentication may be turned off",
+            note="Then every client with a certificate of this cluster can read and write all keys. The users and "
+            "roles stay in the data.",
+        ),
     )

@@ -1,8 +1,10 @@
 """Plans the steps for a cluster whose members were recorded as healthy before. Pure, and total."""
 
+from statistics import mode
+
 from etcd_cluster.operations.plan import downgrade, refusals
 from etcd_cluster.operations.plan.join import moved, renamed
-from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.lost_quorum import advice, refuse_unreachable
 from etcd_cluster.operations.plan.membership import membership
 from etcd_cluster.operations.plan.pausing import split_restarts
 from etcd_cluster.operations.plan.recovery import (
@@ -29,7 +31,7 @@ from etcd_cluster.operations.plan.upgrade import first_of_minor, forbidden
 from etcd_cluster.operations.state import alarms
 from etcd_cluster.operations.state.causes import damage, failure
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.health import health_issues, is_outdated, not_recorded, restarted
+from etcd_cluster.operations.state.health import health_issues, is_outdated, issue_of, not_recorded, restarted
 from etcd_cluster.operations.state.member_list import former_clusters, renumbered
 from etcd_cluster.operations.state.observed import Host, Observation
 
@@ -63,13 +65,20 @@ def _wrong_identity(seen: Observation, desired: Desired) -> Refusal | None:
     recorded = {host.identity.cluster_id for host in seen.hosts if host.identity}
     if others or cluster_id != desired.restored_cluster:
         if others or len(recorded) > 1:
-            return refusals.two_clusters(f"{host.name} to {_cluster(host)}" for host in seen.hosts if _cluster(host))
+            return _two_clusters(seen, desired)
         if unknown := {*recorded, desired.known_cluster} - {cluster_id, "", *former_clusters(seen)}:
             return refusals.other_cluster(cluster_id, refusals.listed(unknown))
     [token, *_] = [host.identity.token for host in seen.hosts if host.identity]
     if strange := [host.name for host in seen.hosts if host.touched and host.token != token]:
         return refusals.other_bootstrap(strange)
     return None
+
+
+def _two_clusters(seen: Observation, desired: Desired) -> Refusal:
+    clusters = {host.name: _cluster(host) for host in seen.hosts if _cluster(host)}
+    ours = desired.known_cluster if desired.known_cluster in clusters.values() else mode(clusters.values())
+    others = [name for name, cluster in clusters.items() if cluster != ours]
+    return refusals.two_clusters((f"{name} to {cluster}" for name, cluster in clusters.items()), others)
 
 
 def _cluster(host: Host) -> str:
@@ -87,19 +96,18 @@ def _restored(seen: Observation, desired: Desired) -> Plan:
 
 def _unfit(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if no step can repair the cluster, after all members that can start were started."""
-    if seen.unreachable:
-        return refusals.unreachable_host(seen.unreachable_text, advice(seen, desired))
+    if refusal := refuse_unreachable(seen, desired):
+        return refusal
     if raised := alarms.lasting(seen, desired):
         return refusals.alarms(raised, desired.stack)
     changed = [target.name for target in desired.members if is_outdated(seen[target.name], target)]
     size = len(desired.members)
     alone = size == 1 and not (seen.entries is None and any(host.status for host in seen.hosts))
     if changed and not alone and lacks_quorum(seen, desired):
-        unhealthy = health_issues(seen, desired)
-        return refusals.no_quorum(size - len(unhealthy), size, unhealthy, advice(seen, desired))
+        return refusals.no_quorum(size, health_issues(seen, desired), advice(seen, desired))
     # Another revision may be able to read the data, for example after a downgrade that was not finished.
-    damaged = {host.name: damage(host, seen) for host in seen.hosts if damage(host, seen) and host.name not in changed}
-    if damaged:
+    unchanged = [host for host in seen.hosts if host.name not in changed]
+    if damaged := [issue_of(host, found) for host in unchanged if (found := damage(host, seen))]:
         return refusals.needs_repair(damaged, advice(seen, desired))
     return None
 

@@ -3,7 +3,11 @@
 import json
 from typing import ClassVar
 
+from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.desired import Strict
+from etcd_cluster.operations.state.fixes import Fix
+from etcd_cluster.operations.state.health import HealthIssue
 
 
 class Step(Strict):
@@ -162,8 +166,23 @@ class RecordNewMember(Step):
 class Refusal(Strict):
     """The reason why no safe change is possible, and the fix."""
 
-    words: str
+    problem: str
+    fix: Fix
+    issues: tuple[HealthIssue, ...] = ()  # of the members that the fix says to repair
     retryable: bool = False  # another operation of the same run may remove the reason, and needs the lock for this
+
+    @property
+    def words(self) -> str:
+        """The problem, the health issues, and the fix."""
+        return advised(self._reason, self.fix)
+
+    @property
+    def _reason(self) -> str:
+        return "".join(f"{line}\n" for line in (self.problem, *self.issues)) if self.issues else self.problem
+
+    def error(self) -> RefusalError:
+        """The error that ends a command with this refusal."""
+        return RefusalError(self._reason, *self.fix, issues=self.issues, retryable=self.retryable)
 
     def __str__(self) -> str:
         """The words."""
@@ -175,5 +194,14 @@ Plan = tuple[Step, ...]
 
 def printed(steps: Plan | Refusal) -> str:
     """The plan or the refusal as JSON."""
-    text = {"refusal": steps.words} if isinstance(steps, Refusal) else {"steps": [str(step) for step in steps]}
-    return json.dumps(text, indent=2)
+    if isinstance(steps, Refusal):
+        return printed_error(steps.error())
+    return json.dumps({"steps": [str(step) for step in steps]}, indent=2)
+
+
+def printed_error(error: OperationError) -> str:
+    """The text and the fix of an error as JSON."""
+    issues = [issue.model_dump(mode="json", include={"member", "words", "fix"}) for issue in error.issues]
+    fix = [one.model_dump(mode="json") for one in error.fix]
+    kind = "refusal" if isinstance(error, RefusalError) else "error"
+    return json.dumps({kind: str(error), "fix": fix, "issues": issues}, indent=2)

@@ -5,7 +5,7 @@ from collections.abc import Collection
 from etcd_cluster.operations.plan import membership_refusals
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.health import is_down
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
 from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Entry, Observation
 
@@ -33,7 +33,14 @@ def refuse_stop(name: str, seen: Observation, desired: Desired, well: Collection
         return None
     # A member on an existing host may join in the same run, so a retry can help. A new VM may wait for this machine.
     joining = any(not w.data_volume and desired.member(w.name).client_url not in voters for w in desired.members)
-    return membership_refusals.stopping(name, len(voters), others).model_copy(update={"retryable": joining})
+    refusal = membership_refusals.stopping(name, len(voters), others, _issues(name, seen, desired))
+    return refusal.model_copy(update={"retryable": joining})
+
+
+def _issues(name: str, seen: Observation, desired: Desired) -> list[HealthIssue]:
+    """The health issues of the other members whose hosts were checked."""
+    checked = {*seen.reached, *seen.why_unreachable} - {name}
+    return [issue for issue in health_issues(seen, desired) if issue.member in checked and issue.fix]
 
 
 def can_stop(entry: Entry, entries: Collection[Entry], well: Collection[str]) -> bool:
@@ -60,4 +67,4 @@ def _refuse_stop_unseen(name: str, seen: Observation, desired: Desired) -> Refus
     voting = [other for other in others if not (other in seen.reached and is_down(seen[other]))]
     if size <= FEW or 1 + len(voting) <= size // 2:
         return None
-    return membership_refusals.stopping_in_the_dark(name, seen.unreachable_text)
+    return membership_refusals.stopping_in_the_dark(name, _issues(name, seen, desired), desired.stack)

@@ -4,8 +4,10 @@ from collections.abc import Sequence
 
 from etcd_cluster.operations.plan.refusals import listed
 from etcd_cluster.operations.plan.steps import Roll, Step
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state import space
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, Fix, RemoveKey, RevertKeys, way
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import narrowed, without
 from etcd_cluster.operations.state.observed import Observation
@@ -94,8 +96,14 @@ def _effect(size: int) -> str:
 
 def waiting(desired: Desired, names: Sequence[str]) -> str:
     """The message while the change is paused."""
+    paused = f"{desired.cluster} is paused: {listed(names)} wait. Check the members that were changed."
+    return advised(paused, unpause(desired))
+
+
+def unpause(desired: Desired) -> Fix:
+    """The ways out of a pause."""
+    later = f"A value above {desired.pause_after} continues too, and pauses again."
     return (
-        f"{desired.cluster} is paused: {listed(names)} wait. Check the members that were changed. To continue, raise "
-        f"or remove pause_after, {desired.pause_after}, and run the command again. To undo the change, restore the "
-        "former configuration and run the command again."
+        way(RemoveKey(key="pause_after"), UP, when="you want to continue", note=later),
+        way(RevertKeys(), UP, when="you want to undo the change"),
     )

@@ -3,14 +3,17 @@
 from collections.abc import Collection
 from functools import lru_cache
 
-from etcd_cluster.etcd.upgrades import obstacle
+from etcd_cluster.etcd.upgrades import Obstacle, obstacle
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.plan import downgrade, membership_refusals, refusals
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ChangeRelease, Fix, FreeSpace, RevertKeys, SetKey, way
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Host, Observation
+
+SNAPSHOTS = "/opt/etcd/snapshots"
 
 
 def forbidden(seen: Observation, desired: Desired) -> Refusal | None:
@@ -23,9 +26,20 @@ def forbidden(seen: Observation, desired: Desired) -> Refusal | None:
     }
     ordered = downgrade.ordered(seen)
     for wanted in {version for target in desired.members if (version := _wanted(target))}:
-        if words := obstacle(running, wanted, unhealthy=unhealthy, asked=desired.downgrade, ordered=ordered):
-            return refusals.release(str(wanted), words)
+        if found := obstacle(running, wanted, unhealthy=unhealthy, asked=desired.downgrade, ordered=ordered):
+            return refusals.release(str(wanted), found.words, *_fix(found, wanted))
     return _no_room(seen, desired, running.values(), ordered)
+
+
+def _fix(found: Obstacle, wanted: Version) -> Fix:
+    back = RevertKeys(keys=("release",))
+    again = f"Change to {wanted} after that."
+    if found.first:
+        return (way(ChangeRelease(minor=found.first), UP, note=again), way(back, UP, when="you want no change"))
+    if found.downgrade:
+        ask = SetKey(key="release.downgrade", value=wanted.minor)
+        return (way(ask, UP, when="you want etcd to downgrade the data"), way(back, UP, when="you do not"))
+    return (way(back, UP, note=f"This repairs the members, or shows how to. {again}"),)
 
 
 def _no_room(seen: Observation, desired: Desired, running: Collection[Version], ordered: str) -> Refusal | None:
@@ -40,9 +54,9 @@ def _no_room(seen: Observation, desired: Desired, running: Collection[Version], 
         return None
     return refusals.release(
         str(wanted),
-        f"the snapshot before this change needs {needed >> 20} MiB in /opt/etcd/snapshots on the host of the leader, "
-        f"{leader.name}, but only {leader.snapshot_room >> 20} MiB are free. Free up space, for example delete old "
-        "snapshots, then run the command again.",
+        f"the snapshot before this change needs {needed >> 20} MiB in {SNAPSHOTS} on the host of the leader, "
+        f"{leader.name}, but only {leader.snapshot_room >> 20} MiB are free.",
+        way(FreeSpace(member=leader.name, path=SNAPSHOTS), AGAIN, note="Old snapshots can be deleted."),
     )
 
 
@@ -83,7 +97,7 @@ def final(seen: Observation, name: str, former: str | None) -> str:
         return ""
     return (
         f"{name} cannot go back to etcd {before}, because that release cannot read the current data of the members. "
-        "Repair the members shown here, then run the command again with the same release."
+        "Keep the release in the configuration."
     )
 
 

@@ -11,6 +11,7 @@ from etcd_cluster.operations.errors import RefusalError, UnreachableError
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.fixes import AFTER_THAT_RUN
 
 SILENCE = 30  # seconds without a heartbeat after which a host releases the lock of a run
 BEATS = 6  # heartbeats in that time
@@ -89,9 +90,7 @@ class HostLocks:
             other = session.first_line.removeprefix("busy ") or "another run"
             # After a broken connection of this run, the host keeps the old lock until the heartbeats are missing.
             if clock() > until + (SILENCE if other == self.run else 0):
-                raise RefusalError(
-                    f"{name} is locked by {other}. Wait until that run ends, then run the command again."
-                )
+                raise RefusalError(f"{name} is locked by {other}.", AFTER_THAT_RUN)
             if other not in {reported, self.run}:
                 say(f"waiting: {name} is locked by {other}")
                 until, reported = clock() + seconds, other

@@ -102,9 +102,9 @@ def _take(descriptor: int, path: Path, stack: str, seconds: float, waiting: str)
         except BlockingIOError:
             holder = path.read_text() or "another run"
             if time.monotonic() > until and reported in {"", holder}:
-                raise RefusalError(
-                    f"{stack} is locked by {holder}. Wait until that run ends, then run the command again."
-                ) from None
+                from etcd_cluster.operations.state.fixes import AFTER_THAT_RUN  # noqa: PLC0415  slow to import
+
+                raise RefusalError(f"{stack} is locked by {holder}.", AFTER_THAT_RUN) from None
             if reported != holder:
                 say(waiting or f"waiting: {stack} is locked by {holder}")
                 until, reported = time.monotonic() + seconds, holder

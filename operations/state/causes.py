@@ -3,6 +3,8 @@
 import re
 
 from etcd_cluster.etcd import paths
+from etcd_cluster.operations.state.desired import Strict
+from etcd_cluster.operations.state.fixes import UP, Action, ByHand, Fix, FreeSpace, Mount, OnHost, Wait, rebuild, way
 from etcd_cluster.operations.state.observed import Host, Observation
 from etcd_cluster.operations.state.units import size
 
@@ -19,76 +21,115 @@ START = re.compile("^Starting etcd.*$", re.MULTILINE)  # systemd prints it befor
 FATAL = re.compile("^(?:fatal|panic|fatal error): .*|^etcd.service: Failed at step .*", re.MULTILINE)
 EXIT = re.compile("^etcd.service: (?:Main|Control) process exited, .*", re.MULTILINE)
 EMPTY_LOG = "member/wal is empty"  # from guard.sh, which runs as the user etcd
-AGAIN = "then run 'pulumi up'"
-DATA = paths.ROOT / "data"
-NO_ACCESS = f"etcd cannot open its data. Run 'chown -R etcd: {DATA}/member' on the host"
-NO_MEMORY = "etcd ends, because the host has too little memory. Add memory, or stop other programs"
-KERNEL_LOG = "Check the disk with 'journalctl --dmesg' on the host"
-FAILURES = {  # by the error with which etcd ends
-    f"{DATA}/.*: permission denied": NO_ACCESS,
-    "out of memory": NO_MEMORY,
-    "no space left on device": f"etcd ends, because the disk of {DATA} is full ({{free}} free). Free up space",
-    "read-only file system": f"etcd ends, because {DATA} is read-only. {KERNEL_LOG}. Mount it for writing",
-    "input/output error": f"etcd ends, because a disk reports errors. {KERNEL_LOG}. Repair or replace it",
-    r"listen tcp \S*:(\d+): bind: address already in use": (
-        "etcd cannot start, because another program uses the port {}. 'ss -ltnp' on the host shows which one. Stop it"
-    ),
-    r"listen tcp (\S+):\d+: bind: cannot assign requested address": (
-        "etcd cannot start, because the host does not have the address {}. Add it"
-    ),
-}
+DATA = f"{paths.ROOT}/data"
+KERNEL_LOG = "'journalctl --dmesg' on the host shows the errors of the disk."
 
 
-def cause(host: Host, seen: Observation) -> str:
-    """Why etcd does not run, and what to do; empty if it runs, or if the cause is not known."""
+class Cause(Strict):
+    """Why a member is not healthy, and the fix. No fix: the member waits for others, or the plan repairs it."""
+
+    words: str
+    fix: Fix = ()
+
+
+def cause(host: Host, seen: Observation) -> Cause | None:
+    """Why etcd does not run, and what to do; None if it runs, or if the cause is not known."""
     if host.status:
-        return ""
+        return None
     return unmounted(host) or damage(host, seen) or _masked(host) or failure(host)
 
 
-def unmounted(host: Host) -> str:
-    """The cause and the fix if the file system with the data is not mounted."""
+def unmounted(host: Host) -> Cause | None:
+    """The cause if the file system with the data is not mounted."""
     if not host.unmounted:
-        return ""
-    return (
-        f"etcd cannot start, because {host.unmounted} is not mounted. Attach its disk and mount it, {AGAIN}. If the "
-        "disk is lost, mount an empty file system there"
+        return None
+    return Cause(
+        words=f"etcd cannot start, because {host.unmounted} is not mounted",
+        fix=(
+            way(Mount(member=host.name, path=host.unmounted), UP),
+            way(Mount(member=host.name, path=host.unmounted, empty=True), UP, when="the disk is lost"),
+        ),
     )
 
 
-def damage(host: Host, seen: Observation) -> str:
-    """Why etcd cannot start with its data, and what to do; empty if the data are not damaged.
+def damage(host: Host, seen: Observation) -> Cause | None:
+    """The cause if etcd cannot start with its data. Without quorum, only a restore helps: that is no fix of one member.
 
     While etcd starts for the first time, the journal may still end with the errors of former data.
     """
     if host.status or not (host.unit.restarts or host.unit.has_failed):
-        return ""
+        return None
     errors = [found for line in _last_attempt(host).splitlines() if (found := DAMAGE.match(line))]
     if not errors:
-        return ""
-    fix = (
-        f"The other members have quorum: raise `rebuild` of {host.name} and run 'pulumi up', then {host.name} gets the "
-        "data from them (docs/members.md)"
-        if seen.entries is not None
-        else "The cluster has no quorum: docs/recovery.md shows how to repair it"
+        return None
+    from_others = way(rebuild(host.name), UP, note=f"Then {host.name} gets the data from the other members.")
+    return Cause(
+        words=f"etcd cannot start, because the data of {host.name} are damaged ({errors[-1][1]})",
+        fix=(from_others,) if seen.entries is not None else (),
     )
-    return f"etcd cannot start, because the data of {host.name} are damaged ({errors[-1][1]}). {fix}"
 
 
-def failure(host: Host) -> str:
-    """The cause and the fix if the last attempt of etcd failed because of its host. After the fix, it can start."""
+def failure(host: Host) -> Cause | None:
+    """The cause if the last attempt of etcd failed because of its host. After the fix, it can start."""
     if host.status or not host.unit.has_failed:
-        return ""
+        return None
     if host.has_wrong_owner:
-        return "etcd cannot start, because the user etcd is missing or does not own its files. Run 'pulumi up'"
-    if host.data and not host.unmounted and EMPTY_LOG in _last_attempt(host):
-        return f"{NO_ACCESS}, {AGAIN}"
-    if host.unit.result == "oom-kill":
-        return f"{NO_MEMORY}, {AGAIN}"
-    for pattern, words in FAILURES.items():
-        if found := re.search(pattern, last_error(host)):
-            return f"{words.format(*found.groups(), free=size(host.disk_free))}, {AGAIN}"
-    return ""
+        return _then_up("etcd cannot start, because the user etcd is missing or does not own its files")
+    error = last_error(host)
+    unreadable = host.data and not host.unmounted and EMPTY_LOG in _last_attempt(host)
+    if unreadable or re.search(f"{DATA}/.*: permission denied", error):
+        chown = OnHost(members=(host.name,), command=f"chown -R etcd: {DATA}/member")
+        return _then_up("etcd cannot open its data", chown)
+    if host.unit.result == "oom-kill" or "out of memory" in error:
+        more = _by_hand(host, "add_memory", "add memory, or stop other programs")
+        return _then_up("etcd ends, because the host has too little memory", more)
+    return _of_disk(host, error) or _of_network(host, error)
+
+
+def _of_disk(host: Host, error: str) -> Cause | None:
+    if "no space left on device" in error:
+        words = f"etcd ends, because the disk of {DATA} is full ({size(host.disk_free)} free)"
+        return _then_up(words, FreeSpace(member=host.name, path=DATA))
+    if "read-only file system" in error:
+        mount = _by_hand(host, "mount_for_writing", "mount it for writing")
+        return _then_up(f"etcd ends, because {DATA} is read-only", mount, note=KERNEL_LOG)
+    if "input/output error" in error:
+        repair = _by_hand(host, "repair_disk", "repair or replace the disk")
+        return _then_up("etcd ends, because a disk reports errors", repair, note=KERNEL_LOG)
+    return None
+
+
+def _of_network(host: Host, error: str) -> Cause | None:
+    if found := re.search(r"listen tcp \S*:(\d+): bind: address already in use", error):
+        stop = _by_hand(host, "free_port", "stop the program that 'ss -ltnp' shows on the host")
+        return _then_up(f"etcd cannot start, because another program uses the port {found[1]}", stop)
+    if found := re.search(r"listen tcp (\S+):\d+: bind: cannot assign requested address", error):
+        add = _by_hand(host, "add_address", "add the address")
+        return _then_up(f"etcd cannot start, because the host does not have the address {found[1]}", add)
+    return None
+
+
+def silence(host: Host, seen: Observation) -> Cause:
+    """What is known if etcd does not answer, and no cause is found."""
+    why = "it defragments its database" if host.defragmenting else host.complaint or last_error(host)
+    return Cause(words=f"etcd does not answer clients ({host.unit}{'; ' + why if why else ''})", fix=_try(host, seen))
+
+
+def _try(host: Host, seen: Observation) -> Fix:
+    quorum = seen.entries is not None
+    if host.defragmenting:
+        return (way(Wait(until="the defragmentation ends")),)
+    if host.restore and host.restore.begun:
+        return ()
+    if not host.data:
+        return (way(UP),) if quorum and host.identity else ()
+    if host.unit.has_failed and host.current == host.last_good:
+        remove = _by_hand(host, "read_journal", "remove the cause that 'journalctl -u etcd' shows on the host")
+        again = [way(rebuild(host.name), UP, when="only the data of this member are the cause")] if quorum else []
+        return (way(remove, UP), *again)
+    if host.identity and not host.unit.started:
+        return (way(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),)
+    return ()
 
 
 def last_error(host: Host) -> str:
@@ -100,10 +141,19 @@ def last_error(host: Host) -> str:
     return lines[-1] if lines else ""
 
 
-def _masked(host: Host) -> str:
+def _masked(host: Host) -> Cause | None:
     if host.unit.load != "masked":
-        return ""
-    return f"etcd.service is masked. Find out why. Run 'systemctl unmask etcd.service' on the host, {AGAIN}"
+        return None
+    unmask = OnHost(members=(host.name,), command="systemctl unmask etcd.service")
+    return Cause(words="etcd.service is masked", fix=(way(unmask, UP, when="nobody needs it masked"),))
+
+
+def _by_hand(host: Host, task: str, words: str) -> ByHand:
+    return ByHand(task=task, words=words, members=(host.name,))
+
+
+def _then_up(words: str, *actions: Action, note: str = "") -> Cause:
+    return Cause(words=words, fix=(way(*actions, UP, note=note),))
 
 
 def _last_attempt(host: Host) -> str:

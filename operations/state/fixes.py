@@ -8,6 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.sentences import joined
 from etcd_cluster.operations.state.desired import Strict
 
 
@@ -28,7 +29,8 @@ class Again(Strict):
 
     def __str__(self) -> str:
         """The action in words."""
-        without = f" without {' '.join(self.remove)}" if self.remove else ""
+        removed = [option for option in self.remove if option not in self.add]
+        without = f" without {' '.join(removed)}" if removed else ""
         added = f"{' and' if without else ''} with {' '.join(self.add)}" if self.add else ""
         return f"run the command again{without}{added}"
 
@@ -105,7 +107,7 @@ class SwitchOff(Strict):
 
 
 class Repair(Strict):
-    """Follow the fix that `status` has for each of these members."""
+    """Follow the fix of the health issue of each of these members."""
 
     action: Literal["repair"] = "repair"
     members: tuple[str, ...]
@@ -160,18 +162,30 @@ class RaiseKey(Strict):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"raise {self.key}"
+        return f"raise `{self.key}`"
 
 
-class RevertKeys(Strict):
-    """Give these keys of the configuration the values that they had before the change."""
+class RemoveKey(Strict):
+    """Remove a key from the configuration."""
 
-    action: Literal["revert_keys"] = "revert_keys"
-    keys: tuple[str, ...]
+    action: Literal["remove_key"] = "remove_key"
+    key: str
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"restore the former {'value' if len(self.keys) == 1 else 'values'} of {' and '.join(self.keys)}"
+        return f"remove `{self.key}`"
+
+
+class RevertKeys(Strict):
+    """Give these keys of the configuration the values that they had before the change. No keys: all of them."""
+
+    action: Literal["revert_keys"] = "revert_keys"
+    keys: tuple[str, ...] = ()
+
+    def __str__(self) -> str:
+        """The action in words."""
+        keys = " and ".join(f"`{key}`" for key in self.keys)
+        return f"restore the former {keys} in the configuration" if keys else "restore the former configuration"
 
 
 class RemoveMembers(Strict):
@@ -185,6 +199,29 @@ class RemoveMembers(Strict):
         return f"remove {_listed(self.members)} from the configuration"
 
 
+class ReplaceHosts(Strict):
+    """Write the address and the host key of other, empty hosts into the configuration."""
+
+    action: Literal["replace_hosts"] = "replace_hosts"
+    members: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        each = "" if len(self.members) == 1 else "each of "
+        return f"write `address` and `host_key` of another host for {each}{_listed(self.members)}"
+
+
+class ChangeRelease(Strict):
+    """Write the latest release of this minor version into the configuration."""
+
+    action: Literal["change_release"] = "change_release"
+    minor: str
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"change to the latest release of {self.minor}"
+
+
 class WriteHostKey(Strict):
     """Read the key of a reinstalled host on its console, and write it into the configuration."""
 
@@ -193,7 +230,7 @@ class WriteHostKey(Strict):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"read /etc/ssh/ssh_host_ed25519_key.pub on its console, write it into members.{self.member}.host_key"
+        return f"write the new key of its host into members.{self.member}.host_key"
 
 
 class Wait(Strict):
@@ -233,8 +270,11 @@ Action = Annotated[
     | FreeSpace
     | SetKey
     | RaiseKey
+    | RemoveKey
     | RevertKeys
     | RemoveMembers
+    | ReplaceHosts
+    | ChangeRelease
     | WriteHostKey
     | Wait
     | ByHand,
@@ -264,16 +304,14 @@ class Way(Strict):
 Fix = tuple[Way, ...]
 
 
+def rebuild(member: str) -> RaiseKey:
+    """The member leaves, and joins again without data."""
+    return RaiseKey(key=f"members.{member}.rebuild")
+
+
 def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = False) -> Way:
     """A way with these actions."""
     return Way(when=when, actions=actions, note=note, loses_data=loses_data)
 
 
-def joined(*texts: str) -> str:
-    """The texts one after the other. One that ends with a line break has a line that can be copied."""
-    return "".join(text if text.endswith("\n") else f"{text} " for text in texts if text).removesuffix(" ")
-
-
-def advised(problem: str, fix: Fix) -> str:
-    """The problem, and then its fix."""
-    return joined(problem, *map(str, fix)).rstrip()
+AFTER_THAT_RUN = way(Wait(until="that run ends"), AGAIN)

@@ -1,10 +1,15 @@
 """The health check: every member is a healthy voter of one cluster and has the desired member list. Pure."""
 
+from collections.abc import Iterable
+
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.alarms import complaints
-from etcd_cluster.operations.state.causes import cause, damage, last_error
+from etcd_cluster.operations.state.causes import Cause, cause, damage, silence
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Strict
+from etcd_cluster.operations.state.fixes import Fix, Repair
 from etcd_cluster.operations.state.member_list import former_clusters, not_restored
-from etcd_cluster.operations.state.observed import Host, Observation
+from etcd_cluster.operations.state.observed import Host, Observation, Status
+from etcd_cluster.operations.state.unreachable import reach
 
 
 class HealthIssue(Strict):
@@ -12,6 +17,7 @@ class HealthIssue(Strict):
 
     member: str
     words: str
+    fix: Fix = ()  # none: the member waits for others, or the plan repairs it
     journal: str = ""
     restarts: int = 0
     final: bool = False  # waiting does not help
@@ -22,10 +28,17 @@ class HealthIssue(Strict):
         return f"{self.member}: {self.words}"
 
     def __str__(self) -> str:
-        """The headline, and below it the last lines of the journal."""
+        """The headline with the fix, and below it the last lines of the journal."""
         lines = [f"    {line}" for line in self.journal.splitlines()]
-        heading = [self.headline]
+        heading = [advised(self.headline, self.fix).replace("\n", "\n  ")]
         return "\n".join([*heading, *(["  the last lines of its journal:", *lines] if lines else [])])
+
+
+def repair(issues: Iterable[HealthIssue]) -> Repair:
+    """Names the members that have a fix. If none has one, all of them: then only their journals can help."""
+    issues = tuple(issues)
+    members = {issue.member for issue in issues if issue.fix} or {issue.member for issue in issues}
+    return Repair(members=tuple(sorted(members)))
 
 
 def restarted(host: Host, target: DesiredMember) -> bool:
@@ -48,19 +61,22 @@ def health_issues(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...
     issues = []
     for target in desired.members:
         if target.name not in seen.reached:
-            issues.append(absent(seen, target))
-        elif words := _reason(seen[target.name], seen, desired, target):
+            issues.append(absent(seen, desired, target))
+        elif found := _cause(seen[target.name], seen, desired, target):
             host = seen[target.name]
             final = any(port.wrong for port in host.served) or bool(damage(host, seen))
-            issues.append(
-                HealthIssue(
-                    member=target.name, words=words, journal=host.journal, restarts=host.unit.restarts, final=final
-                )
-            )
+            issues.append(issue_of(host, found).model_copy(update={"final": final}))
     return tuple(issues)
 
 
-def absent(seen: Observation, target: DesiredMember) -> HealthIssue:
+def issue_of(host: Host, found: Cause) -> HealthIssue:
+    """The health issue with this cause."""
+    return HealthIssue(
+        member=host.name, words=found.words, fix=found.fix, journal=host.journal, restarts=host.unit.restarts
+    )
+
+
+def absent(seen: Observation, desired: Desired, target: DesiredMember) -> HealthIssue:
     """The health issue of a member whose host was not read.
 
     If an existing host refuses the login, waiting does not help. A new VM accepts the login after cloud-init has run.
@@ -69,7 +85,8 @@ def absent(seen: Observation, target: DesiredMember) -> HealthIssue:
     if unreachable is None:
         return HealthIssue(member=target.name, words="the host was not checked")
     words = f"{'no access to the host' if unreachable.refused else 'the host is unreachable'}: {unreachable.reason}"
-    return HealthIssue(member=target.name, words=words, final=unreachable.refused and not target.data_volume)
+    final = unreachable.refused and not target.data_volume
+    return HealthIssue(member=target.name, words=words, fix=reach(seen, desired, [target.name]), final=final)
 
 
 def not_recorded(host: Host, target: DesiredMember) -> bool:
@@ -101,21 +118,24 @@ def disagreements(seen: Observation, before: Observation | None, desired: Desire
     return tuple(issues)
 
 
-def _reason(host: Host, seen: Observation, desired: Desired, target: DesiredMember) -> str:
-    """The first reason why the member is not healthy; empty if it is."""
-    if words := _former_data(host, seen) or _wrong_certificate(host) or cause(host, seen):
-        return words
+def _cause(host: Host, seen: Observation, desired: Desired, target: DesiredMember) -> Cause | None:
+    """The first reason why the member is not healthy; None if it is."""
+    if words := _former_data(host, seen) or _wrong_certificate(host):
+        return Cause(words=words)
     if host.status is None:
-        why = "it defragments its database: wait until that ends" if host.defragmenting else host.complaint
-        why = why or last_error(host)
-        return f"etcd does not answer clients ({host.unit}{'; ' + why if why else ''})"
+        return cause(host, seen) or silence(host, seen)
+    words = _reported(host, host.status, seen, desired) or _wrong_version(host, target)
+    return Cause(words=words) if words else None
+
+
+def _reported(host: Host, status: Status, seen: Observation, desired: Desired) -> str:
     if errors := complaints(host, desired):
         return f"etcd reports {'; '.join(errors)}"
-    if host.status.leader == "0" or host.entries is None:
+    if status.leader == "0" or host.entries is None:
         return f"etcd reports no leader, or has no quorum{'; ' + host.complaint if host.complaint else ''}"
-    if host.status.learner:
+    if status.learner:
         return "the member is a learner, not a voter"
-    return _wrong_cluster(host, seen, desired) or _wrong_version(host, target)
+    return _wrong_cluster(host, seen, desired)
 
 
 def _former_data(host: Host, seen: Observation) -> str:

@@ -7,11 +7,6 @@ from etcd_cluster.operations.plan.steps import Plan, Refusal, Roll
 from tests.operations.model.cluster import Cluster
 from tests.operations.model.judged import healthy, is_outdated, needed
 
-FIXES = re.compile(
-    r"run the command again|run again|Correct the|Restore|Remove the hosts|Write the names|Put at least|Go to|Change to"
-    r"|separate runs|run 'pulumi destroy'"
-)
-
 
 def disorder(one: Cluster, steps: Plan) -> Iterator[str]:
     """Errors in the order of the rolled members."""
@@ -41,5 +36,5 @@ def unclear(refusal: Refusal) -> Iterator[str]:
     """Missing parts of a refusal: the members concerned, or the fix."""
     if not re.search(r"\bm\d\b|cluster|member", refusal.words):
         yield f"it names neither a member nor the cluster: {refusal.words}"
-    if not FIXES.search(refusal.words):
+    if not refusal.fix:
         yield f"it has no fix: {refusal.words}"
