@@ -87,6 +87,11 @@ def the_lab() -> None:
         if os.environ.get("CI"):
             pytest.fail("these tests need root")
         pytest.skip("these tests need root")
+    start_lab()
+
+
+def start_lab() -> None:
+    """Starts the lab, and builds the usual release of etcd."""
     lab("up")
     # Pulumi needs a third of its CPU time for debug logs. It has no setting for them, but works without their folder.
     shutil.rmtree(PULUMI_LOGS, ignore_errors=True)

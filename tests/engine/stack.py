@@ -54,7 +54,8 @@ class Stack:
         agent = ["env", f"SSH_AUTH_SOCK={self.agent}"] if self.agent else []
         return [str(PROJECT / "lab" / "run"), *agent, "pulumi", *arguments, "--non-interactive"]
 
-    def _environment(self) -> dict[str, str]:
+    def environment(self) -> dict[str, str]:
+        """The environment of commands for this stack."""
         return os.environ | {"STACK": self.name, "PULUMI_STACK": self.name, "PULUMI_OPTION_CONFIG_FILE": str(self.file)}
 
     def start(self, *arguments: str) -> subprocess.Popen[str]:
@@ -62,7 +63,7 @@ class Stack:
         return subprocess.Popen(
             self._argv(*arguments),
             cwd=self.program,
-            env=self._environment(),
+            env=self.environment(),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -89,7 +90,7 @@ class Stack:
     def secret(self, path: str, value: str) -> None:
         """Sets a secret in the configuration. The value is passed on standard input, not as an argument."""
         argv = self._argv("config", "set", "--secret", "--path", f"etcd-cluster:{path}")
-        subprocess.run(argv, cwd=PROJECT, env=self._environment(), input=value, text=True, check=True)
+        subprocess.run(argv, cwd=PROJECT, env=self.environment(), input=value, text=True, check=True)
 
     def up(self) -> str:
         """The output of `pulumi up`. The command must succeed."""
@@ -99,7 +100,7 @@ class Stack:
         """Runs `python -m operations` for this stack. The command must succeed."""
         argv = [str(PROJECT / "lab/run"), ".venv/bin/python", "-m", "operations", *arguments, "--stack", self.name]
         done = subprocess.run(
-            argv, cwd=self.program, env=self._environment(), capture_output=True, text=True, timeout=self.timeout
+            argv, cwd=self.program, env=self.environment(), capture_output=True, text=True, timeout=self.timeout
         )
         assert done.returncode == 0, done.stdout + done.stderr
         return done

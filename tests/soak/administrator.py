@@ -1,0 +1,213 @@
+"""An administrator who does only what is printed: the first way that is possible. This checks the fourth law."""
+
+import shlex
+import time
+from collections import Counter
+from collections.abc import Iterable
+from copy import deepcopy
+from typing import Any
+
+import yaml
+from pydantic import TypeAdapter
+
+from etcd_cluster.operations.state import fixes
+from etcd_cluster.operations.state.fixes import Action, Fix, Way
+from tests.soak.events import VERSIONS, release
+from tests.soak.findings import FindingError
+from tests.soak.printed import ways_in
+from tests.soak.site import UP, Outcome, Site
+
+SAME_ADVICE = 3  # times for the same problem: more is a circle
+WAYS = 15  # in one repair
+WAIT = 10  # seconds
+FIX = TypeAdapter(Fix)
+
+
+def fix_of(done: Outcome) -> Fix:
+    """The advice of a command. A command that was killed has none."""
+    if done.command[0] == "pulumi":
+        return ways_in(done.text) if done.code else ()
+    return FIX.validate_python(done.json.get("verdict", done.json).get("fix", ()))
+
+
+def with_options(command: tuple[str, ...], again: fixes.Again) -> tuple[str, ...]:
+    """The command as `again` asks for it."""
+    removed = [place for place, word in enumerate(command) if word in again.remove]
+    values = [place + 1 for place in removed if not "".join(command[place + 1 : place + 2]).startswith("--")]
+    return (*(word for place, word in enumerate(command) if place not in {*removed, *values}), *again.add)
+
+
+class Administrator:
+    def __init__(self, site: Site) -> None:
+        self.site, self.hosts = site, site.hosts
+        self._followed: Counter[tuple[str, Way]] = Counter()
+        self._status: Outcome | None = None  # until the next action
+
+    def repair(self) -> None:
+        """Returns when the cluster is healthy and as configured. FindingError at a dead end or in a circle."""
+        site = self.site
+        if site.last and site.last.code:
+            self._follow(site.last)
+        while (status := self._look()).code or not site.is_applied:
+            if status.code == 0:  # he still wants the change that he has begun
+                self._count("the configuration is not applied", fixes.way(fixes.UP))
+                self._command(UP)
+            elif self._follow(status) is None:
+                raise FindingError(f"law 4: a dead end. No way of this advice is possible:\n{_advice(status)}")
+        if site.is_moving:
+            raise FindingError("law 4: the new cluster is healthy, but no advice has restored the data")
+
+    def _look(self) -> Outcome:
+        self._status = self._status or self.site.run("status")
+        return self._status
+
+    def _follow(self, done: Outcome) -> bool | None:
+        """Whether all actions of the first possible way succeeded; None if no way is possible."""
+        way = self._first_possible(fix_of(done))
+        if way is None:
+            return None
+        self._count(_problem(done), way)
+        self.site.say(f"  advice: {' '.join(str(way).split())}", "")
+        return self._do_all(way.actions, done.command)
+
+    def _do_all(self, actions: Iterable[Action], command: tuple[str, ...]) -> bool:
+        return all(self._do(action, command) for action in actions)
+
+    def _count(self, problem: str, way: Way) -> None:
+        self._followed[problem, way] += 1
+        if self._followed[problem, way] > SAME_ADVICE or self._followed.total() > WAYS:
+            raise FindingError(f"law 4: a circle. The advice is again: {way}")
+
+    def _first_possible(self, fix: Fix) -> Way | None:
+        return next((way for way in fix if all(map(self._is_possible, way.actions))), None)
+
+    def _is_possible(self, action: Action) -> bool:
+        match action:
+            case fixes.BringBack(members=names):  # he brings back what he can
+                return bool({*names} & self.hosts.off - self.hosts.lost) or not {*names} & self.hosts.lost
+            case fixes.OnHost(members=names) | fixes.MoveAway(members=names):
+                return not {*names} & self.hosts.off
+            case fixes.Repair(members=names):
+                return bool(self._repairs(names))
+            case fixes.RevertKeys(keys=keys):
+                return self._reverted(keys) != self.site.config
+            case fixes.Pulumi(arguments=arguments):
+                return arguments[0] != "destroy"
+        return not isinstance(action, fixes.ByHand | fixes.Mount | fixes.FreeSpace)
+
+    def _repairs(self, names: Iterable[str]) -> list[Way]:
+        members = [member for member in self._look().json.get("members", ()) if member["name"] in names]
+        return [way for member in members if (way := self._first_possible(FIX.validate_python(member["fix"])))]
+
+    def _do(self, action: Action, command: tuple[str, ...]) -> bool:
+        match action:
+            case fixes.Repair(members=names):
+                return self._repair_members(names)
+            case fixes.Again():
+                return self._command(with_options(command, action))
+            case fixes.Pulumi(arguments=arguments):
+                return self._command(("pulumi", *(word for word in arguments if word != "--skip-preview")))
+            case fixes.Command(arguments=arguments):
+                return self._command(arguments)
+            case fixes.Wait():
+                time.sleep(WAIT)
+            case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAway():
+                self._on_hosts(action)
+            case _:
+                self._configure(action)
+        self._status = None
+        return True
+
+    def _command(self, command: tuple[str, ...]) -> bool:
+        """If the command fails, he follows its advice before he goes on."""
+        self._status = None
+        if command == ("status",):
+            return True  # he looks anyway
+        done = self.site.run(*command)
+        if done.code == 0 and "--lost" in command:  # it prints that these hosts have to stay off
+            self.hosts.lost |= self.hosts.off & set(command[command.index("--lost") + 1].split(","))
+        return done.code == 0 or bool(self._follow(done))
+
+    def _repair_members(self, names: Iterable[str]) -> bool:
+        """One `pulumi up` is enough for all of them."""
+        actions = [action for way in self._repairs(names) for action in way.actions]
+        self.site.say(f"    which is: {'; '.join(map(str, actions))}", "")
+        once = sorted(dict.fromkeys(actions), key=lambda action: action == fixes.UP)
+        return self._do_all(once, ("status",))
+
+    def _on_hosts(self, action: fixes.BringBack | fixes.SwitchOff | fixes.OnHost | fixes.MoveAway) -> None:
+        self.site.disturbed()
+        for name in action.members:
+            match action:
+                case fixes.BringBack() if name in self.hosts.off - self.hosts.lost:
+                    self.hosts.switch_on(name)
+                case fixes.SwitchOff():
+                    self.hosts.switch_off(name, for_good=True)
+                case fixes.OnHost(command=command):
+                    done = self.hosts.run(name, command)
+                    self.site.say(f"    {name}$ {command}: exit {done.returncode}", done.stdout + done.stderr)
+                case fixes.MoveAway(paths=paths):
+                    away = "away=$(mktemp --directory /root/away-XXXX)"
+                    self.hosts.run(name, f"{away}; mv {shlex.join(paths)} $away")
+
+    def _configure(self, action: Action) -> None:
+        site = self.site
+        match action:
+            case fixes.SetKey(key=key, value=value):
+                _set(site.config, key, yaml.safe_load(value) if value in {"true", "false"} else value)
+            case fixes.RaiseKey(key=key):
+                _set(site.config, key, (_get(site.config, key) or 0) + 1)
+            case fixes.RemoveKey(key=key):
+                _set(site.config, key, None)
+            case fixes.RevertKeys(keys=keys):
+                site.config = self._reverted(keys)
+            case fixes.RemoveMembers(members=names):
+                site.config["members"] = {name: one for name, one in site.members.items() if name not in names}
+            case fixes.ReplaceHosts(members=names):
+                for name in names:
+                    self.hosts.replace(name, site.spare)
+                    site.members[name] |= self.hosts.member(name)
+            case fixes.WriteHostKey(member=name):
+                site.members[name] |= self.hosts.member(name)
+            case fixes.ChangeRelease(minor=minor):
+                site.config["release"] = release(next(one for one in VERSIONS if one.startswith(f"{minor}.")))
+            case _:
+                raise NotImplementedError(f"the administrator cannot {action}")
+
+    def _reverted(self, keys: Iterable[str]) -> dict[str, Any]:
+        """The configuration before the last change of these keys. Hosts that were replaced stay replaced."""
+        site = self.site
+        for former in (site.applied, site.settled):
+            config = deepcopy(site.config if keys else former)
+            for key in keys:
+                _set(config, key, deepcopy(_get(former, key)))
+            for name in config["members"].keys() & site.members.keys():
+                config["members"][name] |= {key: site.members[name][key] for key in ("address", "host_key")}
+            if config != site.config:
+                break
+        return config
+
+
+def _problem(done: Outcome) -> str:
+    verdict = done.json.get("verdict", {})
+    return " ".join([*done.command, *(verdict.get(key, "") for key in ("steps", "refusal", "blind"))])
+
+
+def _advice(status: Outcome) -> str:
+    return yaml.safe_dump(status.json["verdict"]) if "verdict" in status.json else status.text
+
+
+def _get(config: Any, key: str) -> Any:
+    for part in key.split("."):
+        config = (config or {}).get(part)
+    return config
+
+
+def _set(config: dict[str, Any], key: str, value: Any) -> None:
+    """None removes the key."""
+    *parents, last = key.split(".")
+    for part in parents:
+        config = config.setdefault(part, {})
+    config[last] = value
+    if value is None:
+        del config[last]

@@ -1,0 +1,63 @@
+"""Reads the advice of `pulumi up`, which has no JSON: the reverse of the texts in operations/state/fixes.py. Pure.
+
+A sentence is a way only if all of it is understood. So a way with a task for a person is left out.
+"""
+
+import re
+from typing import Any
+
+from pydantic import TypeAdapter
+
+from etcd_cluster.operations.state.fixes import Fix
+
+NAMES = r"m\d(?:, m\d)*"
+MEMBERS = rf"(?P<members>{NAMES})"
+PATH = r"/[\w./-]*\w"
+TEXTS = {
+    "again": r"run the command again",
+    "pulumi": r"run 'pulumi (?P<arguments>[^']+)'",
+    "command": r"run <(?P<arguments>[^>]+) --stack (?P<stack>[^ >]+)>",
+    "on_host": rf"run '(?P<command>[^']+)' on {MEMBERS}",
+    "move_away": rf"move (?P<paths>{PATH}(?:(?:,| and) {PATH})*) away on {MEMBERS}",
+    "bring_back": rf"make the hosts? of {MEMBERS} reachable",
+    "switch_off": rf"keep the hosts? of {MEMBERS} switched off until a reinstallation",
+    "repair": rf"repair {MEMBERS}",
+    "set_key": r'set `?(?P<key>[\w.]+)`? to "(?P<value>[^"]*)"',
+    "raise_key": r"raise `(?P<key>[\w.]+)`",
+    "remove_key": r"remove `(?P<key>[\w.]+)`",
+    "revert_keys": r"restore the former (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration",
+    "remove_members": rf"remove {MEMBERS} from the configuration",
+    "replace_hosts": rf"write `address` and `host_key` of another host for (?:each of )?{MEMBERS}",
+    "write_host_key": r"write the new key of its host into members\.(?P<member>m\d)\.host_key",
+    "wait": r"wait until (?P<until>[^,]+)",
+}
+LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
+COMMAND_LINE = re.compile(r"([Rr]un):\n *\S+ -m operations (.+?) *\n\s*(?=(then |run\b|move |repair )?)")
+CONDITION = re.compile(rf"If (?:{NAMES}|[^,])+, ")
+
+
+def ways_in(output: str) -> Fix:
+    """The ways that Pulumi prints at the end of a run, in their order."""
+    text = f"{output.rpartition('Diagnostics:')[2]}\n"
+    text = COMMAND_LINE.sub(lambda found: f"{found[1]} <{found[2]}>{', ' if found[3] else '. '}", text)
+    ways = [actions for sentence in re.split(r"\. |\.?\n", text) if (actions := _actions(sentence.strip()))]
+    return tuple(dict.fromkeys(TypeAdapter(Fix).validate_python([{"actions": actions} for actions in ways])))
+
+
+def _actions(sentence: str) -> list[dict[str, Any]]:
+    condition = CONDITION.match(sentence)
+    rest = sentence[condition.end() :] if condition else sentence[:1].lower() + sentence[1:]
+    actions = []
+    while rest:
+        matches = ((kind, re.match(f"{text}(?:, (?:then )?|$)", rest)) for kind, text in TEXTS.items())
+        kind, found = next(((kind, found) for kind, found in matches if found), ("", None))
+        if found is None:
+            return []
+        values = found.groupdict("").items()
+        actions.append({"action": kind} | {key: _value(key, text) for key, text in values})
+        rest = rest[found.end() :]
+    return actions
+
+
+def _value(key: str, text: str) -> str | list[str]:
+    return re.findall(LISTS[key], text) if key in LISTS else text
