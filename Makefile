@@ -80,6 +80,13 @@ test: lint ## run all tests, as CI does
 	$(MAKE) --no-print-directory test-engine
 	./lab/down
 
+soak: venv ## walk random histories on container machines, and follow the advice (root). SEED=, MINUTES=30
+	$(BIN)/python -m tests.soak $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES))
+	$(if $(SEED)$(MINUTES),,$(MAKE) --no-print-directory soak-scenarios)
+
+soak-scenarios: venv ## run the tests on container machines that are too long for CI (root)
+	$(BIN)/pytest -m soak
+
 bench: venv ## measure the dev stack, existing hosts, rollouts, a restore, and changes of members and VMs during writes
 	$(BIN)/python -m bench
 	$(BIN)/python -m bench.hosts
@@ -93,4 +100,4 @@ lock: venv ## write requirements*.txt from pyproject.toml
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml -o requirements.txt
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' --extra dev pyproject.toml -o requirements-dev.txt
 
-.PHONY: help venv up preview status down clean format lint lint-types lint-shell lint-go test-unit unit engine-builds test-engine test-vm test bench lock
+.PHONY: help venv up preview status down clean format lint lint-types lint-shell lint-go test-unit unit engine-builds test-engine test-vm test soak soak-scenarios bench lock

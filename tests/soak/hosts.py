@@ -11,8 +11,9 @@ from tests.engine.stack import PROJECT
 
 REJECTED = 150  # a heartbeat interval in milliseconds with which etcd does not start on these hosts
 # Without timers, only commands change the store. So a refusal that changes it can be seen.
+# `status` reports drop-ins in /etc as changed files.
 PREPARE = f"""
-cd /etc/systemd/system
+mkdir -p /usr/local/lib/systemd/system && cd /usr/local/lib/systemd/system
 mkdir -p etcd.service.d etcd-backup.service.d etcd-drill.service.d
 printf '[Unit]\\nConditionPathExists=/never\\n' | tee etcd-backup.service.d/soak.conf >etcd-drill.service.d/soak.conf
 cat >etcd.service.d/soak.conf <<END

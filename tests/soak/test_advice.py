@@ -1,0 +1,58 @@
+"""The administrator of the walks understands what is printed, and nothing else."""
+
+from textwrap import indent
+
+import pytest
+
+from etcd_cluster.operations.sentences import advised
+from etcd_cluster.operations.state import fixes
+from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, Way, way
+from tests.soak.administrator import with_options
+from tests.soak.printed import TEXTS, ways_in
+
+BOTH = ("m1", "m2")
+ACTIONS = (
+    AGAIN,
+    fixes.Pulumi(arguments=("up", "--skip-preview")),
+    fixes.Command(arguments=("restore", "--from", "m3", "--lost", "m1,m2"), stack="prod"),
+    fixes.OnHost(members=BOTH, command="systemctl disable --now etcd"),
+    fixes.MoveAway(members=BOTH, paths=("/opt/etcd/identity.json", "/opt/etcd/initial.yml", "/opt/etcd/data/member")),
+    fixes.BringBack(members=BOTH),
+    fixes.SwitchOff(members=("m1",)),
+    fixes.Repair(members=BOTH),
+    fixes.SetKey(key="restored_cluster", value="cdf818194e3a8c32"),
+    fixes.rebuild("m1"),
+    fixes.RemoveKey(key="pause_after"),
+    fixes.RevertKeys(),
+    fixes.RevertKeys(keys=("release", "ports.peer")),
+    fixes.RemoveMembers(members=BOTH),
+    fixes.ReplaceHosts(members=BOTH),
+    fixes.WriteHostKey(member="m1"),
+    fixes.Wait(until="that run ends"),
+)
+
+
+def read(*ways: Way) -> list[tuple[Action, ...]]:
+    output = f"Diagnostics:\n{indent(advised('refused: m1 is down', ways), '    ')}\n\n    error: update failed\n"
+    return [found.actions for found in ways_in(output)]
+
+
+@pytest.mark.parametrize("action", ACTIONS, ids=lambda action: action.action)
+def test_an_action_is_read_from_its_text_at_each_place_of_a_way(action: Action) -> None:
+    ways = [way(action), way(action, UP, note="It is safe."), way(UP, action, UP, when="you have reinstalled m1, m2")]
+    assert read(*ways) == [one.actions for one in ways]
+
+
+def test_every_text_has_an_example() -> None:
+    assert {action.action for action in ACTIONS} == TEXTS.keys()
+
+
+def test_no_part_of_a_way_with_a_task_for_a_person_is_followed() -> None:
+    task = fixes.ByHand(task="think", words="think about it")
+    assert read(way(task, UP), way(task, AGAIN, UP, when="you can"), way(UP, task)) == []
+
+
+def test_an_option_is_removed_with_its_value() -> None:
+    command = ("restore", "--again", "--lost", "m1", "--from", "m2")
+    again = Again(remove=("--lost", "--again"), add=("--lost", "m3"))
+    assert with_options(command, again) == ("restore", "--from", "m2", "--lost", "m3")
