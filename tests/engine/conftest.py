@@ -109,8 +109,11 @@ def made(name: str, count: int = MEMBERS, *, newer: int = 0) -> Iterator[Machine
         lab("image", NEWER)
         lab("machines", "up", str(count), "--set", name, "--debian", NEWER)
     folder = PROJECT / ".lab" / "machines" / name
-    yield Machines(name, tuple(json.loads((folder / "machines.json").read_text())), (folder / "id_ed25519").read_text())
-    lab("machines", "down", "--set", name)
+    machines = tuple(json.loads((folder / "machines.json").read_text()))
+    try:
+        yield Machines(name, machines, (folder / "id_ed25519").read_text())
+    finally:
+        lab("machines", "down", "--set", name)
 
 
 @pytest.fixture(scope="module")
