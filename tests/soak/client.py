@@ -16,12 +16,13 @@ ETCDCTL = (
     f"{PROJECT}/.cache/release/{VERSION}/etcdctl --cacert ca.crt --cert client.crt --key client.key "
     "--dial-timeout 4s --command-timeout 4s --endpoints {endpoints}"
 )
-# It ends when its standard input closes, also if the walk is killed.
+# A line on its standard input asks for a write at once. It ends when this input closes, also if the walk is killed.
 WRITE = """
 for ((number = 0; ; number++)); do
   began=$EPOCHREALTIME
-  answer=$({etcdctl} --write-out json put soak/$number x 2>/dev/null) && echo "$number $began $answer"
-  read -rt 1 || (($? > 128)) || exit
+  pause=1
+  answer=$({etcdctl} --write-out json put soak/$number x 2>/dev/null) && echo "$number $began $answer" && pause=5
+  read -rt $pause || (($? > 128)) || exit
 done
 """
 LOSS = re.compile(r"What is lost: all changes after revision (\d+)\.")
@@ -46,7 +47,7 @@ def unannounced(writes: Iterable[Write], found: Collection[str], cluster: int, p
 
 
 class Client:
-    """Writes a key every second, with its own copy of the files of `admin`."""
+    """Writes a key every five seconds, with its own copy of the files of `admin`."""
 
     def __init__(self, folder: Path, addresses: Iterable[str]) -> None:
         self._folder, self._log = folder, folder / "acknowledged"
@@ -55,7 +56,7 @@ class Client:
         folder.mkdir()
         with self._log.open("w") as log:
             argv = [PROJECT / "lab/run", "bash", "-c", WRITE.format(etcdctl=self._etcdctl)]
-            self._process = subprocess.Popen(argv, cwd=folder, stdin=subprocess.PIPE, stdout=log)
+            self._process = subprocess.Popen(argv, cwd=folder, stdin=subprocess.PIPE, stdout=log, bufsize=0)
 
     def take_files(self, source: Path) -> None:
         """Copies the certificates and the key."""
@@ -74,6 +75,8 @@ class Client:
     def is_served(self, seconds: float) -> bool:
         """Whether a write that begins from now on is acknowledged in this time."""
         now = time.time()
+        assert self._process.stdin is not None
+        self._process.stdin.write(b"\n")
         while time.time() < now + seconds:
             if any(write.began > now for write in self.writes()[-1:]):
                 return True

@@ -19,7 +19,6 @@ printf '[Unit]\\nConditionPathExists=/never\\n' | tee etcd-backup.service.d/soak
 cat >etcd.service.d/soak.conf <<END
 [Service]
 ExecStartPre=+/bin/sh -c "! grep -qx heartbeat-interval:.{REJECTED} /opt/etcd/current/cfg/etcd.yml"
-RestartSec=4s
 END
 """
 WATCHED = ("opt/etcd", "etc/systemd/system", "etc/hosts")
