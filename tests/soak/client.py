@@ -59,9 +59,9 @@ class Client:
             self._process = subprocess.Popen(argv, cwd=folder, stdin=subprocess.PIPE, stdout=log, bufsize=0)
 
     def take_files(self, source: Path) -> None:
-        """Copies the certificates and the key."""
-        if source.exists():
-            shutil.copytree(source, self._folder, dirs_exist_ok=True)
+        """Copies the certificates and the key. A write never reads half a file."""
+        for file in source.glob("*"):
+            Path(shutil.copy(file, self._folder / "new")).replace(self._folder / file.name)
 
     def writes(self) -> list[Write]:
         """All acknowledged writes."""
