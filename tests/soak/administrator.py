@@ -17,7 +17,7 @@ from tests.soak.findings import FindingError
 from tests.soak.printed import ways_in
 from tests.soak.site import UP, Outcome, Site
 
-SAME_ADVICE = 3  # times for the same problem: more is a circle
+SAME_ADVICE = 2  # times for the same problem: more is a circle
 WAYS = 15  # in one repair
 WAIT = 10  # seconds
 FIX = TypeAdapter(Fix)
