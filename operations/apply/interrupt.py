@@ -9,8 +9,9 @@ from etcd_cluster.operations.detach import SIGNALS
 from etcd_cluster.operations.errors import NotHealthyError, StoppedError
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.fixes import AGAIN, way
 
-CONTINUE = "Run the command again to continue from there."
+CONTINUE = way(AGAIN, note="It continues from there.")
 
 
 class Interrupts:
@@ -23,11 +24,11 @@ class Interrupts:
     def between_steps(self) -> None:
         """Raises StoppedError after an interrupt, and NotHealthyError if the run took longer than limits.whole."""
         if self.requested:
-            raise StoppedError(f"the run was interrupted and stopped between two steps. {CONTINUE}")
+            raise StoppedError("the run was interrupted and stopped between two steps.", CONTINUE)
         if self._hosts.clock() - self._began > self._seconds:
             raise NotHealthyError(
-                f"the run took longer than limits.whole, {self._seconds:.0f} s, and stopped between two steps. "
-                f"{CONTINUE}"
+                f"the run took longer than limits.whole, {self._seconds:.0f} s, and stopped between two steps.",
+                CONTINUE,
             )
 
     @contextmanager
@@ -56,8 +57,8 @@ class Interrupts:
             yield
         except asyncio.CancelledError:
             if self._idle:
-                raise StoppedError(f"the run was interrupted while it waited. {CONTINUE}") from None
-            raise StoppedError(f"the run was interrupted in the middle of a step. {CONTINUE}") from None
+                raise StoppedError("the run was interrupted while it waited.", CONTINUE) from None
+            raise StoppedError("the run was interrupted in the middle of a step.", CONTINUE) from None
         finally:
             for number, handler in former.items():
                 loop.remove_signal_handler(number)  # then SIGTERM would end the process without any cleanup

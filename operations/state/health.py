@@ -86,7 +86,8 @@ def absent(seen: Observation, desired: Desired, target: DesiredMember) -> Health
         return HealthIssue(member=target.name, words="the host was not checked")
     words = f"{'no access to the host' if unreachable.refused else 'the host is unreachable'}: {unreachable.reason}"
     final = unreachable.refused and not target.data_volume
-    return HealthIssue(member=target.name, words=words, fix=reach(seen, desired, [target.name]), final=final)
+    fix = reach(seen, desired, [target.name], again=False)
+    return HealthIssue(member=target.name, words=words, fix=fix, final=final)
 
 
 def not_recorded(host: Host, target: DesiredMember) -> bool:

@@ -20,13 +20,16 @@ from etcd_cluster.operations.state.observed import Observation
 OTHER_HOST_KEY = "the host has another SSH host key than expected"  # the beginning of the reason
 
 
-def reach(seen: Observation, desired: Desired, names: Collection[str] = ()) -> Fix:
+def reach(seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True) -> Fix:
     """The fix for these unreachable hosts, or for all of them. Only a cluster with quorum can replace a host."""
     away = sorted(names or seen.why_unreachable)
-    return (bring_back(seen, desired, away), *(_replace(desired, away) if seen.entries is not None else ()))
+    return (
+        bring_back(seen, desired, away, again=again),
+        *(_replace(desired, away) if seen.entries is not None else ()),
+    )
 
 
-def bring_back(seen: Observation, desired: Desired, names: Collection[str] = ()) -> Way:
+def bring_back(seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True) -> Way:
     """The way that keeps the hosts. Commands use the recorded keys, so a new key needs `pulumi up`."""
     away = sorted(names or seen.why_unreachable)
     existing = _existing(desired, away)
@@ -34,8 +37,9 @@ def bring_back(seen: Observation, desired: Desired, names: Collection[str] = ())
     silent = tuple(name for name in away if name not in reinstalled)
     actions: list[Action] = [BringBack(members=silent)] if silent else []
     actions += [WriteHostKey(member=name) for name in reinstalled]
-    when = f"you have reinstalled {', '.join(reinstalled)}" if reinstalled else ""
-    return way(*actions, UP if reinstalled else AGAIN, when=when)
+    if reinstalled:
+        return way(*actions, UP, when=f"you have reinstalled {', '.join(reinstalled)}")
+    return way(*actions, *([AGAIN] if again else []))
 
 
 def _replace(desired: Desired, away: Collection[str]) -> Fix:

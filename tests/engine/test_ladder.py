@@ -84,7 +84,7 @@ def assert_complete(machines: Machines, version: str) -> None:
 
 def test_an_upgrade_cannot_skip_a_minor_version(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, LAST)
-    assert "Change to a release of 3.6 first" in refusal(cluster)
+    assert "Change to the latest release of 3.6, then" in refusal(cluster)
     assert versions(machines) == [FIRST] * 3
 
 

@@ -101,7 +101,7 @@ def test_a_patch_needs_no_snapshot() -> None:
 
 def test_a_skipped_minor_and_v2_data_are_refused_before_any_change() -> None:
     place = at("3.5.35")
-    with pytest.raises(RefusalError, match=r"Change to a release of 3.6 first"):
+    with pytest.raises(RefusalError, match=r"Change to the latest release of 3.6, then"):
         go(place, "3.7.3")
     place.old_data = {"m3"}
     with pytest.raises(RefusalError, match=r"m3: etcd 3.6 cannot read the data of this member: detected custom"):

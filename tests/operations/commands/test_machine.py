@@ -68,9 +68,7 @@ def test_an_unreachable_vm_is_not_deleted_if_the_cluster_is_unreachable_too() ->
     for machine in place.machines.values():
         machine.reachable = False
     bootstrapped = place.wanted.model_copy(update={"known_cluster": "c1"})
-    with pytest.raises(
-        RefusalError, match=r"m1 cannot be stopped: .* These hosts are unreachable: m1: switched off; m2"
-    ):
+    with pytest.raises(RefusalError, match=r"m1 cannot be stopped: .*\nm2: the host is unreachable: switched off"):
         stop(place, "m1", bootstrapped)
     stop(place, "m1", bootstrapped.model_copy(update={"vm_deleted": True}))
     with pytest.raises(OperationError, match="no passphrase"):

@@ -34,11 +34,11 @@ def test_other_changes_are_refused_while_the_database_is_full(quota: int) -> Non
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     refused = plan(full, desired(3, revision("other")).model_copy(update={"preflight": Preflight(quota=quota)}))
     assert isinstance(refused, Refusal)
-    assert "Raise settings.quota" in refused.words
+    assert "Raise `settings.quota`" in refused.words
 
 
 def test_a_corrupt_alarm_is_refused_with_any_quota() -> None:
     corrupt = alarmed(confirmed()[0], "memberID:2 alarm:CORRUPT ")
     refused = plan(corrupt, desired(3).model_copy(update={"preflight": Preflight(quota=4 * GIB)}))
     assert isinstance(refused, Refusal)
-    assert "'etcdctl alarm disarm', then raise `rebuild`" in refused.words
+    assert "'etcdctl alarm disarm', raise `rebuild`" in refused.words

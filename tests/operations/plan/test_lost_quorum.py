@@ -2,12 +2,19 @@
 
 from etcd_cluster.operations.plan.lost_quorum import advice
 from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import confirmed
 from tests.operations.plan.test_leave import BARE, DOWN
 from tests.operations.plan.test_planner import changed, words
 
 MUTE = {"entries": None}
+
+
+def printed(seen: Observation, desired: Desired) -> str:
+    [restore] = advice(seen, desired)
+    assert restore.loses_data
+    return str(restore)
 
 
 def alone(applied: int = 9) -> Observation:
@@ -22,9 +29,9 @@ def alone(applied: int = 9) -> Observation:
 
 def test_the_command_names_the_member_that_is_left_and_the_lost_ones() -> None:
     _, desired = confirmed()
-    text = advice(alone(), desired)
-    assert text.endswith("\n  .venv/bin/python -m operations restore --from m1 --lost m2,m3 --stack s")
-    assert text.startswith("First try to bring a majority of the members (2 of 3) back: this loses nothing.")
+    text = printed(alone(), desired)
+    assert "\n  .venv/bin/python -m operations restore --from m1 --lost m2,m3 --stack s\n" in text
+    assert text.startswith("If it is impossible to bring a majority of the members (2 of 3) back, run:")
     assert "Do not restart etcd on m1 before that." in text
     assert words(alone(), desired).endswith(text)
 
@@ -33,7 +40,9 @@ def test_a_preview_that_cannot_plan_names_the_command_too() -> None:
     _, desired = confirmed()
     found = preview(alone(), desired)
     assert found.blind == "m2: no route to host; m3: no route to host"
-    assert found.advice == advice(alone(), desired)
+    assert (
+        found.advice == f"Make the hosts of m2, m3 reachable, then run the command again.\n{printed(alone(), desired)}"
+    )
 
 
 def test_the_data_come_from_the_member_that_has_applied_the_most() -> None:
@@ -42,7 +51,7 @@ def test_the_data_come_from_the_member_that_has_applied_the_most() -> None:
         status = seen[name].status
         assert status
         seen = changed(seen, name, **MUTE, status=status.model_copy(update={"applied": applied}))
-    assert "restore --from m2 --stack s" in advice(seen, desired)
+    assert "restore --from m2 --stack s" in printed(seen, desired)
 
 
 def test_without_any_data_the_command_asks_for_a_snapshot() -> None:
@@ -50,7 +59,7 @@ def test_without_any_data_the_command_asks_for_a_snapshot() -> None:
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, **BARE)
     known = desired.model_copy(update={"known_cluster": "c1"})
-    assert "restore --from FILE --stack s" in advice(seen, known)
+    assert "restore --from FILE --stack s" in printed(seen, known)
     assert not advice(seen, desired), "there never was a cluster"
 
 

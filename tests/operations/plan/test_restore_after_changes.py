@@ -97,4 +97,4 @@ def test_a_reinstalled_host_gets_the_configured_revision_and_then_the_corrected_
 def test_a_restore_is_not_given_up_if_former_data_were_deleted() -> None:
     stuck = as_far_as_possible(changed("refused").put(3, **Host()._asdict()))
     stuck = stuck.put(1, restore=stuck.hosts[0].restore._replace(aside=None))
-    assert "cannot be given up: the former data of m1 do not exist any more. Finish it" in aborting(stuck).words
+    assert "cannot be given up: the former data of m1 do not exist any more. Run:" in aborting(stuck).words

@@ -36,8 +36,9 @@ def consent(wanted: Desired, cluster_id: str = "c2") -> Desired:
 
 def test_a_restored_cluster_is_refused_with_the_line_that_accepts_it() -> None:
     seen, wanted = restored("m1", "m2", "m3")
-    assert words(seen, wanted).endswith('\n  etcd-cluster:restored_cluster: "c2"')
-    assert words(seen, consent(wanted, "c9")).endswith('\n  etcd-cluster:restored_cluster: "c2"')
+    accept = "set restored_cluster to \"c2\", then run 'pulumi up'."
+    assert words(seen, wanted).endswith(accept)
+    assert words(seen, consent(wanted, "c9")).endswith(accept)
     assert "c1" in words(seen, wanted.model_copy(update={"known_cluster": ""})), "the records on the hosts are enough"
 
 

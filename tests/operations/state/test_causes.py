@@ -4,6 +4,7 @@ import pytest
 
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.causes import damage
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
@@ -22,19 +23,20 @@ def crashed(journal: str, unit: Unit = CRASHES, *, quorum: bool = True) -> Obser
 
 
 def reason(seen: Observation) -> str:
-    return damage(seen["m3"], seen)
+    found = damage(seen["m3"], seen)
+    return advised(found.words, found.fix) if found else ""
 
 
 def test_a_damaged_log_leads_to_the_rebuild_of_the_member() -> None:
     words = reason(crashed(MISMATCH))
     assert "the data of m3 are damaged (walpb: crc mismatch" in words
-    assert "raise `rebuild` of m3" in words
+    assert "Raise `members.m3.rebuild`" in words
 
 
 def test_without_quorum_no_member_can_be_rebuilt() -> None:
-    words = reason(crashed(MISMATCH, quorum=False))
+    words = str(plan(crashed(MISMATCH, quorum=False), confirmed()[1]))
     assert "rebuild" not in words
-    assert "docs/recovery.md" in words
+    assert "restore --from m1" in words
 
 
 @pytest.mark.parametrize(
@@ -72,7 +74,7 @@ def test_the_journal_of_former_data_does_not_count() -> None:
 def test_the_health_check_does_not_wait_for_a_member_with_damaged_data() -> None:
     [issue] = health_issues(crashed(MISMATCH), confirmed()[1])
     assert issue.final
-    assert "raise `rebuild` of m3" in issue.headline
+    assert "Raise `members.m3.rebuild`" in str(issue)
 
 
 def named(seen: Observation) -> str:
@@ -95,7 +97,9 @@ def named(seen: Observation) -> str:
 )
 def test_a_fault_of_the_host_is_named_and_the_plan_tries_a_start(journal: str, words: str) -> None:
     seen = crashed(journal)
-    assert words in named(seen)
+    [issue] = health_issues(seen, confirmed()[1])
+    assert words in advised(issue.words, issue.fix)
+    assert preview(seen, confirmed()[1]).advice == f"m3: {issue.fix[0]}"
     assert [str(step) for step in plan(seen, confirmed()[1])] == ["restart m3 (unhealthy)"]
 
 
@@ -112,7 +116,7 @@ def test_a_member_that_starts_again_is_not_blamed_for_its_former_failure() -> No
 
 def test_damaged_data_are_refused_but_not_the_rebuild_that_the_refusal_advises() -> None:
     seen, wanted = crashed(MISMATCH), confirmed()[1]
-    assert "raise `rebuild` of m3" in preview(seen, wanted).refusal
+    assert "Raise `members.m3.rebuild`" in preview(seen, wanted).refusal
     assert preview(seen, wanted, joining=["m3"]).steps.startswith("m3 leaves, and joins again without data")
 
 
