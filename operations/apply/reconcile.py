@@ -14,6 +14,7 @@ from etcd_cluster.operations.errors import (
     UnreachableError,
 )
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.grown import reminders
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
 from etcd_cluster.operations.plan.summary import described, in_words, waiting, warnings
@@ -34,8 +35,9 @@ Planner = Callable[[Observation, Desired], Plan | Refusal]
 
 async def converge(desired: Desired, hosts: Hosts, warn: Callable[[str], None] = say) -> str:
     """The IDs of the changed cluster as JSON; an OperationError has the reason if the cluster cannot be changed."""
-    seen = await follow(plan, desired, hosts)
-    for warning in warnings(seen, desired):
+    done: list[Step] = []
+    seen = await follow(plan, desired, hosts, done)
+    for warning in (*warnings(seen, desired), *reminders(done, seen, desired)):
         warn(warning)
     paused = tuple(name for step in plan(seen, desired) if isinstance(step, Pause) for name in step.members)
     size = len(desired.members)

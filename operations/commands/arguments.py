@@ -90,6 +90,7 @@ class Arguments:
     again: bool = False
     abort: bool = False
     disable_auth: bool = False
+    no_checksum: bool = False
     as_configured: bool = False  # the members of a restore get the desired revision, not their last good one
     watch: bool = False
     html: str = ""  # a file that gets the status as a page
@@ -110,9 +111,11 @@ def read(argv: list[str] | None = None) -> Arguments:
     if given.stack is None and sys.stdin.isatty():
         parser.error("name the stack: --stack NAME")
     if getattr(given, "abort", False) and (
-        given.source != "latest" or given.again or given.disable_auth or given.as_configured
+        given.source != "latest" or given.again or given.disable_auth or given.as_configured or given.no_checksum
     ):
-        parser.error("--abort restores nothing: remove --from, --again, --disable-auth and --as-configured")
+        parser.error(
+            "--abort restores nothing: remove --from, --again, --disable-auth, --as-configured and --no-checksum"
+        )
     return Arguments(
         command=given.command,
         member=getattr(given, "member", None),
@@ -122,6 +125,7 @@ def read(argv: list[str] | None = None) -> Arguments:
         again=getattr(given, "again", False),
         abort=getattr(given, "abort", False),
         disable_auth=getattr(given, "disable_auth", False),
+        no_checksum=getattr(given, "no_checksum", False),
         as_configured=getattr(given, "as_configured", False),
         machine=getattr(given, "machine", ""),
         other=getattr(given, "other", ""),
@@ -195,7 +199,8 @@ def _add_maintenance(added: dict[str, argparse.ArgumentParser]) -> None:
 
 def _add_restore(command: argparse.ArgumentParser) -> None:
     source = (
-        "'latest', the ID of a backup, a snapshot file on this machine, or a member that has data (default: latest)"
+        "'latest', the ID of a backup, a snapshot file on this machine (also packed), or a member that has data "
+        "(default: latest)"
     )
     command.add_argument("--from", dest="source", default="latest", metavar="SOURCE", help=source)
     lost = "members whose hosts are lost for good, such as m2,m3; all other hosts have to answer"
@@ -205,6 +210,8 @@ def _add_restore(command: argparse.ArgumentParser) -> None:
     command.add_argument("--again", action="store_true", help=again)
     disable = "turn etcd's authentication off in the restored data; its users and roles stay"
     command.add_argument("--disable-auth", action="store_true", help=disable)
+    copied = "accept a copy of member/snap/db, which has no checksum, if its pages are in order"
+    command.add_argument("--no-checksum", action="store_true", help=copied)
     configured = "start all members as the last `pulumi up` asked for, and not with their last good revisions"
     command.add_argument("--as-configured", action="store_true", help=configured)
     abort = "give up a restore that is not finished, and get the former data back"

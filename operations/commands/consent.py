@@ -5,8 +5,13 @@ import sys
 from collections.abc import Iterable, Sequence
 
 from etcd_cluster.operations.errors import RefusalError, StoppedError
+from etcd_cluster.operations.state.fixes import Again, way
 
-NO_TERMINAL = "restore asks before it changes anything, but nobody can answer here. Add --yes to agree beforehand"
+
+def no_terminal() -> RefusalError:
+    """The refusal if nobody can answer."""
+    agreed = way(Again(add=("--yes",)), when="you agree beforehand", loses_data=True)
+    return RefusalError("restore asks before it changes anything, but nobody can answer here.", agreed)
 
 
 def nobody_answers() -> bool:
@@ -26,6 +31,6 @@ def agree(questions: Iterable[tuple[str, Sequence[str]]]) -> None:
             raise StoppedError("interrupted before anything was changed") from None
         if not typed:
             sys.stderr.write("\n")
-            raise RefusalError(NO_TERMINAL)
+            raise no_terminal()
         if set(typed.replace(",", " ").split()) != set(expected):
             raise StoppedError(f"'{typed.strip()}' is not {', '.join(expected)}, so nothing was changed")

@@ -3,11 +3,13 @@
 import asyncio
 
 from etcd_cluster.operations.apply.reconcile import follow
+from etcd_cluster.operations.commands.diagnostics import warn
 from etcd_cluster.operations.plan import membership_refusals
 from etcd_cluster.operations.plan.firewall import preceded
+from etcd_cluster.operations.plan.grown import reminders
 from etcd_cluster.operations.plan.leave import leaving, nothing_to_leave
 from etcd_cluster.operations.plan.membership import entrances
-from etcd_cluster.operations.plan.steps import Plan, Refusal
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
@@ -23,7 +25,8 @@ async def join(name: str, desired: Desired, hosts: Hosts) -> None:
         planned = entrances(seen, desired, name)
         return preceded(planned, seen, desired) if planned else planned
 
-    seen = await follow(steps, desired, hosts)
+    done: list[Step] = []
+    seen = await follow(steps, desired, hosts, done)
     unknown = seen.unreachable and not any(host.identity for host in seen.hosts)
     cluster_id = await asyncio.to_thread(export.known_cluster, desired.stack) if unknown else ""
     if cluster_id:
@@ -31,6 +34,8 @@ async def join(name: str, desired: Desired, hosts: Hosts) -> None:
         raise membership_refusals.joining_in_the_dark(name, seen.unreachable_text, back, desired.stack).error()
     if seen.entries is not None:
         say(f"{name} is a member of the cluster")
+    for reminder in reminders(done, seen, desired):
+        warn(reminder)
 
 
 async def leave(name: str, desired: Desired, hosts: Hosts) -> None:

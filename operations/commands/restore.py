@@ -19,18 +19,20 @@ from etcd_cluster.operations.commands import sources
 from etcd_cluster.operations.commands.arguments import Answer, Arguments
 from etcd_cluster.operations.commands.backups import is_corrupt
 from etcd_cluster.operations.commands.clients import connected
-from etcd_cluster.operations.commands.consent import NO_TERMINAL, agree, nobody_answers
+from etcd_cluster.operations.commands.consent import agree, no_terminal, nobody_answers
 from etcd_cluster.operations.commands.restore_abort import abort
+from etcd_cluster.operations.commands.restore_errors import with_fix
 from etcd_cluster.operations.commands.restore_texts import (
     Proposal,
     Restored,
-    describe_failed_trial,
     disagreeing_backup,
+    failed_trial,
     finished,
     revision_advice,
 )
+from etcd_cluster.operations.commands.snapshot_file import another_source
 from etcd_cluster.operations.commands.transfer import RESTORED
-from etcd_cluster.operations.errors import InvalidInputError, NotHealthyError, OperationError, RefusalError, ScriptError
+from etcd_cluster.operations.errors import InvalidInputError, NotHealthyError, OperationError, ScriptError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.last_good import read_last_good
 from etcd_cluster.operations.observe.snapshot import Contents, read_on_host
@@ -41,6 +43,7 @@ from etcd_cluster.operations.plan.restore import (
     is_restored,
     participants,
     preparing,
+    reinstalled,
     restoring,
     skipped_revisions,
     ways_out,
@@ -58,6 +61,7 @@ from etcd_cluster.operations.stack.lock import signature
 from etcd_cluster.operations.state.accounts import describe_limits
 from etcd_cluster.operations.state.backups import Backup
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 from etcd_cluster.operations.state.names import spelled
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import Origin
@@ -106,20 +110,22 @@ async def _look(asked: Arguments, desired: Desired, hosts: Hosts) -> tuple[Desir
     if unknown := set(asked.lost) - names:
         raise InvalidInputError(
             f"--lost: {desired.cluster} has no member {', '.join(sorted(unknown))}. Its members are "
-            f"{', '.join(sorted(names))}"
+            f"{', '.join(sorted(names))}",
+            way(ByHand(task="correct_option", words="correct --lost"), AGAIN),
         )
     if asked.abort:
         return desired, await abort(asked, desired, seen, hosts)
     members = participants(seen, desired, asked.lost)
     if isinstance(members, Refusal):
-        raise RefusalError(str(members))
+        raise members.error()
+    asked = replace(asked, lost=tuple(name for name in asked.lost if name not in reinstalled(seen)))
     if begun := begun_restore(seen):
         say(f"a restore of {desired.cluster} from {begun.source} is not finished. Continuing it")
         restored = await _choose_revisions(asked, members, seen, begun.minor, hosts)
-        return members, await _restore(asked, members, restored, None, hosts)
+        return members, await _restore(asked, members, restored, None, hosts, reinstalled(seen))
     if not asked.yes and nobody_answers():
-        raise RefusalError(NO_TERMINAL)
-    prepared = await _prepare(asked, members, seen.model_copy(update={"unreachable": ()}), hosts)
+        raise no_terminal()
+    prepared = await _prepare(asked, members, seen, hosts)
     if isinstance(prepared, Answer):
         return members, prepared
     sys.stderr.write(f"{prepared.proposal}\n")
@@ -129,11 +135,14 @@ async def _look(asked: Arguments, desired: Desired, hosts: Hosts) -> tuple[Desir
 async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts: Hosts) -> Prepared | Answer:
     """Restores the snapshot beside the data of the members; an Answer if the cluster was restored from it before."""
     if refused := refuse_foreign(seen, desired):
-        raise RefusalError(str(refused))
+        raise refused.error()
     clients = await connected(desired, hosts)
     await hosts.lock(target.name for target in desired.members)
-    source = await sources.choose(asked.source, desired, seen, hosts)
+    source = await sources.choose(asked.source, desired, seen, hosts, no_checksum=asked.no_checksum)
+    bare = reinstalled(seen)
+    seen = Observation(hosts=tuple(host for host in seen.hosts if host.name not in bare))
     if is_restored(seen, source.sha256) and not asked.again:
+        source.close()
         return await _restored_already(asked, desired, seen, hosts)
     try:
         await sources.deliver(source, [target.name for target in desired.members], hosts)
@@ -141,12 +150,16 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
         restored = await _choose_revisions(asked, desired, seen, contents.minor, hosts)
         accounts = None if asked.disable_auth else contents.accounts
         if refused := refuse_later_data(contents.minor, restored) or refuse_authentication(accounts, desired):
-            raise RefusalError(str(refused))
+            raise refused.error()
         snapshot = _snapshot(asked, desired, seen, source, contents)
         ready = await follow(lambda seen, desired: preparing(seen, desired, snapshot), restored, hosts)
-    except BaseException:  # also an interrupt
+    except BaseException as error:  # also an interrupt
         await _abandon(desired, hosts)
+        if isinstance(error, ScriptError):
+            raise with_fix(error, (another_source(),)) from None
         raise
+    finally:
+        source.close()
     [revision] = {host.restore.revision for host in ready.hosts if host.restore}
     disagreeing = disagreeing_backup(source.store, source.backup)
     proposal = Proposal(
@@ -156,6 +169,7 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
         known={host.name: host.status.revision for host in ready.hosts if host.status},
         members=tuple(target.name for target in desired.members),
         lost=tuple(asked.lost),
+        reinstalled=bare,
         clients=clients,
         rescued=source.rescued,
         from_file=source.file is not None and not source.member,
@@ -180,8 +194,8 @@ async def _restored_already(asked: Arguments, desired: Desired, seen: Observatio
     try:
         await _try_as_client(desired, hosts)  # the run that restored it may have been killed before this
     except OperationError as error:
-        raise OperationError(f"{error}\n{words}") from None
-    return _answer(asked, finished(seen, desired, ()), words)
+        raise OperationError(f"{words}.\n{error.problem}", *error.fix) from None
+    return _answer(asked, finished(seen, desired), words)
 
 
 async def _choose_revisions(
@@ -230,7 +244,7 @@ def _snapshot(
     time = f"{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
     return Snapshot(
         token="-".join(filter(None, [desired.token_prefix, "restored", time, secrets.token_hex(4)])),
-        origin=Origin(former=tuple(sorted(former)), sha256=source.sha256),
+        origin=Origin(former=tuple(sorted(former)), sha256=source.sha256, lost=asked.lost),
         source=source.words,
         bump=skipped_revisions(known, source.revision, len(former)),
         minor=contents.minor,
@@ -247,13 +261,18 @@ async def _abandon(desired: Desired, hosts: Hosts) -> None:
 
 
 async def _restore(
-    asked: Arguments, desired: Desired, restored: Desired, prepared: Prepared | None, hosts: Hosts
+    asked: Arguments,
+    desired: Desired,
+    restored: Desired,
+    prepared: Prepared | None,
+    hosts: Hosts,
+    bare: tuple[str, ...] = (),
 ) -> Answer:
     """Does the restore, or the rest of it. `restored` is `desired` with the revisions that the members start with."""
 
     def planner(seen: Observation, desired: Desired) -> Plan | Refusal:
         if prepared and _is_outdated(prepared, seen):
-            return refusal("another run changed the cluster in the meantime. Run the command again")
+            return refusal("another run changed the cluster in the meantime.", way(AGAIN))
         return restoring(seen, desired, prepared.snapshot if prepared else None)
 
     kept = not_as_configured(restored, desired)
@@ -264,11 +283,12 @@ async def _restore(
         if begun_restore(seen) is None:
             raise
         unhealthy = error.unhealthy if isinstance(error, NotHealthyError) else frozenset()
-        advice = revision_advice(kept, unhealthy & {*_untried(seen, restored)}) if unhealthy else []
-        ending = f"The restore is not finished. {ways_out(seen, desired)}"
-        raise OperationError("\n".join([str(error), *advice, ending])) from None
+        revisions = revision_advice(desired.stack, kept, unhealthy & {*_untried(seen, restored)}) if unhealthy else ()
+        fix = (*error.fix, *revisions, *ways_out(seen, desired))
+        problem = f"{error.problem.rstrip()}\nThe restore is not finished."
+        raise OperationError(problem, *fix, issues=error.issues) from None
     await _try_as_client(desired, hosts)
-    result = finished(seen, desired, prepared.proposal.lost if prepared else (), kept)
+    result = finished(seen, desired, kept, prepared.proposal.reinstalled if prepared else bare)
     return _answer(asked, result, str(result))
 
 
@@ -281,7 +301,7 @@ async def _try_as_client(desired: Desired, hosts: Hosts) -> None:
     try:
         await side_by_side(hosts, [target.name for target in desired.members], trial)
     except ScriptError as error:
-        raise OperationError(describe_failed_trial(error.name, error.stderr, desired)) from None
+        raise failed_trial(error.name, error.stderr, desired) from None
 
 
 def _answer(asked: Arguments, result: Restored, words: str) -> Answer:

@@ -5,7 +5,7 @@ from contextlib import suppress
 
 from etcd_cluster.operations.apply.reconcile import follow
 from etcd_cluster.operations.commands.arguments import Answer, Arguments
-from etcd_cluster.operations.errors import NotHealthyError, RefusalError
+from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
@@ -26,7 +26,7 @@ async def abort(asked: Arguments, desired: Desired, seen: Observation, hosts: Ho
     """Gives the restore up, and returns the state of the former cluster."""
     members = refuse_foreign(seen, desired) or abort_participants(seen, desired, asked.lost)
     if isinstance(members, Refusal):
-        raise RefusalError(str(members))
+        raise members.error()
     seen = await follow(aborting, members, hosts)
     started = {host.name for host in seen.hosts if host.data and host.unit.started}
     if 2 * len(started) > len(desired.members):

@@ -3,13 +3,15 @@
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.plan.refusals import listed
 from etcd_cluster.operations.plan.restore import LEAST_BUMP
 from etcd_cluster.operations.plan.restore_steps import Snapshot
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.accounts import describe_denial, tools_user
 from etcd_cluster.operations.state.backups import SHORT, Backup
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, ByHand, Command, Fix, Pulumi, RemoveMembers, ReplaceHosts, way
 from etcd_cluster.operations.state.observed import Observation
 
 FORMER = "/opt/etcd/data/before-"
@@ -27,7 +29,8 @@ class Proposal:
     members: tuple[str, ...]
     lost: tuple[str, ...]  # members whose hosts are lost for good
     clients: tuple[str, ...]  # the addresses of connected clients
-    rescued: bool = False  # the snapshot is from a member that does not answer
+    reinstalled: tuple[str, ...] = ()  # members that are left out, because their hosts are bare
+    rescued: bool = False  # the snapshot is from a member that does not answer, or from a copy of its database
     from_file: bool = False  # so it is not known of which cluster the snapshot is
     other_cluster: bool = False  # the backup is of a cluster that this one does not come from
     newer: Backup | None = None  # a backup with a higher revision, which was not made before the snapshot
@@ -50,12 +53,14 @@ class Proposal:
             if self.lost
             else ""
         )
+        bare = f"\nLeft out: {', '.join(self.reinstalled)}, without etcd and data. " if self.reinstalled else ""
+        later = f"{bare}After the restore, 'pulumi up' installs etcd there, and the cluster grows." if bare else ""
         data = "".join(f"\n{line}" for line in self._data)
         return (
             f"\nRestore of {self.cluster} from {self.snapshot.source}.\n"
             f"What is lost: {self._loss}{self._other_file}{self._disagreement}{self._better}{data}\n"
             f"Hosts: etcd stops on {names}, and starts with the data of the snapshot. Data that a host has now are not "
-            f"deleted. They stay in {FORMER}{self.snapshot.token}.{self._revisions}{self._upgrade}{given_up}\n"
+            f"deleted. They stay in {FORMER}{self.snapshot.token}.{self._revisions}{self._upgrade}{given_up}{later}\n"
             f"Kubernetes: stop all API servers before you continue.{connected} Clients cannot connect until all "
             f"members are healthy. After the restore, {AFTERWARDS}.\n"
         )
@@ -163,11 +168,11 @@ class Restored:
     members: tuple[str, ...]
     former: str  # the place of the former data on each host
     lost: tuple[str, ...]
+    reinstalled: tuple[str, ...] = ()
     kept: tuple[str, ...] = ()  # members with their last good revision, which is not the configured one
 
     def __str__(self) -> str:
         """The text for the user."""
-        names = ", ".join(self.lost)
         lines = [
             f"{self.cluster} is restored: {', '.join(self.members)} healthy, revision {self.revision}.",
             f"The former data of each host are in {self.former}. Delete them when nobody needs them any more.",
@@ -178,9 +183,20 @@ class Restored:
                 f"The last good revision runs on {', '.join(self.kept)}. The next 'pulumi up' continues the change to "
                 "the configured one. If that change failed, correct the configuration first."
             )
-        if self.lost:
-            lines.append(f"Remove {names} from the configuration, or give them new hosts. Then run 'pulumi up'.")
+        if missing := (*self.lost, *self.reinstalled):
+            lines.append(advised(f"The cluster does not have {listed(missing)} now.", self.fix))
         return "\n".join(lines)
+
+    @property
+    def fix(self) -> Fix:
+        """How the cluster gets the members back that were left out."""
+        if not self.lost:
+            return (way(UP, note="It installs etcd on their hosts, and they join."),) if self.reinstalled else ()
+        put_back = "When they have joined, put their addresses into --etcd-servers of every API server again."
+        return (
+            way(ReplaceHosts(members=self.lost), UP, note=put_back),
+            way(RemoveMembers(members=self.lost), UP, when="the cluster can stay smaller"),
+        )
 
     @property
     def as_json(self) -> dict[str, object]:
@@ -191,46 +207,54 @@ class Restored:
             "members": self.members,
             "former_data": self.former,
             "not_as_configured": self.kept,
+            "fix": [one.model_dump(mode="json") for one in self.fix],
         }
 
 
-def finished(seen: Observation, desired: Desired, lost: tuple[str, ...], kept: tuple[str, ...] = ()) -> Restored:
+def finished(
+    seen: Observation, desired: Desired, kept: tuple[str, ...] = (), reinstalled: tuple[str, ...] = ()
+) -> Restored:
     """The result that this observation shows."""
     [token] = {host.identity.token for host in seen.hosts if host.identity}
+    lost = {name for host in seen.hosts if host.identity and host.identity.origin for name in host.identity.origin.lost}
     return Restored(
         cluster=desired.cluster,
         cluster_id=seen.cluster_ids[0],
         revision=max((host.status.revision for host in seen.hosts if host.status), default=0),
         members=tuple(target.name for target in desired.members),
         former=f"{FORMER}{token}",
-        lost=lost,
+        lost=tuple(sorted(lost - set(seen.reached) - set(reinstalled))),
+        reinstalled=reinstalled,
         kept=kept,
     )
 
 
-def revision_advice(kept: Collection[str], untried: Collection[str]) -> list[str]:
+def revision_advice(stack: str, kept: Collection[str], untried: Collection[str]) -> Fix:
     """How members that do not become healthy get another revision. `untried` were never healthy with theirs."""
-    lines = []
-    if untried:
-        lines.append(
-            f"The configured revision starts on {listed(untried)}, where it was never healthy. If it is the cause, "
-            "correct the configuration and run 'pulumi up' first: it uploads the files, and then refuses to go on."
-        )
-    if kept:
-        lines.append(
-            f"The last good revision starts on {listed(kept)}. If it cannot work any more, add --as-configured."
-        )
-    return lines
+    correct = way(
+        ByHand(task="correct_configuration", words="correct the configuration"),
+        Pulumi(arguments=("up", "--skip-preview")),
+        when=f"the cause is the configured revision, with which {listed(untried)} never became healthy",
+        note="It uploads the files, and then refuses to go on.",
+    )
+    configured = way(
+        Command(arguments=("restore", "--as-configured"), stack=stack),
+        when=f"the last good revision of {listed(kept)} cannot work any more",
+    )
+    return (*([correct] if untried else []), *([configured] if kept else []))
 
 
-def describe_failed_trial(name: str, error: str, desired: Desired) -> str:
+def failed_trial(name: str, error: str, desired: Desired) -> OperationError:
     """The error if a client cannot write and read at this member of the restored cluster."""
-    advice = f"This shows what to do: {command_line('status', desired.stack)}"
+    problem = f"{desired.cluster} has the data of the snapshot, but a write and a read at {name} failed: {error}\n"
+    if "space exceeded" in error:
+        free = Command(arguments=("free-space",), stack=desired.stack)
+        return OperationError(f"{problem}The database is full.", way(free))
     if "permission denied" in error:
-        advice = f"The cause: {describe_denial([tools_user(name)])}"
-    elif "space exceeded" in error:
-        advice = f"The database is full. Repair it: {command_line('free-space', desired.stack)}"
-    return f"{desired.cluster} has the data of the snapshot, but a write and a read at {name} failed: {error}\n{advice}"
+        problem += f"The cause: {describe_denial([tools_user(name)])}"
+    return OperationError(
+        problem, way(Command(arguments=("status",), stack=desired.stack), note="It shows what to do.")
+    )
 
 
 def disagreeing_backup(store: Sequence[Backup], chosen: str) -> Backup | None:

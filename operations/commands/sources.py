@@ -1,7 +1,6 @@
 """Where the snapshot of a restore comes from: the backup store, a file on this machine, or a member."""
 
 import asyncio
-import hashlib
 import re
 from collections.abc import Iterable
 from contextlib import suppress
@@ -11,23 +10,27 @@ from pathlib import Path
 
 from etcd_cluster.operations.commands import backup_program
 from etcd_cluster.operations.commands.backups import installed, stored
+from etcd_cluster.operations.commands.restore_errors import with_fix
+from etcd_cluster.operations.commands.snapshot_file import Room, SnapshotFile, another_source, opened
 from etcd_cluster.operations.commands.transfer import RESTORED, send, snapshot
-from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError, ScriptError
+from etcd_cluster.operations.plan.lost_quorum import newest_member
+from etcd_cluster.operations.plan.refusals import from_database
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.backups import AHEAD, SHORT, Backup
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, Way, way
 from etcd_cluster.operations.state.names import spelled
 from etcd_cluster.operations.state.observed import Observation
 
 LATEST = "latest"
-PAGE, CHECKSUM = 512, 32  # bytes: a snapshot has whole pages, and then its SHA-256
-NO_SNAPSHOT = (
-    "{} is no complete snapshot: its checksum is wrong or missing. Name a file that 'etcdctl snapshot save' has "
-    "written. A copy of member/snap/db has no checksum"
-)
 ID = re.compile(f"{LATEST}|[0-9a-f]{{1,64}}")  # of a backup
+_CORRECT_OR_CHOOSE = (
+    way(ByHand(task="correct", words="correct this"), AGAIN),
+    another_source(when="the backup is damaged"),
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -43,22 +46,29 @@ class Source:
     login: str = field(default="", repr=False)  # to the store; empty: that of each host
     member: str = ""  # who has just saved it
     size: int = 0  # bytes of a backup
-    file: Path | None = None  # or its place on this machine
-    rescued: bool = False  # from a member that does not answer
+    file: SnapshotFile | None = None  # or its place on this machine
+    rescued: bool = False  # from a member that does not answer, or from a copy of its database
+
+    def close(self) -> None:
+        """Frees the space of a temporary file."""
+        if self.file:
+            self.file.content.close()
 
 
-async def choose(asked: str, desired: Desired, seen: Observation, hosts: Hosts) -> Source:
+async def choose(asked: str, desired: Desired, seen: Observation, hosts: Hosts, *, no_checksum: bool = False) -> Source:
     """The snapshot that --from names; OperationError if there is none."""
     asked = asked.strip()
     if not asked:  # for example, a variable of a script is not set
-        raise InvalidInputError("--from is empty. Write --from latest for the newest backup")
-    names = [target.name for target in desired.members]
+        raise InvalidInputError(
+            "--from is empty.", way(Again(add=("--from", LATEST)), when="you want the newest backup")
+        )
+    names = sorted({*(target.name for target in desired.members), *seen.reached, *seen.why_unreachable})
     if (member := spelled(asked, names)) in names:
         return await _from_member(member, desired, seen, hosts)
     if ID.fullmatch(asked.lower()):  # also if a file has this name: its path is ./NAME
         backups, login = await _backups(desired, seen, hosts)
-        return replace(_from_store(asked.lower(), backups, desired, seen.clock), login=login)
-    return _from_file(_file(asked))
+        return replace(_from_store(asked.lower(), backups, desired, seen), login=login)
+    return _from_file(_file(asked, desired), _room(seen), no_checksum=no_checksum)
 
 
 async def deliver(source: Source, names: Iterable[str], hosts: Hosts) -> None:
@@ -66,7 +76,9 @@ async def deliver(source: Source, names: Iterable[str], hosts: Hosts) -> None:
     say(f"copying to the hosts: {source.words}")
     work = [
         asyncio.create_task(
-            _fetch(source, name, hosts) if source.file is None else send(source.file, source.sha256, name, hosts)
+            _fetch(source, name, hosts)
+            if source.file is None
+            else send(source.file.content, source.sha256, name, hosts)
         )
         for name in names
     ]
@@ -78,19 +90,22 @@ async def deliver(source: Source, names: Iterable[str], hosts: Hosts) -> None:
         await asyncio.gather(*work, return_exceptions=True)
 
 
-def _file(asked: str) -> Path:
+def _file(asked: str, desired: Desired) -> Path:
     """The file of that name on this machine; InvalidInputError if there is none."""
     try:
         path = Path(asked).expanduser()
         if path.is_file():
             return path
     except (OSError, RuntimeError) as error:  # RuntimeError: ~NAME, but there is no such user
-        raise InvalidInputError(f"{asked} cannot be read: {getattr(error, 'strerror', error)}") from None
+        raise InvalidInputError(
+            f"{asked} cannot be read: {getattr(error, 'strerror', error)}.", another_source()
+        ) from None
     if "/" in asked or path.exists():
-        raise InvalidInputError(f"{asked} is not a file on this machine")
+        raise InvalidInputError(f"{asked} is not a file on this machine.", another_source())
     raise InvalidInputError(
-        f"'{asked}' is not a member, not a file on this machine, and not the ID of a backup. The command 'backups' "
-        "lists all backups"
+        f"'{asked}' is not a member, not a file on this machine, and not the ID of a backup.",
+        another_source("a member or a file"),
+        _list_backups(desired, when="you want a backup"),
     )
 
 
@@ -98,20 +113,20 @@ async def _fetch(source: Source, name: str, hosts: Hosts) -> None:
     arguments = (source.backup, RESTORED, source.sha256, str(source.size))
     done = await backup_program.run(name, "fetch", hosts, *arguments, login=source.login)
     if done.code:
-        raise OperationError(f"{name}: {done.cause}")
+        raise OperationError(f"{name}: {done.cause}", *_CORRECT_OR_CHOOSE)
 
 
 async def _backups(desired: Desired, seen: Observation, hosts: Hosts) -> tuple[list[Backup], str]:
     """The backups in the store, and the login that has read them."""
-    others = [host.name for host in seen.hosts if host.data]
-    member = f", or a member that has data: {', '.join(others)}" if others else ""
     names = installed(seen)
     if not names:
-        raise RefusalError(f"{desired.cluster} has no backup store. Name a snapshot file with --from{member}")
+        raise RefusalError(f"{desired.cluster} has no backup store.", *_without_store(seen))
     try:
         return await _read_store(names, desired.store_login.get_secret_value(), hosts)
     except OperationError as error:
-        raise OperationError(f"{error}\nWithout the store, name a snapshot file with --from{member}") from None
+        raise OperationError(
+            f"{error.problem}\n", *error.fix, *_without_store(seen, "the store cannot be repaired")
+        ) from None
 
 
 async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[Backup], str]:
@@ -130,22 +145,21 @@ async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[
         raise error from None
 
 
-def _from_store(asked: str, known: list[Backup], desired: Desired, now: float) -> Source:
+def _from_store(asked: str, known: list[Backup], desired: Desired, seen: Observation) -> Source:
     if asked == LATEST and not known:
-        raise RefusalError(f"the store of {desired.cluster} has no backup yet. Name a file or a member with --from")
+        raise RefusalError(f"the store of {desired.cluster} has no backup yet.", *_without_store(seen))
     wanted = known[:1] if asked == LATEST else [one for one in known if one.id.startswith(asked[:SHORT])]
     if len(wanted) != 1:
         problem = "several backups whose IDs begin with" if wanted else "no backup"
-        file = f". For the file of this name, write ./{asked}" if Path(asked).is_file() else ""
-        raise RefusalError(
-            f"the store of {desired.cluster} has {problem} '{asked}'. The command 'backups' lists all of them{file}"
-        )
+        file = way(Again(add=("--from", f"./{asked}")), when="you mean the file of this name")
+        fix = (*([file] if Path(asked).is_file() else []), _list_backups(desired))
+        raise RefusalError(f"the store of {desired.cluster} has {problem} '{asked}'.", *fix)
     [backup] = wanted
-    if asked == LATEST and backup.time.timestamp() > now + AHEAD.total_seconds():
+    if asked == LATEST and backup.time.timestamp() > seen.clock + AHEAD.total_seconds():
         raise RefusalError(
             f"the newest backup, {backup.id[:SHORT]}, has a time in the future: {_shown(backup.time)}. A clock was "
-            "wrong, so another backup can be newer. The command 'backups' lists all of them. Name the right one, for "
-            f"example --from {backup.id[:SHORT]}"
+            "wrong, so another backup can be newer.",
+            _list_backups(desired, f"name the right one, for example --from {backup.id[:SHORT]}"),
         )
     words = f"backup {backup.id[:SHORT]}, which {backup.member} made at {_shown(backup.time)}"
     return Source(
@@ -162,37 +176,58 @@ def _from_store(asked: str, known: list[Backup], desired: Desired, now: float) -
 async def _from_member(name: str, desired: Desired, seen: Observation, hosts: Hosts) -> Source:
     if not (host := seen.reached.get(name)) or not host.data:
         why = seen.why_unreachable.get(name, "its host has no data")
-        raise RefusalError(f"{name} cannot save a snapshot: {why}. Name another member or a backup with --from")
+        raise RefusalError(f"{name} cannot save a snapshot: {why}.", *_besides(name, seen))
     path = recovery_files.folder(desired.stack) / f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}.db"
     say(f"{name} saves a snapshot of its data")
-    await recovery_files.save(path, snapshot(name, desired, seen, hosts))
-    say(f"the snapshot of {name}, with all secrets of the cluster, is in {path}")
-    if host.status:
-        return replace(_from_file(path, f"the data of {name}"), revision=host.status.revision, member=name)
-    return replace(_from_file(path, f"a copy of the data of {name}"), rescued=True, member=name)
-
-
-def _from_file(path: Path, words: str = "") -> Source:
-    """The snapshot in this file; InvalidInputError if it is damaged."""
     try:
-        sha256 = _checked(path)
-        changed = datetime.fromtimestamp(path.stat().st_mtime, UTC)
-    except OSError as error:
-        raise InvalidInputError(f"{path} cannot be read: {error.strerror}") from None
-    return Source(words=words or f"{path}, a file that was last changed at {_shown(changed)}", sha256=sha256, file=path)
+        await recovery_files.save(path, snapshot(name, desired, seen, hosts))
+    except ScriptError as error:
+        # Only later ones of the members that do not answer: two that cannot start would name each other for ever.
+        untried = Observation(hosts=tuple(one for one in seen.hosts if one.status or one.name >= name))
+        copy = way(*from_database(name, desired.stack), when="nothing else is left", loses_data=True)
+        raise with_fix(error, (*_besides(name, untried), copy)) from None
+    say(f"the snapshot of {name}, with all secrets of the cluster, is in {path}")
+    saved = replace(_from_file(path, Room()), member=name)
+    if host.status:
+        return replace(saved, words=f"the data of {name}", revision=host.status.revision)
+    return replace(saved, words=f"a copy of the data of {name}", rescued=True)
 
 
-def _checked(path: Path) -> str:
-    """The SHA-256 of the file."""
-    length, digest = path.stat().st_size, hashlib.sha256()
-    with path.open("rb") as file:
-        while part := file.read(max(0, min(1 << 20, length - CHECKSUM - file.tell()))):
-            digest.update(part)
-        before, end = digest.digest(), file.read()
-    if length % PAGE != CHECKSUM or before != end:
-        raise InvalidInputError(NO_SNAPSHOT.format(path))
-    digest.update(end)
-    return digest.hexdigest()
+def _from_file(path: Path, room: Room, *, no_checksum: bool = False) -> Source:
+    """The snapshot in this file; OperationError if it has none."""
+    changed = datetime.fromtimestamp(path.stat().st_mtime, UTC)
+    file = opened(path, room, no_checksum=no_checksum)
+    kind = "a file without a checksum" if file.was_sealed else "a file"
+    words = f"{path}, {kind} that was last changed at {_shown(changed)}"
+    return Source(words=words, sha256=file.sha256, file=file, rescued=file.was_sealed)
+
+
+def _room(seen: Observation) -> Room:
+    """Every host needs the whole snapshot."""
+    rooms = [Room(host.disk_free, host.name) for host in seen.hosts if host.disk_size]
+    return min([Room(), *rooms], key=lambda room: room.free)
+
+
+def _without_store(seen: Observation, when: str = "") -> Fix:
+    """The sources that need no store."""
+    member = newest_member(seen)
+    if not member:
+        return (another_source("a snapshot file", when),)
+    from_member = way(Again(add=("--from", member)), when=when, note=f"This restores the data of {member}.")
+    return from_member, another_source("this file", "a snapshot file has better data")
+
+
+def _besides(name: str, seen: Observation) -> Fix:
+    """The sources other than this member."""
+    others = Observation(hosts=tuple(host for host in seen.hosts if host.name != name))
+    backup = way(Again(add=("--from", LATEST)), when="you want the newest backup", loses_data=True)
+    *member, file = _without_store(others)
+    return (*member, *([backup] if seen.backups else []), file)
+
+
+def _list_backups(desired: Desired, words: str = "name one of them with --from", when: str = "") -> Way:
+    listing = Command(arguments=("backups",), stack=desired.stack)
+    return way(listing, ByHand(task="choose_source", words=words), when=when)
 
 
 def _shown(time: datetime) -> str:

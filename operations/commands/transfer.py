@@ -1,11 +1,9 @@
 """Moves snapshots between the hosts and this machine. They have all secrets of the cluster."""
 
-import asyncio
 import base64
 import os
 from collections.abc import AsyncGenerator
-from pathlib import Path
-from typing import BinaryIO
+from typing import IO
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.errors import OperationError
@@ -14,6 +12,7 @@ from etcd_cluster.operations.ssh.host_lock import SILENCE
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, way
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import size
 
@@ -49,25 +48,25 @@ async def snapshot(name: str, desired: Desired, seen: Observation, hosts: Hosts)
         await session.end()
 
 
-async def send(path: Path, sha256: str, name: str, hosts: Hosts) -> None:
-    """Copies this file to the host of the member, unless it is there."""
-    with await asyncio.to_thread(path.open, "rb") as file:
-        whole = os.fstat(file.fileno()).st_size
-        values = {"FILE": RESTORED, "SIZE": str(whole), "SHA256": sha256, "SILENCE": str(SILENCE)}
-        session = await hosts.open_session(name, Script("receive_file", values))
-        try:
-            if session.first_line != "there":
-                await _send(file, whole, name, session, hosts)
-        finally:
-            await session.end()
+async def send(file: IO[bytes], sha256: str, name: str, hosts: Hosts) -> None:
+    """Copies this file to the host of the member, unless it is there. Other hosts can get it at the same time."""
+    whole = os.fstat(file.fileno()).st_size
+    values = {"FILE": RESTORED, "SIZE": str(whole), "SHA256": sha256, "SILENCE": str(SILENCE)}
+    session = await hosts.open_session(name, Script("receive_file", values))
+    try:
+        if session.first_line != "there":
+            await _send(file, whole, name, session, hosts)
+    finally:
+        await session.end()
 
 
-async def _send(file: BinaryIO, whole: int, name: str, session: Session, hosts: Hosts) -> None:
-    reported = hosts.clock()
-    while part := file.read(PART):
+async def _send(file: IO[bytes], whole: int, name: str, session: Session, hosts: Hosts) -> None:
+    reported, sent = hosts.clock(), 0
+    while part := os.pread(file.fileno(), PART, sent):
         await session.ask(base64.b64encode(part).decode(), ANSWER)
+        sent += len(part)
         if hosts.clock() - reported > QUIET:
             reported = hosts.clock()
-            say(f"{name}: received {size(file.tell())} of {size(whole)}")
+            say(f"{name}: received {size(sent)} of {size(whole)}")
     if "done" not in await session.ask("", ANSWER):
-        raise OperationError(f"{name}: the snapshot was damaged on its way to the host. Run the command again")
+        raise OperationError(f"{name}: the snapshot was damaged on its way to the host.", way(AGAIN))

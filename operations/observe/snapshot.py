@@ -15,6 +15,7 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import Accounts, Permission
+from etcd_cluster.operations.state.fixes import ByHand, way
 from etcd_cluster.operations.state.observed import minor
 
 Read = Callable[[int, int], Awaitable[bytes]]  # returns the bytes at this offset, with this length
@@ -29,7 +30,7 @@ BRANCH_KIND, LEAF_KIND = 1, 2
 LARGEST_PAGE = 1 << 16
 MOST_BYTES = 16 << 20  # of one page with those that continue it
 CORRUPT = 2  # the number of this alarm
-DAMAGED = "the snapshot is damaged: it has no database of etcd. Choose another backup"
+DAMAGED = "the snapshot is damaged: it has no database of etcd."
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -64,7 +65,7 @@ async def read_contents(read: Read) -> Contents:
     try:
         return await _Database(read).read_contents()
     except (struct.error, ValueError, IndexError, KeyError):
-        raise OperationError(DAMAGED) from None
+        raise OperationError(DAMAGED, way(ByHand(task="choose_source", words="choose another backup"))) from None
 
 
 class _Database:

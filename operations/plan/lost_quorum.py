@@ -3,8 +3,9 @@
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.refusals import RECOVERY, listed
 from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.causes import damage
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import ByHand, Command, Fix, way
+from etcd_cluster.operations.state.fixes import ByHand, Command, Fix, Mount, Pulumi, ReplaceHosts, Way, way
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import reach
 
@@ -20,8 +21,9 @@ def advice(seen: Observation, desired: Desired) -> Fix:
     if not seen.hosts:
         create = ByHand(task="create_from_backup", words=f"create the cluster again from a backup ({RECOVERY})")
         return (way(create, when="all hosts are lost for good", loses_data=True),)
-    applied = {host.name: host.status.applied if host.status else 0 for host in seen.hosts if host.data}
-    newest = max(sorted(applied), key=lambda name: applied[name], default="")
+    if all(host.is_bare for host in seen.hosts):
+        return (install(seen, when="all data of the members are lost for good"),)
+    newest = newest_member(seen)
     source = newest or ("latest" if seen.backups else "FILE")
     lost = ("--lost", ",".join(sorted(seen.why_unreachable))) if seen.unreachable else ()
     size = len(desired.members)
@@ -31,15 +33,42 @@ def advice(seen: Observation, desired: Desired) -> Fix:
         else f"the data of {listed(target.name for target in desired.members)}"
     )
     data = f"with the data of {newest}" if newest else "from a snapshot"
-    keep = f" Do not restart etcd on {newest} before that." if applied.get(newest) else ""
+    keep = f" Do not restart etcd on {newest} before that." if newest and seen[newest].status else ""
+    disks = [Mount(member=host.name, path=host.unmounted, empty=True) for host in seen.hosts if host.unmounted]
     restore = way(
+        *disks,
         Command(arguments=("restore", "--from", source, *lost), stack=desired.stack),
         when=f"it is impossible to bring {majority} back",
         note=f"The cluster then continues {data}.{keep} The command shows what will be lost, and asks before it "
         "changes anything.",
         loses_data=True,
     )
-    return (restore,)
+    damaged = sorted(host.name for host in seen.hosts if host.data and damage(host, seen))
+    if newest or not damaged:
+        return (restore,)
+    copy, command = refusals.from_database(damaged[0], desired.stack, *lost)
+    note = "This works if only its log is damaged."
+    return restore, way(
+        *disks, copy, command, when="there is no snapshot that is new enough", note=note, loses_data=True
+    )
+
+
+def newest_member(seen: Observation) -> str:
+    """The member with the newest data, as far as members answer; empty if no host has data that etcd can read."""
+    readable = [host for host in seen.hosts if host.data and not host.unmounted and not damage(host, seen)]
+    applied = {host.name: host.status.applied if host.status else 0 for host in readable}
+    return max(sorted(applied), key=lambda name: applied[name], default="")
+
+
+def install(seen: Observation, when: str = "") -> Way:
+    """The way to a restore if no host has etcd. A preview would end the run before it installs anything."""
+    replace = [ReplaceHosts(members=tuple(sorted(seen.why_unreachable)))] if seen.unreachable else []
+    return way(
+        *replace,
+        Pulumi(arguments=("up", "--skip-preview")),
+        when=when,
+        note="It installs etcd, starts no member, and ends with a refusal that has the command for the restore.",
+    )
 
 
 def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:

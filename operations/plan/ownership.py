@@ -1,6 +1,7 @@
 """Refuses to change hosts that belong to another cluster. Pure."""
 
 from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import unmounted
 from etcd_cluster.operations.state.desired import Desired
@@ -17,7 +18,10 @@ def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
 def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if another stack bootstrapped the cluster of a host."""
     foreign = seen.foreign(desired.token_prefix, desired.known_cluster, desired.restored_cluster)
-    return refusals.foreign_cluster(foreign) if foreign else None
+    if not foreign:
+        return None
+    theirs = Observation(hosts=tuple(seen[name] for name in foreign))
+    return refusals.foreign_cluster(foreign, theirs.reached.get(newest_member(theirs)), desired.stack)
 
 
 def refuse_former(seen: Observation) -> Refusal | None:

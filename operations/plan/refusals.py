@@ -9,6 +9,7 @@ from etcd_cluster.operations.state.fixes import (
     Action,
     ByHand,
     Command,
+    CopyFile,
     Fix,
     MoveAway,
     OnHost,
@@ -21,10 +22,12 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair
+from etcd_cluster.operations.state.observed import Host
 
 DATA = "/opt/etcd/data/member"
 IDENTITY = "/opt/etcd/identity.json"
 INITIAL = "/opt/etcd/initial.yml"
+SAVED, HERE = "/root/etcd.db", "./etcd.db"  # a snapshot on a host, and on this machine
 
 RECOVERY = "docs/recovery.md"
 
@@ -105,26 +108,46 @@ def foreign_etcd(names: Iterable[str]) -> Refusal:
     )
 
 
-def foreign_cluster(names: Iterable[str]) -> Refusal:
-    """Another stack bootstrapped a cluster on these hosts."""
+def foreign_cluster(names: Iterable[str], source: Host | None, stack: str) -> Refusal:
+    """Another stack bootstrapped a cluster on these hosts. `source` has its newest data."""
     members = tuple(sorted(names))
     import_copy = ByHand(task="import_state", words="import the copy with 'pulumi stack import'")
     destroy = ByHand(task="destroy_other_stack", words="destroy its stack")
-    save = OnHost(members=members[:1], command="/opt/etcd/check/snapshot /root/etcd.db")
+    save, restore = _moved_data(source, stack) if source else ((), ())
     return refusal(
         f"these hosts belong to a cluster that another stack bootstrapped: {listed(members)}. They are not changed.",
         _correct_addresses("these are the wrong hosts"),
         way(destroy, AGAIN, when="the other cluster is not needed any more", loses_data=True),
         way(import_copy, UP, when="the state of that stack is lost and you have a copy"),
         way(
-            save,
+            *save,
             *_set_aside(members, IDENTITY, INITIAL, DATA),
-            AGAIN,
+            UP,
+            *restore,
             when="you have no copy",
-            note="The new cluster is empty, until you give the snapshot to the command 'restore'.",
+            note="The new cluster has other certificates: give every client its new files from .clients/.",
             loses_data=True,
         ),
     )
+
+
+def _moved_data(source: Host, stack: str) -> tuple[tuple[Action, ...], tuple[Action, ...]]:
+    """The actions that save the data of this member, and those that restore them."""
+    if not source.status:
+        copy, restore = from_database(source.name, stack)
+        return (OnHost(members=(source.name,), command="systemctl stop etcd"), copy), (restore,)
+    save = (
+        ByHand(task="stop_clients", words="stop the API servers"),
+        OnHost(members=(source.name,), command=f"/opt/etcd/check/snapshot {SAVED}"),
+        CopyFile(member=source.name, path=SAVED, to=HERE),
+    )
+    return save, (Command(arguments=("restore", "--from", HERE), stack=stack),)
+
+
+def from_database(name: str, stack: str, *options: str) -> tuple[CopyFile, Command]:
+    """The actions that restore the database of a member that cannot save a snapshot. Its last writes can be missing."""
+    restore = Command(arguments=("restore", "--from", HERE, "--no-checksum", *options), stack=stack)
+    return CopyFile(member=name, path=f"{DATA}/snap/db", to=HERE), restore
 
 
 def foreign_data(names: Iterable[str]) -> Refusal:

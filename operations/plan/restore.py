@@ -7,6 +7,7 @@ refuses to change a cluster whose restore has begun. Until the first client port
 from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.plan.firewall import restored
+from etcd_cluster.operations.plan.lost_quorum import advice, install
 from etcd_cluster.operations.plan.refusals import listed, refusal
 from etcd_cluster.operations.plan.restore_steps import (
     BeginAbort,
@@ -45,7 +46,10 @@ def skipped_revisions(known: int, revision: int, clusters: int = 1) -> int:
 
 
 def participants(seen: Observation, desired: Desired, lost: Collection[str]) -> Desired | Refusal:
-    """The desired state with the members that get the snapshot, without those whose hosts are `lost`.
+    """The desired state with the members that get the snapshot, without those whose hosts are `lost` or bare.
+
+    Without quorum, the member of a reinstalled host cannot leave, so `pulumi up` installs nothing there. Such a host
+    has no data that could become a second cluster: it is left out, and joins after the restore.
 
     If a restore has begun, it has the members from its beginning. A host that was rebuilt since then has lost its part,
     and joins again after the restore.
@@ -59,14 +63,20 @@ def participants(seen: Observation, desired: Desired, lost: Collection[str]) -> 
     if former and begun is None:
         return _former_members(former | {*seen.why_unreachable}, lost)
     able = {host.name for host in seen.hosts if begun is None or _has_part(host, begun.token)}
-    if refused := _refuse_lost(seen, desired, first, able, lost):
+    bare = set(reinstalled(seen))
+    if refused := _refuse_lost(seen, desired, first, able - bare, lost):
         return refused
     if begun is None:
-        left = _only(desired, names - set(lost))
-        return left if left.members else _no_host(names)
+        left = _only(desired, names - set(lost) - bare)
+        return left if left.members else _no_host(seen, desired, lost)
     if not _has_majority(seen, begun):
         return _too_few(first - able, seen, desired)
     return without(seen, _only(desired, first), frozenset(first - able))
+
+
+def reinstalled(seen: Observation) -> tuple[str, ...]:
+    """The members that a restore leaves out, although their hosts answer."""
+    return _sorted(host for host in seen.hosts if host.is_bare)
 
 
 def begun_restore(seen: Observation) -> Restore | None:
@@ -283,9 +293,12 @@ def _has_part(host: Host, token: str) -> bool:
     return token in {host.restore and host.restore.token, host.identity and host.identity.token}
 
 
-def _no_host(names: Collection[str]) -> Refusal:
-    back = way(BringBack(members=tuple(sorted(names))), Again(remove=("--lost",)))
-    return refusal(f"a restore needs one of the hosts ({listed(names)}) at least.", back)
+def _no_host(seen: Observation, desired: Desired, lost: Collection[str]) -> Refusal:
+    if bare := reinstalled(seen):
+        return refusal(f"a restore needs a host with etcd, and etcd is not installed on {listed(bare)}.", install(seen))
+    names = [target.name for target in desired.members]
+    back = way(BringBack(members=tuple(sorted(lost))), Again(remove=("--lost",)))
+    return refusal(f"a restore needs one of the hosts ({listed(names)}) at least.", back, *advice(seen, desired))
 
 
 def _unreachable(seen: Observation, desired: Desired, lost: Collection[str] = ()) -> Refusal:

@@ -84,6 +84,19 @@ class MoveAway(Strict):
         return f"move {paths} away on {_listed(self.members)}"
 
 
+class CopyFile(Strict):
+    """Copy a file from the host of a member to this machine."""
+
+    action: Literal["copy_file"] = "copy_file"
+    member: str
+    path: str
+    to: str
+
+    def __str__(self) -> str:
+        """The action in words."""
+        return f"copy {self.path} from {self.member} to {self.to} on this machine"
+
+
 class BringBack(Strict):
     """Make the hosts reachable: power, network, login."""
 
@@ -263,6 +276,7 @@ Action = Annotated[
     | Command
     | OnHost
     | MoveAway
+    | CopyFile
     | BringBack
     | SwitchOff
     | Repair

@@ -3,6 +3,8 @@
 import json
 from typing import Literal, Self
 
+from pydantic import Field
+
 from etcd_cluster.operations.state.desired import Revision, Strict
 
 # Whether the restore can be given up on a host, and how far that is. Empty: an earlier version of this program began
@@ -23,6 +25,8 @@ class Origin(Strict):
 
     former: tuple[str, ...]  # the IDs of the clusters before it: a stack that knows one of them accepts this one
     sha256: str  # of the snapshot
+    # Members that --lost named. The restore told the user to remove their addresses from the API servers.
+    lost: tuple[str, ...] = Field(default=(), exclude_if=lambda names: not names)
 
 
 class Restore(Strict):

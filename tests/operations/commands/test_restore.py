@@ -98,28 +98,28 @@ def test_another_name_changes_nothing_and_leaves_no_file(tmp_path: Path, capsys)
 
 @pytest.mark.parametrize("typed", [None, ""])
 def test_without_anybody_who_can_answer_the_restore_is_refused(tmp_path: Path, typed: str | None) -> None:
-    with pytest.raises(RefusalError, match="Add --yes"):
+    with pytest.raises(RefusalError, match="again with --yes"):
         answered(typed=typed)
     assert not (tmp_path / FILE).exists()
 
 
 def test_a_timer_is_refused_before_the_hosts_read_the_backup(programs) -> None:
     log = programs("fetch", "echo started >$0.log")
-    with pytest.raises(RefusalError, match="Add --yes"):
+    with pytest.raises(RefusalError, match="again with --yes"):
         answered()
     assert not log.exists()
 
 
 def test_a_backup_that_a_host_cannot_read_is_refused_and_leaves_no_file(programs, tmp_path: Path) -> None:
     programs("fetch", f'{FETCH}; echo "the disk is full" >&2; exit 1')
-    with pytest.raises(OperationError, match=r"^m1: the disk is full$"):
+    with pytest.raises(OperationError, match=r"^m1: the disk is full\.\nCorrect this, then run the command again"):
         answered("--yes")
     assert not (tmp_path / FILE).exists()
 
 
 def test_without_the_store_the_other_sources_are_named(programs) -> None:
     programs("list", 'echo "the backup store does not answer within 20 s" >&2; exit 1')
-    with pytest.raises(OperationError, match=r"20 s\nWithout the store, .*--from, or a member that has data: m1$"):
+    with pytest.raises(OperationError, match=r"20 s\nIf the store cannot be repaired, .* with --from m1\."):
         answered("--yes")
 
 
@@ -133,7 +133,7 @@ def test_an_interrupt_while_the_hosts_read_the_backup_leaves_no_file(programs, t
 
 
 def test_names_of_lost_members_are_checked() -> None:
-    with pytest.raises(InvalidInputError, match=r"c has no member m9\. Its members are m1$"):
+    with pytest.raises(InvalidInputError, match=r"c has no member m9\. Its members are m1\. Correct --lost"):
         answered("--lost", "M1, m9")
     with pytest.raises(RefusalError, match=r"the hosts of m1 answer, so they are not lost"):
         answered("--lost", " M1 ")
@@ -154,7 +154,7 @@ def test_the_option_for_lost_hosts_has_all_their_names() -> None:
     seen, desired = confirmed()
     away = tuple(Unreachable(name=name, reason="off") for name in ("m2", "m3"))
     refused = participants(Observation(hosts=seen.hosts[:1], unreachable=away), desired, ["m3"])
-    assert str(refused).endswith("add this to the command: --lost m2,m3")
+    assert str(refused).endswith("run the command again with --lost m2,m3.")
 
 
 def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
@@ -243,7 +243,7 @@ def test_no_success_is_reported_if_a_client_cannot_write(tmp_path: Path, error: 
     etcdctl.parent.mkdir(parents=True)
     etcdctl.write_text(f"#!/bin/bash\necho '{{}}' >&2; echo 'Error: {error}' >&2; exit 1\n")
     etcdctl.chmod(0o755)
-    with pytest.raises(OperationError, match=f"a write and a read at m1 failed: {error}\n.*{advice}"):
+    with pytest.raises(OperationError, match=f"(?s)a write and a read at m1 failed: {error}\n.*{advice}"):
         answered("--yes")
 
 

@@ -39,7 +39,9 @@ def chosen(asked: str) -> Source:
     seen, desired = confirmed()
     known = {"backups": HostBackups(every=1), "clock": NOW.timestamp()}
     hosts = tuple(one.model_copy(update=known) for one in seen.hosts)
-    return asyncio.run(sources.choose(asked, desired, Observation(hosts=hosts), None))
+    source = asyncio.run(sources.choose(asked, desired, Observation(hosts=hosts), None))
+    source.close()
+    return source
 
 
 def saved(name: str) -> Path:
@@ -58,7 +60,7 @@ def test_a_backup_is_found_as_people_type_its_id(asked: str) -> None:
     ("asked", "reason"),
     [
         ("4f", "several backups whose IDs begin with '4f'"),
-        ("abcd", "no backup 'abcd'. The command 'backups' lists all of them$"),
+        ("abcd", "no backup 'abcd'. Run:\n.* backups --stack s\n"),
     ],
 )
 def test_an_id_that_names_no_single_backup_is_refused(asked: str, reason: str) -> None:
@@ -68,13 +70,13 @@ def test_an_id_that_names_no_single_backup_is_refused(asked: str, reason: str) -
 
 def test_an_empty_store_is_refused_with_the_other_sources(store: list[Backup]) -> None:
     store.clear()
-    with pytest.raises(RefusalError, match=r"has no backup yet\. Name a file or a member with --from"):
+    with pytest.raises(RefusalError, match=r"has no backup yet\.\nRun the command again with --from m1\."):
         chosen("latest")
 
 
 def test_the_newest_backup_is_not_taken_for_sure_if_its_time_is_in_the_future(store: list[Backup]) -> None:
     store[0] = store[0].model_copy(update={"time": NOW + timedelta(hours=1)})
-    with pytest.raises(RefusalError, match=r"has a time in the future: 2026-12-23 07:00 UTC.*--from 4f0c21ab$"):
+    with pytest.raises(RefusalError, match=r"(?s)has a time in the future: 2026-12-23 07:00 UTC.*--from 4f0c21ab\.$"):
         chosen("latest")
     assert chosen("4f0c21ab").backup == "4f0c21ab"
 
@@ -84,15 +86,15 @@ def test_a_file_is_found_as_people_type_its_name(asked: str) -> None:
     saved("a b.db")
     source = chosen(asked)
     assert source.file is not None
-    assert source.sha256 == hashlib.sha256(source.file.read_bytes()).hexdigest()
+    assert source.sha256 == hashlib.sha256(Path("a b.db").read_bytes()).hexdigest()
 
 
 def test_a_file_with_the_name_of_a_backup_needs_a_path() -> None:
     for name in ("4f0c21ab", "latest", "abcd"):
         saved(name)
     assert [chosen(name).file for name in ("4f0c21ab", "latest")] == [None, None]
-    assert chosen("./latest").file == Path("latest")
-    with pytest.raises(RefusalError, match=r"For the file of this name, write \./abcd$"):
+    assert chosen("./latest").words.startswith("latest, a file")
+    with pytest.raises(RefusalError, match=r"the file of this name, run the command again with --from \./abcd\."):
         chosen("abcd")
 
 
