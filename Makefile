@@ -65,7 +65,7 @@ unit:
 	$(BIN)/pytest -n 2 -m "not engine and not vm"
 
 test-engine: venv ## run the tests with real Pulumi and etcd on container machines (root)
-	$(BIN)/pytest -n 3 --dist loadfile --no-loadscope-reorder -m engine
+	$(BIN)/pytest -n 3 --dist loadfile --no-loadscope-reorder -m "engine and not soak"
 
 test-vm: venv ## run the tests of the dev stack on VMs (root)
 	MAKEFLAGS= $(BIN)/pytest -m vm

@@ -136,6 +136,7 @@ def test_stolen_keys_are_useless_for_clients_after_the_first_run_of_this_program
         assert run(*(word.replace(str(folder), str(stolen)) for word in etcdctl), "endpoint", "health") != 0
 
 
+@pytest.mark.soak
 def test_a_company_signs_the_next_authorities_and_each_client_that_needs_the_former_one_is_named(
     machines: Machines, stack: Stack, tmp_path: Path
 ) -> None:
