@@ -1,5 +1,6 @@
 """The state of a stack is lost, and a new stack of the same name finds its hosts, its files and its backups."""
 
+import re
 import subprocess
 from pathlib import Path
 
@@ -14,6 +15,7 @@ find /opt/etcd /etc/systemd/system /root ! -path '/opt/etcd/data/*' ! -path '/op
   sort | xargs -r sha256sum
 sha256sum /opt/etcd/backup/password /srv/shared/etcd/keys/* 2>/dev/null || true
 """
+SAVE = re.compile(r"run '([^']+)' on m1, copy (\S+) from m1 to \./etcd\.db")
 GIVE_UP_HOST = (
     "systemctl disable --now etcd && mv /opt/etcd/identity.json /opt/etcd/initial.yml /opt/etcd/data/member /root"
 )
@@ -31,7 +33,7 @@ def refusal(stack: Stack) -> str:
     return done.text.partition("Diagnostics:")[2]
 
 
-def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup(
+def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup_and_its_snapshot(
     machines: Machines, tmp_path: Path
 ) -> None:
     lab("restic")
@@ -41,6 +43,7 @@ def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup(
     lost.up()
     machines.run("m1", "etcdctl put written by-the-lost-stack")
     lost.operation("backup")
+    machines.run("m1", "etcdctl put later than-the-backup")
     password = lost.output("backup_password")
 
     def everything() -> tuple[dict[Path, bytes], list[str]]:
@@ -52,10 +55,14 @@ def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup(
     assert refusal(new).count("belong to a cluster that another stack bootstrapped: m1.") == 1
     assert everything() == before
     new.configure({"backup": BACKUP})
-    assert "belong to a cluster that another stack bootstrapped: m1." in refusal(new)
+    advice = refusal(new)
+    assert "belong to a cluster that another stack bootstrapped: m1." in advice
     new.pulumi("destroy", "--yes", "--skip-preview")
     assert everything() == before
 
+    [(save, saved)] = SAVE.findall(advice)
+    machines.run("m1", f"{save} && cp {saved} /srv/shared")
+    assert f"operations restore --from ./etcd.db --stack {NAME}" in advice
     machines.run("m1", GIVE_UP_HOST)
     assert "set backup.password to the password on their recovery page" in refusal(new)
     assert local_files() == before[0]
@@ -73,6 +80,8 @@ def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup(
     new.operation("restore", "--from", "latest", "--yes")
     read = [PROJECT / "lab/run", *new.output("etcdctl").split(), "get", "written", "--print-value-only"]
     assert subprocess.run(read, cwd=PROJECT, capture_output=True, text=True).stdout == "by-the-lost-stack\n"
+    new.operation("restore", "--from", str(PROJECT / ".lab/machines" / machines.name / "shared/etcd.db"), "--yes")
+    assert machines.run("m3", "etcdctl get later --print-value-only") == "than-the-backup\n"
     assert voters(machines) == ["m1", "m2", "m3"]
     new.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
     new.forget()

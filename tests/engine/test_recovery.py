@@ -13,7 +13,7 @@ from tests.engine.members import named, set_members, voters
 from tests.engine.stack import PROJECT, Stack
 
 COMMANDS = re.compile(r"^( *)```\n(.*?)^\1```$", re.MULTILINE | re.DOTALL)
-LINE = re.compile(r'^ +etcd-cluster:restored_cluster: "(.+)"$', re.MULTILINE)
+LINE = re.compile(r'set restored_cluster to "(.+?)"')
 
 
 @pytest.fixture(scope="module")
@@ -55,6 +55,7 @@ def test_a_survivor_continues_alone_is_restored_and_gets_its_peer_back(stack: St
 
     for step in (f"cd /root && {name_it}", *restore, f"systemctl start etcd && {check}"):
         machines.run("m1", step)
+    machines.run("m1", "etcdctl put served without-a-stack")
     refused = stack.run("preview")
     assert refused.code != 0
     accepted = LINE.search(refused.text)

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from tests.engine.conftest import Machines, lab, made
-from tests.engine.members import example, named, set_members, voters
+from tests.engine.members import example, fresh, named, set_members, voters
 from tests.engine.restores import SECONDS, check_loss, client
 from tests.engine.stack import PROJECT, Stack, kill_tree
 from tests.engine.test_status import run_operations
@@ -169,7 +169,8 @@ def test_a_snapshot_with_authentication_is_refused_with_the_option_that_restores
     status = run_operations(stack, "status")
     assert status.returncode == 4
     assert "get 'permission denied': m1-tools, m2-tools, m3-tools" in status.stdout
-    file = str(PROJECT / ".lab/machines" / machines.name / "shared/auth.db")
+    machines.run("m1", "gzip /srv/shared/auth.db")
+    file = str(PROJECT / ".lab/machines" / machines.name / "shared/auth.db.gz")
 
     refused = run_operations(stack, "restore", "--from", file, "--yes")
     assert refused.returncode == 3
@@ -264,7 +265,22 @@ def test_a_lost_host_that_returns_joins_without_its_former_data(stack: Stack, ma
     refused = stack.run("up", "--yes", "--skip-preview")
     assert refused.code != 0
     assert "the data on m2 are from before the restore of this cluster" in refused.text
-    assert "Run 'systemctl disable --now etcd' on m2, and move /opt/etcd/data/member and" in refused.text
+    assert "Run 'systemctl disable --now etcd' on m2, move /opt/etcd/data/member and" in refused.text
     machines.run("m2", "systemctl disable --now etcd && mv /opt/etcd/data/member /opt/etcd/identity.json /root")
+    addresses = ",".join(f"https://{one['address']}:2379" for one in machines.machines if one["name"] != "m3")
+    assert stack.up().partition("Diagnostics:")[2].count(f"  --etcd-servers={addresses}") == 1
+    assert voters(machines) == ["m1", "m2", "m4"]
+
+
+def test_the_printed_commands_bring_back_a_cluster_with_two_reinstalled_hosts(stack: Stack, machines: Machines) -> None:
+    """One of them has a new key, and one its former key."""
+    machines.run("m1", "etcdctl put before reinstallation")
+    lab("machines", "wipe", "m2", "--new-host-key", "--set", machines.name)
+    lab("machines", "wipe", "m4", "--set", machines.name)
+    set_members(stack, fresh(machines), example("replace-lost-host"))
+    [command] = set(COMMAND.findall(stack.run("preview").text))
+    done = subprocess.run([PROJECT / "lab/run", *command.split(), "--yes"], cwd=PROJECT, capture_output=True, text=True)
+    assert "The cluster does not have m2, m4 now. Run 'pulumi up'." in done.stdout, done.stderr
     stack.up()
     assert voters(machines) == ["m1", "m2", "m4"]
+    assert value(machines, "before") == "reinstallation"

@@ -1,6 +1,7 @@
 """The advice around a restore leads to the data, also with reinstalled hosts and hosts of a lost stack."""
 
 from collections.abc import Iterable
+from pathlib import Path
 
 import pytest
 
@@ -159,3 +160,10 @@ def test_the_advice_of_a_script_becomes_a_fix(script: str, text: str, actions: t
     assert text in Script(script).text.replace("\\\n", "")
     error = with_fix(ScriptError("m1", script, 66, text), (way(UP),))
     assert [one.actions for one in error.fix] == [actions]
+
+
+def test_the_steps_by_hand_need_no_stack_until_the_cluster_serves() -> None:
+    page = (Path(__file__).parents[3] / "docs/recovery-by-hand.md").read_text()
+    steps, _, afterwards = page.partition("## Go on with a stack")
+    assert "pulumi" not in steps
+    assert "If the state of the stack is lost" in afterwards
