@@ -14,7 +14,7 @@ from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.authorities import Renewal
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.remote.host import Host, Jump
 
 CHECKOUT = Path(__file__).resolve().parents[1]
@@ -57,6 +57,12 @@ def target(host: Host) -> dict[str, Any]:
         "host_identity": host.identity,
         "data_volume": bool(host.data_device),
     }
+
+
+async def known_target(host: Host) -> DesiredMember | None:
+    """The member, for a connection from within the program; None in a preview that does not know its login yet."""
+    known = await pulumi.Output.from_input(target(host) | {"host_identity": ""}).future()
+    return DesiredMember.model_validate(known) if known else None
 
 
 def targets(cluster: dict[str, Any], members: Sequence[dict[str, Any]]) -> pulumi.Output[str]:

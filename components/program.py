@@ -20,6 +20,7 @@ from etcd_cluster.components import (
 from etcd_cluster.components.cluster.cluster import Cluster
 from etcd_cluster.components.component import short_stack_traces
 from etcd_cluster.components.hosts.hosts import Hosts
+from etcd_cluster.components.hosts.installed import installations
 from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.members.backup import backup_password
@@ -71,11 +72,12 @@ class EtcdCluster:
         sentinel = protection.sentinel(spec)
         name = protection.same_name(spec, sentinel)
         hosts = Hosts(spec, common, sentinel=sentinel)
-        checked = Preflight(spec, common, hosts.hosts).hosts
+        installed = installations(spec, hosts.hosts)
+        checked = Preflight(spec, common, hosts.hosts, installed).hosts
         ready = Ownership(spec, hosts.cluster, checked).hosts
         pki = Pki(spec, renewal.phase(spec, last))
         password = backup_password(spec, hosts.operator.private_key_pem)
-        members = member_files(spec, ready, pki.issuers, password)
+        members = member_files(spec, ready, pki.issuers, password, installed)
         live = hosts.cluster | network_input(spec) | rollout_input(spec, pki.renewal) | preflight_input(spec)
         cluster = Cluster(spec.name, live, hosts.hosts, hosts.lifecycles, members, sentinel=sentinel, probe=spec.probe)
         cluster.preview(name)

@@ -16,6 +16,7 @@ SSL = ROOT / "ssl"  # -> current/ssl
 DATA = ROOT / "data"
 CHECK = ROOT / "check"  # -> current/settings/check
 
+INSTALLED = ROOT / "installed"  # the other files that `install` has written, one on each line
 IDENTITY = ROOT / "identity.json"  # cluster ID, member ID, token: written when first healthy
 INITIAL = ROOT / "initial.yml"  # the `initial-*` settings: written by operations, never part of the settings' digest
 FIREWALL = ROOT / "firewall.nft"  # written by operations, as is `endpoints` in the same directory

@@ -106,9 +106,15 @@ class Script:
 
 
 def run(
-    name: str, host: Host, script: Script, *, shown: bool = False, opts: pulumi.ResourceOptions
+    name: str,
+    host: Host,
+    script: Script,
+    *,
+    trigger: pulumi.Input[str],
+    shown: bool = False,
+    opts: pulumi.ResourceOptions,
 ) -> command.remote.Command:
-    """Runs a script on a host, and again if its text, arguments or input change, or if the machine was rebuilt.
+    """Runs a script on a host, and again if its text, arguments, input or trigger change.
 
     Pulumi prints its standard error if it fails, and with `shown` in any case.
 
@@ -119,7 +125,7 @@ def run(
         connection=connection(host),
         create=pulumi.Output.all(*script.arguments).apply(lambda known: command_line(host.user, known)),
         stdin=pulumi.Output.from_input(script.stdin).apply(lambda data: sent(script.text, data)),
-        triggers=[host.identity],
+        triggers=[trigger],
         add_previous_output_in_env=False,
         logging=command.remote.Logging.STDERR if shown else command.remote.Logging.NONE,
         opts=_options(host, opts),
@@ -127,14 +133,14 @@ def run(
 
 
 def upload(
-    name: str, host: Host, file: Path, remote_path: str, *, opts: pulumi.ResourceOptions
+    name: str, host: Host, file: Path, remote_path: str, *, trigger: pulumi.Input[str], opts: pulumi.ResourceOptions
 ) -> command.remote.CopyToRemote:
-    """Uploads a local file to a path on the host, relative to the home of its user."""
+    """Uploads a local file to a path on the host, relative to the home of its user. Another trigger repeats this."""
     return command.remote.CopyToRemote(
         name,
         connection=connection(host),
         source=pulumi.FileAsset(str(file)),
         remote_path=remote_path,
-        triggers=[host.identity],
+        triggers=[trigger],
         opts=_options(host, opts),
     )

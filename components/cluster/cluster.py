@@ -63,6 +63,7 @@ class Cluster(Component):
         ]
         registered = pulumi.Output.all(*(membership.urn for membership in memberships))
         self.joining = registered.apply(lambda _: sorted(self._recreated))
+        self._installing = registered.apply(lambda _: [one for one in members if members[one].installed.is_repeated])
         self._rollout(name, cluster, targets, after=memberships)
         # Also known in a preview, unlike the output of the rollout. A Stash keeps its first value, so it is replaced if
         # `pulumi up` has accepted a restored cluster, which has another ID.
@@ -73,7 +74,7 @@ class Cluster(Component):
 
     def preview(self, name: pulumi.Output[str]) -> None:
         """In preview, prints the state and the plan, but only if the name of the cluster is right."""
-        self._look.report(self.known_cluster, self.joining, name)
+        self._look.report(self.known_cluster, self.joining, self._installing, name)
 
     def _membership(
         self, name: str, host: Host, access: pulumi.Output[str], **options: object

@@ -36,7 +36,11 @@ class Look:
         return await self._seen
 
     def report(
-        self, known_cluster: pulumi.Output[str], joining: pulumi.Output[list[str]], name: pulumi.Output[str]
+        self,
+        known_cluster: pulumi.Output[str],
+        joining: pulumi.Output[list[str]],
+        installing: pulumi.Output[list[str]],
+        name: pulumi.Output[str],
     ) -> None:
         """In preview, prints the state and the plan; RunError if the change is refused.
 
@@ -49,9 +53,10 @@ class Look:
             from etcd_cluster.components.cluster.probe import report  # noqa: PLC0415
 
             if seen := await self.seen():
-                report(seen, *known[:2])
+                report(seen, *known[:3])
 
-        _: pulumi.Output[None] = pulumi.Output.all(_marked(known_cluster), joining, _marked(name)).apply(report)
+        known = pulumi.Output.all(_marked(known_cluster), joining, installing, _marked(name))
+        _: pulumi.Output[None] = known.apply(report)
 
     def options(self) -> pulumi.ResourceOptions:
         """Options of the rollout: it also runs if only the cluster differs from the configuration."""

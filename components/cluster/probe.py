@@ -11,10 +11,12 @@ from etcd_cluster.components.cluster.preview import UNKNOWN
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.steps import Pause, Refusal
-from etcd_cluster.operations.plan.summary import described, warnings
+from etcd_cluster.operations.plan.summary import NOTHING, described, warnings
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired, Limits
@@ -115,26 +117,39 @@ def differs(seen: Seen) -> bool:
     steps = plan(seen.observation, seen.desired)
     if isinstance(steps, Refusal) and seen.observation.unreachable:
         if not pulumi.runtime.is_dry_run():
+            without_quorum = advised("", advice(seen.observation, seen.desired))
             pulumi.log.warn(
                 f"{described(seen.observation, seen.desired)}\n"
                 f"These hosts are unreachable: {seen.observation.unreachable_text}. Their members were not checked. "
-                f"Make the hosts reachable, then run 'pulumi up' again. {advice(seen.observation, seen.desired)}"
+                f"Make the hosts reachable, then run 'pulumi up' again. {without_quorum}"
             )
         return False
     return bool(steps) and not (isinstance(steps, tuple) and isinstance(steps[0], Pause))
 
 
-def report(seen: Seen, known_cluster: str, joining: Collection[str]) -> None:
-    """Prints the state of the cluster and the plan; RunError if the change is refused."""
+def report(seen: Seen, known_cluster: str, joining: Collection[str], installing: Collection[str] = ()) -> None:
+    """Prints the state of the cluster and the plan; RunError if the change is refused.
+
+    If hosts have lost files (`installing`), a refusal is only a warning. These files may be its reason, and a restore
+    needs them too. So `pulumi up` has to start, and it refuses after the installation.
+    """
     desired = seen.desired.model_copy(update={"known_cluster": "" if known_cluster == UNKNOWN else known_cluster})
-    _print(preview(seen.observation, desired, seen.recreated, joining))
+    hosts = (host.model_copy(update={"missing": ()}) for host in seen.observation.hosts)
+    installed = seen.observation.since(*hosts)  # Pulumi installs the desired revisions before the plan starts
+    found = preview(installed, desired, seen.recreated, joining)
+    is_ours = refuse_hosts(installed, desired) is None
+    _print(found, f"install the missing files on {', '.join(sorted(installing))}" if installing and is_ours else "")
 
 
-def _print(found: Preview) -> None:
-    if found.refusal:
+def _print(found: Preview, first: str) -> None:
+    if found.refusal and first:
+        later = f"after that, 'pulumi up' checks the cluster again. Now it would be refused: {found.refusal}"
+        pulumi.log.warn(f"{found.state}\nplan: {first}; {later}")
+    elif found.refusal:
         raise pulumi.RunError(f"{found.state}\nrefused: {found.refusal}")
-    if found.blind:
+    elif found.blind:
         no_plan = f"no plan, because not every host answers: {found.blind}. 'pulumi up' checks the hosts again"
         pulumi.log.warn("\n".join(filter(None, [found.state, no_plan, found.advice])))
-        return
-    pulumi.log.info(f"{found.state}\nplan: {found.steps}")
+    else:
+        steps = first if first and found.steps == NOTHING else ", then ".join(filter(None, [first, found.steps]))
+        pulumi.log.info("\n".join(filter(None, [found.state, f"plan: {steps}", found.advice])))

@@ -8,6 +8,7 @@ import pulumi
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.hosts.installed import Installed
 from etcd_cluster.components.operation import preflight_input
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.remote.host import Host
@@ -23,11 +24,12 @@ class Preflight(Component):
         spec: ClusterSpec,
         cluster: dict[str, Any],
         hosts: Mapping[str, Host],
+        installed: Mapping[str, Installed],
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("hosts", f"{spec.name}-preflight", opts)
-        self.spec = spec
+        self.spec, self._installed = spec, installed
         # CRITICAL: no identities of machines here, as for memberships: the next machine waits for this one's guard.
         targets = [operation.target(hosts[name]) | {"host_identity": ""} for name in sorted(hosts)]
         self.hosts = {
@@ -45,6 +47,6 @@ class Preflight(Component):
             stdin=operation.targets(cluster | {"limits": limits}, targets),
             create=operation.operation("preflight", host.name),
             update=operation.operation("preflight", host.name, "--again"),
-            triggers=[host.identity],
+            triggers=[self._installed[host.name].preflight_trigger()],
             opts=self.child(depends_on=list(host.resources)),
         )

@@ -1,6 +1,7 @@
 """Installs the files of a member on its host. The running member does not change."""
 
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -8,6 +9,7 @@ import pulumi
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.hosts.installed import Installed
 from etcd_cluster.components.members import backup, timers
 from etcd_cluster.components.members.credentials import Credentials
 from etcd_cluster.components.members.release import Software, files_to_upload
@@ -27,6 +29,7 @@ class MemberFiles(Component):
     target: dict[str, Any]
     not_after: dict[str, pulumi.Output[str]]
     resources: list[pulumi.Resource]
+    installed: Installed
 
     def __init__(
         self,
@@ -36,6 +39,7 @@ class MemberFiles(Component):
         issuers: Issuers,
         password: pulumi.Output[str],
         local: Mapping[str, Path],
+        installed: Installed,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -44,18 +48,22 @@ class MemberFiles(Component):
         plain = files.files(spec.etcd_settings, member, spec.version)
         digest = files.digest(plain)
         credentials = Credentials(f"{name}-credentials", member, issuers, spec.certificates.leaf, opts=self.child())
-        software = Software(f"{name}-software", host, spec.release.store, local, opts=self.child())
-        restic = spec.backup and Software(f"{name}-restic", host, spec.backup.restic.store, local, opts=self.child())
+        software = Software(f"{name}-software", host, spec.release.store, local, installed, opts=self.child())
+        restic = spec.backup and Software(
+            f"{name}-restic", host, spec.backup.restic.store, local, installed, opts=self.child()
+        )
         uploads = [*software.resources, *(restic.resources if restic else ())]
         backups = backup.installation(spec, member, restic.uploaded if restic else "", password)
+        shell = pulumi.ResourceHook(f"{name}-shell", installed.refuse_csh)
         install = commands.run(
             f"{name}-install",
-            host,
+            replace(host, before_write=(*host.before_write, shell)),
             installation(spec, host, member, software.uploaded, plain, credentials.stored, backups),
+            trigger=installed.install_trigger(),
             shown=spec.backup is not None,
             opts=self.child(depends_on=uploads),
         )
-        self.not_after = credentials.not_after
+        self.not_after, self.installed = credentials.not_after, installed
         self.resources = [*uploads, install]
         self.target = operation.target(host) | {
             "revision": {
@@ -71,11 +79,18 @@ class MemberFiles(Component):
 
 
 def member_files(
-    spec: ClusterSpec, hosts: Mapping[str, Host], issuers: Issuers, password: pulumi.Output[str]
+    spec: ClusterSpec,
+    hosts: Mapping[str, Host],
+    issuers: Issuers,
+    password: pulumi.Output[str],
+    installed: Mapping[str, Installed],
 ) -> dict[str, MemberFiles]:
     """The files of all members, by name."""
     local = files_to_upload(spec)  # once for all members, because it reads each file to check it
-    return {one.name: MemberFiles(spec, one, hosts[one.name], issuers, password, local) for one in spec.etcd_members}
+    return {
+        one.name: MemberFiles(spec, one, hosts[one.name], issuers, password, local, installed[one.name])
+        for one in spec.etcd_members
+    }
 
 
 def installation(

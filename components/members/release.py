@@ -8,9 +8,11 @@ import pulumi
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.hosts.installed import Installed
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.etcd.versions import Version, known_fault
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.preflight.network_checks import no_sftp
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredMember, Limits
 from etcd_cluster.remote import artifacts, commands
@@ -31,6 +33,7 @@ class Software(Component):
         host: Host,
         store: str,
         files: Mapping[str, Path],
+        installed: Installed,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -40,7 +43,8 @@ class Software(Component):
             name_there = f".etcd-cluster-{store}.archive"
             hooks = on_error(f"{name}-upload", host, file, name_there)
             opts = self.child(depends_on=self.resources, hooks=hooks)
-            self.resources = [commands.upload(f"{name}-upload", host, file, name_there, opts=opts)]
+            trigger = installed.upload_trigger(f"{name}-upload", store, name_there)
+            self.resources = [commands.upload(f"{name}-upload", host, file, name_there, trigger=trigger, opts=opts)]
             self.uploaded = f"~/{name_there}"
         self.register_outputs({})
 
@@ -77,27 +81,30 @@ MIB = 1024**2
 
 
 def on_error(name: str, host: Host, file: Path, uploaded: str) -> pulumi.ResourceHookBinding:
-    """The hook of a failed upload: reports a full disk, because SFTP reports only 'Failure'."""
+    """The hook of a failed upload: reports a full disk or a missing SFTP server, which Pulumi's errors do not name."""
     size = file.stat().st_size
 
     async def hook(_: pulumi.ErrorHookArgs) -> bool:
-        known = pulumi.Output.from_input(operation.target(host) | {"host_identity": ""})
+        target = await operation.known_target(host)
         with suppress(OperationError):  # the upload itself reports an unreachable host
-            reason = disk_full(await _remove_upload(DesiredMember.model_validate(await known.future()), uploaded), size)
-            if reason:
-                pulumi.log.error(f"{host.name}: could not upload {file} to {reason}")
+            if target and (cause := await _cause(target, file, size, uploaded)):
+                pulumi.log.error(f"{host.name}: {cause}")
         return False
 
     return pulumi.ResourceHookBinding(on_error=[pulumi.ErrorHook(name, hook)])
 
 
-async def _remove_upload(target: DesiredMember, uploaded: str) -> str:
-    """Removes the incomplete upload. Returns the free disk space that the host reports then."""
+async def _cause(target: DesiredMember, file: Path, size: int, uploaded: str) -> str:
+    """Removes the incomplete upload. Returns why it failed, and the fix; empty if that is not known."""
     # Imported only after a failure, because the import of the SSH client takes long.
-    from etcd_cluster.operations.ssh.connections import Connections  # noqa: PLC0415
+    from etcd_cluster.operations.preflight.uploads import Uploads  # noqa: PLC0415
 
-    async with Connections((target,), Limits(), patience=0) as hosts:
-        return await hosts.run(target.name, Script("remove_upload", {"UPLOAD": uploaded}, parts=("free_space",)), 20)
+    async with Uploads((target,), Limits(), patience=0) as hosts:
+        space = await hosts.run(target.name, Script("remove_upload", {"UPLOAD": uploaded}, parts=("free_space",)), 20)
+        for printed in (await hosts.failed([target.name])).values():
+            return no_sftp(printed).advised
+    reason = disk_full(space, size)
+    return reason and f"could not upload {file} to {reason}"
 
 
 def disk_full(space: str, size: int) -> str:

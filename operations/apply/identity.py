@@ -17,11 +17,11 @@ def record(desired: Desired, host: Host, origin: Origin | None = None) -> tuple[
 
     `origin` is that of the other members: a new member has to know it too, because it can be the last one that is left.
     """
-    if host.status is None or host.initial is None:
+    if host.status is None or host.token is None:
         raise ChangedError(
             f"{host.name}: the member was healthy, but now its status or its initial-* settings are missing"
         )
-    token = host.identity.token if host.identity else host.initial.token
+    token = host.token
     first = host.identity.minor if host.identity else host.status.minor
     identity = Identity(
         cluster_id=host.status.cluster_id,

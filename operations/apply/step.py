@@ -7,9 +7,11 @@ from etcd_cluster.operations.apply import downgrade, maintenance, membership, re
 from etcd_cluster.operations.apply.firewall import values
 from etcd_cluster.operations.apply.identity import record
 from etcd_cluster.operations.apply.roll import roll, switch
-from etcd_cluster.operations.errors import ChangedError
+from etcd_cluster.operations.errors import ChangedError, NotHealthyError
+from etcd_cluster.operations.observe.packets import losses
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.firewall import wanted
+from etcd_cluster.operations.plan.restore_steps import FinishAbort, StartRestored
 from etcd_cluster.operations.plan.steps import (
     Bootstrap,
     CancelDowngrade,
@@ -17,6 +19,7 @@ from etcd_cluster.operations.plan.steps import (
     Downgrade,
     FinishVersionChange,
     MoveLeader,
+    PromoteLearner,
     RecordMembers,
     RenewCertificates,
     Roll,
@@ -31,23 +34,36 @@ from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, way
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.packets import described, lower_mtu
 
 
 async def act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) -> Observation | None:
     """The observation after the step, if one was made; an OperationError has the reason if the step cannot be done."""
+    if _starts_etcd(step):  # not earlier: an etcd that runs as the former owner would lose access to its data
+        broken = [name for name in step.members if seen[name].has_wrong_owner]
+        await side_by_side(hosts, broken, lambda _: Script("repair_owner"))
     if isinstance(step, restore.RestoreStep):
         return await restore.act(step, seen, desired, hosts)
     if isinstance(step, maintenance.MaintenanceStep):
         return await maintenance.act(step, seen, desired, hosts)
-    if _starts_etcd(step):  # not earlier: an etcd that runs as the former owner would lose access to its data
-        broken = [name for name in step.members if seen[name].has_wrong_owner]
-        await side_by_side(hosts, broken, lambda _: Script("repair_owner"))
-    return await _act(step, seen, desired, hosts)
+    try:
+        return await _act(step, seen, desired, hosts)
+    except NotHealthyError as error:
+        needs_peers = isinstance(step, RecordMembers | PromoteLearner | WaitHealthy)
+        if needs_peers and not isinstance(error, ChangedError) and (lost := await losses(desired, hosts)):
+            heading = error.problem.partition("\n")[0].rstrip(".:")
+            raise NotHealthyError(
+                f"{heading}.\nBetween the hosts, {described(lost)}.", way(lower_mtu(lost), AGAIN)
+            ) from None
+        raise
 
 
 def _starts_etcd(step: Step) -> bool:
-    return step.restarted if isinstance(step, Roll) else isinstance(step, Start | StartLearner | SwitchRevision)
+    if isinstance(step, Roll):
+        return step.restarted
+    return isinstance(step, Start | StartLearner | SwitchRevision | StartRestored | FinishAbort)
 
 
 async def _act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) -> Observation | None:

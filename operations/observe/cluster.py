@@ -44,6 +44,7 @@ async def _look(desired: Desired, hosts: Hosts, name: str) -> Host | Unreachable
     values = {
         "ENDPOINT": member.loopback_client_url,
         "SECONDS_EACH": str(_each(desired)),
+        "STORES": " ".join(desired.target(name).revision.stores),
         "CLIENT": urlsplit(member.client_url).netloc,
         "PEER": urlsplit(member.peer_url).netloc,
     }

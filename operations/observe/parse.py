@@ -61,6 +61,7 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         initial=_initial(values["initial"]),
         data=bool(values["data"]),
         unmounted=values["unmounted"],
+        missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),
         files=in_place(values["files"]),
         peers=members_in(values["files"]),

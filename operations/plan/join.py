@@ -3,6 +3,7 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import membership_refusals, refusals
+from etcd_cluster.operations.plan.installation import refuse_missing
 from etcd_cluster.operations.plan.lost_quorum import advice
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore import refuse_restoring
@@ -44,7 +45,7 @@ def joining(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     """
     if not any(host.identity for host in seen.hosts):
         return ()
-    if refusal := refuse_restoring(seen, desired) or refuse_hosts(seen, desired):
+    if refusal := refuse_restoring(seen, desired) or refuse_hosts(seen, desired) or refuse_missing(seen, [name]):
         return refusal
     if name not in seen.reached:
         reason = seen.why_unreachable.get(name, "not checked")

@@ -31,6 +31,8 @@ def entrances(seen: Observation, desired: Desired, *names: str) -> Plan | Refusa
     """The steps with which these members join, one at a time. Members that were added before come first."""
     listed = {entry.peer_url for entry in seen.entries or ()}
     halfway = [name for name in sorted(seen.reached) if desired.member(name).peer_url in listed]
+    # Pulumi may still be installing on the host of another member. That member joins with its own command.
+    halfway = [name for name in halfway if name in names or not seen[name].missing]
     found: list[Step] = []
     refusal: Refusal | None = None
     for name in (*halfway, *sorted(set(names) - set(halfway))):

@@ -3,6 +3,7 @@
 from etcd_cluster.operations.plan import refusals, rollout
 from etcd_cluster.operations.plan.bootstrap import bootstrap, finish_bootstrap
 from etcd_cluster.operations.plan.firewall import preceded
+from etcd_cluster.operations.plan.installation import refuse_missing
 from etcd_cluster.operations.plan.lost_quorum import advice, refuse_unreachable
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore import refuse_restoring
@@ -24,7 +25,7 @@ def _plan(seen: Observation, desired: Desired) -> Plan | Refusal:
     ]
     if not desired.members or unseen:
         return refusals.nothing_to_plan_from(unseen)
-    if refusal := refuse_restoring(seen, desired) or refuse_hosts(seen, desired):
+    if refusal := refuse_restoring(seen, desired) or refuse_hosts(seen, desired) or refuse_missing(seen, seen.reached):
         return refusal
     if any(host.identity for host in seen.hosts):
         return rollout.plan(seen, desired)

@@ -2,10 +2,12 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.preflight import host_checks, network_checks
 from etcd_cluster.operations.preflight.facts import Look, Unreachable
 from etcd_cluster.operations.preflight.finding import Finding, error, table
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 
 NO_ROUTE = ("Network is unreachable", "No route to host")
 
@@ -44,12 +46,13 @@ def stopping(
     return tuple(one for one in found if one.level == "error" and concerns(one))
 
 
-def refusal(found: tuple[Finding, ...], desired: Desired, look: Look, member: str) -> str:
-    """The error text. Only one member prints the table: the one that gathered the facts, if its run is stopped too."""
-    repair = "Nothing was changed. Repair these errors, then run the command again"
+def refusal(found: tuple[Finding, ...], desired: Desired, look: Look, member: str) -> RefusalError:
+    """The error. Only one member prints the table: the one that gathered the facts, if its run is stopped too."""
+    hosts = tuple(sorted({one.host for one in found if one.level == "error"}))
+    fix = way(ByHand(task="repair_findings", words="repair these errors", members=hosts), AGAIN)
     if look.gathered_by not in ("", member) and stopping(found, desired, look, {look.gathered_by}):
-        return f"the errors in the table of {look.gathered_by} stop the run. {repair}."
-    return f"the errors in this table stop the run. {repair}:\n{table(found)}"
+        return RefusalError(f"the errors in the table of {look.gathered_by} stop the run. Nothing was changed.", fix)
+    return RefusalError(f"the errors in this table stop the run. Nothing was changed.\n{table(found)}\n", fix)
 
 
 def _of(name: str, desired: Desired, look: Look) -> Iterator[Finding]:
@@ -64,6 +67,7 @@ def _of(name: str, desired: Desired, look: Look) -> Iterator[Finding]:
     yield from host_checks.identity(name, target, facts)
     yield from network_checks.ports(facts, desired.ports)
     yield from network_checks.reach(name, look)
+    yield from network_checks.large_packets(name, look)
     yield from network_checks.source(name, target.address, look)
     yield from network_checks.clock(name, look)
     # A new machine has not had the time to synchronise its clock.

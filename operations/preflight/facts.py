@@ -3,6 +3,7 @@
 from collections import defaultdict
 
 from etcd_cluster.etcd.model import Strict
+from etcd_cluster.operations.state.packets import Loss
 
 
 class Holder(Strict):
@@ -72,6 +73,7 @@ class Reach(Strict):
     port: int
     failure: str  # empty if the connection was opened
     leaves_from: str = ""  # the source address of the packets, according to the routes of the source
+    loss: Loss | None = None  # of large packets
 
 
 class Look(Strict):

@@ -22,6 +22,11 @@ class Finding(Strict):
     found: str
     fix: str = Field(default="", serialization_alias="way_out")
 
+    @property
+    def advised(self) -> str:
+        """What was found and what to do, if `pulumi up` finds it after the preflight."""
+        return f"{self.found}. What to do: {self.fix}. Then run 'pulumi up' again"
+
 
 def error(check: Check, found: str, fix: str) -> Finding:
     """A finding that stops the run."""

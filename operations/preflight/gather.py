@@ -10,6 +10,7 @@ from etcd_cluster.operations.preflight.facts import Facts, Look, Reach, Unreacha
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.packets import read_losses
 
 ROUTE = re.compile(r"^(?:local )?(\S+) .*\bsrc (\S+)", re.MULTILINE)  # as `ip -o route get` prints it
 SHORT = 40.0  # seconds for a quick answer, from a host that may still boot
@@ -48,7 +49,7 @@ async def _open(name: str, desired: Desired, hosts: Hosts) -> Session | Unreacha
     ports = (desired.client_port, desired.peer_port, desired.metrics_port)
     asked = {"PORTS": " ".join(map(str, ports)), "ADDRESS": desired.target(name).address}
     try:
-        return await hosts.open_session(name, Script("preflight", asked, parts=("free_space",)))
+        return await hosts.open_session(name, Script("preflight", asked, parts=("free_space", "packets")))
     except UnreachableError as error:
         return _unreachable(error)
     except ScriptError as error:
@@ -111,7 +112,14 @@ async def _attempts(
         for port in there[target]
         if port in (desired.client_port, desired.peer_port)
     }
-    return list(_read(source, goals, await _answer(session, " ".join(["reach", *goals])))) if goals else []
+    if not goals:
+        return []
+    reaches = list(_read(source, goals, await _answer(session, " ".join(["reach", *goals]))))
+    connected = {(one.target, one.port) for one in reaches if not one.failure and one.port == desired.peer_port}
+    peers = {goal: place[0] for goal, place in goals.items() if place in connected}
+    printed = await _answer(session, " ".join(["lost_packets", *peers]))
+    losses = {(loss.target, desired.peer_port): loss for loss in read_losses(source, peers, printed)}
+    return [one.model_copy(update={"loss": losses.get((one.target, one.port))}) for one in reaches]
 
 
 def _allowed(address: str, target: Facts) -> bool:

@@ -28,6 +28,17 @@ ROOMS = {  # the free space that a release needs during its installation
 }
 
 
+def login_shell(shell: str, user: str) -> Finding | None:
+    """The error if it is a C shell: it ends a quoted argument at a newline, and runs the next lines as commands."""
+    if not shell.endswith("csh"):
+        return None
+    return error(
+        "system",
+        f"the login shell of {user} is {shell}, which cannot read the commands of this program",
+        f"set another `user` for this member, or run 'usermod --shell /bin/bash {user}' on this host",
+    )
+
+
 def system(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Finding]:
     """The operating system must have a recent systemd, a usual login shell and some programs."""
     if facts.systemd < OLDEST_SYSTEMD:
@@ -43,12 +54,8 @@ def system(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Fin
             f"test a cluster on this system first. systemd before {TESTED_SYSTEMD} ignores some settings of "
             "etcd.service that protect the host from etcd",
         )
-    if facts.shell.endswith("csh"):  # it ends a quoted argument at a newline, and runs the next lines as commands
-        yield error(
-            "system",
-            f"the login shell of {target.host.user} is {facts.shell}, which cannot read the commands of this program",
-            f"set another `user` for this member, or run 'usermod --shell /bin/bash {target.host.user}' on this host",
-        )
+    if wrong := login_shell(facts.shell, target.host.user):
+        yield wrong
     for program in facts.lacks:
         package, use = PROGRAMS[program]
         # A package that was installed in a VM by hand is lost when the VM is recreated.

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from etcd_cluster.etcd.members import Ports
 from etcd_cluster.operations.preflight.facts import Facts, Look
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.state import packets
 
 SKEW = 1.0  # seconds
 
@@ -33,6 +34,12 @@ def reach(host: str, look: Look) -> Iterator[Finding]:
             )
 
 
+def large_packets(host: str, look: Look) -> Iterator[Finding]:
+    """Packets of the full MTU must arrive. Otherwise connections open, but no TLS handshake ends."""
+    if losses := [one.loss for one in look.reaches if one.target == host and one.loss]:
+        yield error("reach", packets.described(losses), str(packets.lower_mtu(losses)))
+
+
 def source(host: str, address: str, look: Look) -> Iterator[Finding]:
     """Other hosts must see the configured address: their firewalls and etcd reject every other address."""
     other = {one.leaves_from for one in look.reaches if one.source == host and one.leaves_from not in ("", address)}
@@ -58,10 +65,13 @@ def download(host: str, look: Look, url: str) -> Iterator[Finding]:
 
 def upload(host: str, look: Look) -> Iterator[Finding]:
     """pulumi-command must be able to upload the release."""
-    if host not in look.failed_uploads:
-        return
-    printed = look.failed_uploads[host]
-    yield error(
+    if host in look.failed_uploads:
+        yield no_sftp(look.failed_uploads[host])
+
+
+def no_sftp(printed: str) -> Finding:
+    """The error if SFTP does not start. `printed` is what the login prints instead."""
+    return error(
         "release",
         f"the release cannot be uploaded: the login prints '{printed}' before SFTP starts"
         if printed

@@ -6,7 +6,6 @@ import json
 import time
 from contextlib import suppress
 
-from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.preflight.evaluate import bootstrapping, findings, refusal, stopping
 from etcd_cluster.operations.preflight.facts import Look
 from etcd_cluster.operations.preflight.finding import Finding
@@ -34,7 +33,7 @@ def preflight(desired: Desired, member: str | None, *, again: bool = False) -> s
         seen = _look(desired, member or "", asyncio.run(_answered(desired, late)))
     found = findings(desired, seen)
     if stopping(found, desired, seen, names, again=again):
-        raise RefusalError(refusal(found, desired, seen, member or ""))
+        raise refusal(found, desired, seen, member or "")
     if words := _words(found, names):
         say(words)
     return _printed(found)

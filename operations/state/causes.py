@@ -5,6 +5,7 @@ import re
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.desired import Strict
 from etcd_cluster.operations.state.fixes import UP, Action, ByHand, Fix, FreeSpace, Mount, OnHost, Wait, rebuild, way
+from etcd_cluster.operations.state.inventory import INSTALL_AGAIN, in_words
 from etcd_cluster.operations.state.observed import Host, Observation
 from etcd_cluster.operations.state.units import size
 
@@ -36,7 +37,7 @@ def cause(host: Host, seen: Observation) -> Cause | None:
     """Why etcd does not run, and what to do; None if it runs, or if the cause is not known."""
     if host.status:
         return None
-    return unmounted(host) or damage(host, seen) or _masked(host) or failure(host)
+    return unmounted(host) or damage(host, seen) or _masked(host) or failure(host) or _lost_files(host)
 
 
 def unmounted(host: Host) -> Cause | None:
@@ -146,6 +147,14 @@ def _masked(host: Host) -> Cause | None:
         return None
     unmask = OnHost(members=(host.name,), command="systemctl unmask etcd.service")
     return Cause(words="etcd.service is masked", fix=(way(unmask, UP, when="nobody needs it masked"),))
+
+
+def _lost_files(host: Host) -> Cause | None:
+    if host.missing and host.data:
+        return Cause(words=f"its host lacks {in_words(host.missing)}", fix=INSTALL_AGAIN)
+    if host.current is None and host.identity and host.data and not host.restore:
+        return Cause(words=f"its host lacks etcd.service, or a part of its revision in {paths.ROOT}")
+    return None
 
 
 def _by_hand(host: Host, task: str, words: str) -> ByHand:

@@ -1,6 +1,7 @@
 """The desired state of a cluster. Pulumi passes it to operations as JSON on standard input."""
 
 import hashlib
+import re
 from collections.abc import Mapping
 from datetime import datetime
 from functools import cached_property
@@ -50,6 +51,12 @@ class Revision(Strict):
     def version(self) -> str:
         """The version of etcd in this revision."""
         return self.release.partition("-")[0]
+
+    @property
+    def stores(self) -> tuple[str, ...]:
+        """Its three directories, relative to /opt/etcd; none if the revision is not decided."""
+        named = {"releases": self.release, "settings": self.settings, "credentials": self.credentials}
+        return tuple(f"{kind}/{name}" for kind, name in named.items() if re.fullmatch(r"[\w.+-]+", name))
 
     @property
     def variables(self) -> dict[str, str]:

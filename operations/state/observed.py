@@ -76,7 +76,8 @@ class Host(Strict):
     unit: Unit
     journal: str  # its last lines, if the unit is not running
     installed: bool = True  # the host has a release of etcd
-    current: str | None  # the revision for the next start
+    missing: tuple[str, ...] = ()  # what only `pulumi up` installs: directories of the desired revision, the user etcd
+    current: str | None  # the revision for the next start; None also if its unit or one of its links is missing
     release: str | None = None  # the release of the current revision
     last_good: str | None = None  # the last good revision: the member was healthy with it
     last_good_release: str | None = None  # the release of the last good revision

@@ -38,10 +38,11 @@ install_restic() {
     publish "$destination"
 }
 
-# Whether this host already uses the same store, login and restic.
+# Whether this host already uses the same store, login and restic. It also does if it has only lost files of them.
 same_store() {
     local file
     for file in restic repository password $optional; do
+        if [ ! -e "$backup/$file" ] && [ -e "$STAGING/$file" ] && grep -qsxF "$backup/$file" /opt/etcd/installed; then continue; fi
         [ ! -e "$backup/$file" ] && [ ! -e "$STAGING/$file" ] || cmp -s "$backup/$file" "$STAGING/$file" || return 1
     done
 }
@@ -85,6 +86,16 @@ check_store() {
     echo "$(hostname): warning: this host cannot reach the backup store now. The member does not need it, so 'pulumi up' continues" >&2
 }
 
+list_files() {
+    local file
+    while IFS= read -r file; do
+        case $file in
+            units/*) INSTALLED+=("$units/${file#units/}") ;;
+            *) INSTALLED+=("$backup/$file") ;;
+        esac
+    done <<<"$(find "$STAGING" ! -type d ! -path "$STAGING/backup" -printf '%P\n')"
+}
+
 # Files that a run of the former scripts has open stay as they are: each one is replaced by a rename.
 replace_files() {
     local file
@@ -100,13 +111,14 @@ replace_files() {
     mv -f "$STAGING"/units/* "$units/"
 }
 
-[ -d "$destination" ] || install_restic
+is_complete "$destination" || install_restic
 [ -z "$uploaded" ] || rm -rf "$uploaded"
 for unit in "$units"/etcd-{backup,drill}.{service,timer}; do
     [ ! -e "$unit" ] || grep -q '^# Put here by etcd-cluster' "$unit" ||
         fail "$unit exists, but this program did not create it: move it away, then run 'pulumi up' again"
 done
-[ -e "$backup/bin/check" ] || [ -z "$(find "$backup" -mindepth 1 ! -path "$backup/bin*" -print -quit 2>/dev/null)" ] ||
+[ -e "$backup/bin/check" ] || [[ "$(readlink "$backup/restic")" == "${destination%/*}"/* ]] ||
+    [ -z "$(find "$backup" -mindepth 1 ! -path "$backup/bin*" -print -quit 2>/dev/null)" ] ||
     fail "$backup exists, but this program did not create it: move it away, then run 'pulumi up' again"
 staging "$backup"
 unpack <<<"$plain$SCRIPTS$(base64 -d <<<"$secrets")"
@@ -115,6 +127,7 @@ ln -s . "$STAGING/backup" # where the scripts expect their files, below ETCD_ROO
 timers=("$STAGING"/units/*.timer)
 choose_place
 check_store
+list_files
 replace_files
 rm -rf "$STAGING"
 systemctl daemon-reload

@@ -4,6 +4,8 @@ set -euo pipefail
 umask 077
 # /tmp may be full. Bash writes long here-documents to TMPDIR, and in releases before 5.1 also short ones.
 export -n TMPDIR=/run
+# shellcheck disable=SC2034  # used by the scripts after this one
+INSTALLED=() # files outside of the stores: if one of them is missing later, `pulumi up` runs this script again
 
 fail() {
     echo "$(hostname): $1" >&2
@@ -54,13 +56,30 @@ sums() {
     (cd "$STAGING" && mapfile -t files < <(find . -type f -printf '%P\n' | sort) && sha256 "${files[@]}")
 }
 
-# Renames STAGING to DESTINATION. The files and then the new name are written to the disk, because no later run uploads
-# them again. `status` uses the file .sums to find changed files.
+is_complete() { # STORE
+    local file
+    [ -s "$1/.sums" ] || return 1
+    while read -r _ file; do [ -e "$1/$file" ] || return 1; done <"$1/.sums"
+}
+
+# The running member may use the other files, so they stay. Each missing one arrives by a rename.
+add_missing_files() { # STORE
+    local file
+    mv -f "$STAGING/.sums" "$1/"
+    while IFS= read -r file; do
+        [ -e "$1/$file" ] || [ ! -e "$STAGING/$file" ] || mv -T "$STAGING/$file" "$1/$file"
+    done <<<"$(find "$STAGING" -mindepth 1 -printf '%P\n')"
+    rm -rf "$STAGING"
+    find "$1" -type d -exec sync {} +
+}
+
+# Renames STAGING to DESTINATION. The files and then the new name are written to the disk, so that a store survives a
+# power cut completely or not at all. `status` uses the file .sums to find changed files.
 publish() { # DESTINATION [SUMS, if they are known]
     local known
     known=${2:-$(sums)}
     printf '%s\n' "$known" >"$STAGING/.sums"
     find "$STAGING" -exec sync {} + # not the whole file system: the running member would wait for the disk
-    if [ -d "$1" ]; then rm -rf "$STAGING"; else mv -T "$STAGING" "$1"; fi
+    if [ -d "$1" ]; then add_missing_files "$1"; else mv -T "$STAGING" "$1"; fi
     sync "$PLACE"
 }

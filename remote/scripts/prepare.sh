@@ -3,9 +3,17 @@
 device=$1
 shift
 
-getent group etcd >/dev/null || groupadd --system etcd
+# Purging Debian's package etcd-server deletes the user etcd, maybe while etcd runs. With the former IDs, if they are
+# still free, that process keeps the access to its files.
+former_id() { # u|g: prints the option for useradd or groupadd
+    [ "$(stat -L -c "%${1^^}" /opt/etcd/data 2>/dev/null)" != UNKNOWN ] || stat -L -c "-$1%$1" /opt/etcd/data
+}
+
+# shellcheck disable=SC2046  # one option or none
+getent group etcd >/dev/null || groupadd --system $(former_id g) etcd
+# shellcheck disable=SC2046
 getent passwd etcd >/dev/null ||
-    useradd --system --gid etcd --home-dir /opt/etcd/data --no-create-home --shell /usr/sbin/nologin etcd
+    useradd --system $(former_id u) --gid etcd --home-dir /opt/etcd/data --no-create-home --shell /usr/sbin/nologin etcd
 install -d -m 0755 /opt/etcd /opt/etcd/releases /opt/etcd/settings /opt/etcd/revisions
 install -d -m 0750 -o root -g etcd /opt/etcd/credentials
 
@@ -27,3 +35,4 @@ mount_data() {
 
 if [ -n "$device" ]; then mount_data; fi
 install -d -m 0700 -o etcd -g etcd /opt/etcd/data
+INSTALLED+=(/opt/etcd/data)

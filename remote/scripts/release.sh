@@ -31,7 +31,7 @@ check() {
 fetch() {
     if [ -n "$uploaded" ]; then
         archive=$uploaded
-        [ -f "$archive" ] || fail "the uploaded file $archive does not exist any more. To upload it again, run 'pulumi up --target-replace' with the URN of the upload"
+        [ -f "$archive" ] || fail "the uploaded file $archive does not exist any more. Set probe to true if it is false, then run 'pulumi up' again"
     else
         archive=$STAGING/archive
         download "$archive"
@@ -73,7 +73,7 @@ verify() {
 }
 
 read_url
-if [ ! -d "$destination" ]; then
+if ! is_complete "$destination"; then
     staging "$destination"
     mkdir "$STAGING/unpacked"
     fetch

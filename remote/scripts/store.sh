@@ -1,11 +1,11 @@
 # Installs settings and credentials. Arguments: the directory for the settings, the bundle with etcd.yml, and the parent
 # directory for the credentials. COMMON is the bundle of the other settings. Standard input has the name of the directory
-# for the credentials, then their bundle. Runs after prepare.sh.
+# for the credentials, then their bundle. Runs last.
 # shellcheck shell=bash
 
-# store DESTINATION MODE OWNER < bundle. The name of a destination is a digest of its content, so an existing one stays.
+# store DESTINATION MODE OWNER < bundle. The name of a destination is a digest of its content, so a complete one stays.
 store() {
-    if [ -d "$1" ]; then
+    if is_complete "$1"; then
         cat >/dev/null
         sync "${1%/*}" # the run that created it may have been killed before this
         return
@@ -21,3 +21,5 @@ store "$1" 0755 root:root <<<"$COMMON${2%$'\n'}"
 IFS= read -r name || fail "the credentials did not arrive; the running member was not changed"
 store "$3/$name" 0750 etcd:etcd
 shift 3
+printf '%s\n' "${INSTALLED[@]}" >/opt/etcd/installed.new
+mv -fT /opt/etcd/installed.new /opt/etcd/installed

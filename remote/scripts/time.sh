@@ -23,6 +23,7 @@ follow() { # SERVERS
     printf 'server %s iburst\n' $1 >"$sources.new"
     chmod 0644 "$sources.new"
     mv -T "$sources.new" "$sources"
+    INSTALLED+=("$sources")
     systemctl enable --now --quiet "$unit"
     # If a condition of the unit is not met, systemctl does not start the unit, and reports no error.
     systemctl is-active --quiet "$unit" ||

@@ -38,13 +38,24 @@ remove_timer() { # UNIT DIRECTORY
     remove_program "$2"
 }
 
+list_timer() { # UNIT DIRECTORY BUNDLE: adds its files to INSTALLED, and sets MISSING to one that does not exist
+    local name file
+    MISSING=""
+    while IFS= read -r name; do
+        case $name in "$1".*) file=$units/$name ;; *) file=$2/$name ;; esac
+        INSTALLED+=("$file")
+        [ -e "$file" ] || MISSING=$file
+    done <<<"$(sed -nE 's/^==> ([^ ]+) [0-7]{4}$/\1/p' <<<"$3")"
+}
+
 timer() { # UNIT DIRECTORY BUNDLE
     if [ -z "$3" ]; then
         [ ! -e "$2/.bundle" ] || remove_timer "$1" "$2"
     elif foreign "$1" "$2"; then
         fail "$FOREIGN exists, but this program did not create it: move it away, then run 'pulumi up' again"
-    elif [ ! -e "$units/$1.timer" ] || [ ! -e "$2" ] || [ "$(<"$2/.bundle")" != "$3" ]; then
-        install_timer "$@"
+    else
+        list_timer "$@"
+        if [ -n "$MISSING" ] || [ "$(<"$2/.bundle")" != "$3" ]; then install_timer "$@"; fi
     fi
 }
 

@@ -89,6 +89,19 @@ def test_members_that_wait_for_pause_after_do_not_start_the_rollout() -> None:
     assert not differs(changed(seen, "m2", **tried), paused)
 
 
+def test_a_refusal_does_not_stop_the_preview_if_up_installs_lost_files_first(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    seen, wanted = confirmed()
+    for name in ("m1", "m2", "m3"):
+        seen = changed(seen, name, **DOWN, data=False, missing=("/opt/etcd/releases/1",))
+    looked = probe.Seen(desired=wanted, recreated=frozenset(), observation=seen)
+    with pytest.raises(pulumi.RunError, match="refused"):
+        probe.report(looked, "c1", [])
+    probe.report(looked, "c1", [], ["m2"])
+    assert "plan: install the missing files on m2; after that" in capsys.readouterr().err
+
+
 def test_an_unreachable_host_is_only_a_warning(capsys: pytest.CaptureFixture[str]) -> None:
     seen, wanted = confirmed()
     assert not differs(unreachable(seen, "m3"), wanted)

@@ -25,6 +25,7 @@ def host(tmp_path: Path) -> Path:
     """A host with a release of etcd, and a systemctl that only logs its arguments."""
     for directory in ("bin", "etcd/releases/etcd", "units"):
         (tmp_path / directory).mkdir(parents=True)
+    (tmp_path / "etcd/releases/etcd/.sums").write_text("0  .sums\n")
     (tmp_path / "bin/systemctl").write_text(f'#!/bin/sh\necho "$*" >>{tmp_path}/log\n')
     (tmp_path / "bin/systemctl").chmod(0o755)
     return tmp_path
@@ -95,6 +96,18 @@ def test_a_second_run_keeps_the_results_of_former_backups_and_removes_an_old_log
     (host / "etcd/backup/backup.json").write_text("{}")
     assert install(host).returncode == 0
     assert sorted(files(host)) == ["backup.json", "bin/check", "password", "repository", "restic", "settings", "since"]
+
+
+@pytest.mark.parametrize("lost", ["etcd/backup/bin/check", "etcd/backup/password", "units/etcd-drill.timer"])
+def test_a_lost_file_is_installed_again_also_while_the_store_is_away(host: Path, lost: str) -> None:
+    (host / "etcd/installed").write_text(f"{host / lost}\n")
+    install(host)
+    (host / "etcd/current").touch()
+    (host / lost).unlink()
+    (host / "away").touch()
+    done = install(host)
+    assert done.returncode == 0, done.stderr
+    assert (host / lost).exists()
 
 
 def test_a_host_remembers_since_when_it_has_backups_also_from_an_earlier_release(host: Path) -> None:

@@ -60,9 +60,24 @@ def test_a_directory_is_installed_unchanged_and_the_upload_is_deleted(tmp_path: 
 
 
 def test_an_installed_release_is_not_changed(tmp_path: Path, built: Path, store: Path) -> None:
-    store.mkdir()
+    install(store, packed(built, sums(built), tmp_path / "upload"), checksums=lines(sums(built)))
+    before = {path: path.stat().st_ino for path in store.iterdir()}
     assert install(store, tmp_path / "gone", checksums=lines(sums(built))).returncode == 0
-    assert list(store.iterdir()) == []
+    assert {path: path.stat().st_ino for path in store.iterdir()} == before
+
+
+@pytest.mark.parametrize("lost", ["etcdctl", ".sums"])
+def test_a_release_gets_a_lost_file_again_and_keeps_the_others(
+    tmp_path: Path, built: Path, store: Path, lost: str
+) -> None:
+    install(store, packed(built, sums(built), tmp_path / "upload"), checksums=lines(sums(built)))
+    running = (store / "etcd").stat().st_ino
+    (store / lost).unlink()
+    done = install(store, packed(built, sums(built), tmp_path / "again"), checksums=lines(sums(built)))
+    assert done.returncode == 0, done.stderr
+    assert (sums(store), (store / ".sums").read_text()) == (sums(built), lines(sums(built)))
+    assert (store / "etcd").stat().st_ino == running
+    assert [path.name for path in store.parent.iterdir()] == [store.name]
 
 
 def test_an_incomplete_upload_is_not_installed(tmp_path: Path, built: Path, store: Path) -> None:

@@ -35,6 +35,14 @@ def test_a_program_is_installed_once_replaced_if_it_changes_and_removed_if_it_is
     assert not list(host.glob("*/*"))
 
 
+@pytest.mark.parametrize("lost", ["units/etcd-defrag.service", "units/etcd-defrag.timer", "opt/defrag/run"])
+def test_a_lost_file_is_installed_again(host, lost):
+    install(host)
+    (host / lost).unlink()
+    assert "enable" in install(host).stdout
+    assert (host / lost).exists()
+
+
 def test_the_next_run_finishes_an_installation_that_failed(host):
     (host / "systemctl.fails").touch()
     assert install(host).returncode

@@ -60,6 +60,12 @@ has_data() { # without a write-ahead log, the other files have no data of a memb
   compgen -G "$ROOT/data/member/wal/*.wal" >/dev/null
 }
 
+is_complete() { # STORE: whether this directory of a release, of settings or of credentials has all its files
+  local file
+  [[ -s "$1/.sums" ]] || return 1
+  while read -r _ file; do [[ -e "$1/$file" ]] || return 1; done <"$1/.sums"
+}
+
 require_no_data() {
   if has_data || [[ -e "$ROOT/identity.json" ]]; then
     stop_with 65 "$ROOT has data or an identity, but had none a moment ago. Check this host before a new member starts on it"

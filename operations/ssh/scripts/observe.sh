@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Prints a mark, then each value behind a line of that mark and the value's name. Changes nothing; needs ROOT, ENDPOINT,
-# SECONDS_EACH, and what served_certificates.sh needs. This script takes CPU time from the running member, so it starts
-# no program for work that the shell can do itself. In a subshell, `exec` saves a process.
+# SECONDS_EACH, the STORES of the desired revision, and what served_certificates.sh needs. This script takes CPU time
+# from the running member, so it starts no program for work that the shell can do itself. In a subshell, `exec` saves a
+# process.
 mark=$RANDOM$RANDOM$RANDOM output=""
 
 report() { # NAME VALUE
@@ -91,14 +92,22 @@ end_of_journal() {
   fi
 }
 
+# Whether the files and links that `activate` has made are still there.
+# shellcheck disable=SC2153  # UNIT is given
+is_activated() {
+  local link
+  for link in "$ROOT"/current/{bin,settings,ssl} "$ROOT"/{cfg,ssl,check}; do [[ -L "$link" ]] || return 1; done
+  [[ -e "$ROOT/current/cfg/etcd.yml" && -e "$ROOT/current/restart" && -e "$UNIT" ]]
+}
+
 unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then unit=${unit/ActiveState=activating/ActiveState=failed}; fi
-process=0 running="" current="" release="" last_good="" last_good_release="" certificates="" former=""
+process=0 running="" current="" release="" last_good="" last_good_release="" certificates="" former="" has_wrong_owner="" missing=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
 while read -r place owner target; do
   case $place in
-    */.) [[ "$owner" == etcd ]] || report wrong_owner "$owner" ;;
+    */.) [[ "$owner" == etcd ]] || has_wrong_owner=yes ;;
     "$ROOT/current") current=$target ;;
     "$ROOT/current/bin") release=$target ;;
     "$ROOT/current/ssl") certificates=$target ;;
@@ -110,6 +119,9 @@ while read -r place owner target; do
   esac
 done < <(exec find "$ROOT/current"{,/bin,/ssl} "$ROOT/proved"{,/bin,/ssl} "$ROOT"/{data,data/member,current/ssl}/. "/proc/$process/cwd" \
   -maxdepth 0 -printf '%p %u %l\n' 2>/dev/null)
+is_activated || current="" release=""
+for place in ${STORES:-}; do is_complete "$ROOT/$place" || missing+="$ROOT/$place"$'\n'; done
+if [[ -n "${STORES:-}" && -n "$has_wrong_owner" ]] && ! getent passwd etcd >/dev/null; then missing+="the user etcd"; fi
 
 printf -v now '%(%s)T' -1
 report clock "$now"
@@ -120,6 +132,8 @@ fi
 report current "$current"$'\n'"$release"
 report last_good "$last_good"$'\n'"$last_good_release"
 report running "$running"
+report wrong_owner "$has_wrong_owner"
+report missing "$missing"
 compgen -G "$ROOT/releases/*/etcd" >/dev/null || report installed no
 from_file restart "$ROOT/revisions/${running:-none}/restart"
 from_file identity "$ROOT/identity.json"

@@ -184,7 +184,7 @@ unlisten
 echo here
 while IFS=' ' read -r -a question -u 3; do
   case ${question[0]} in
-    facts | listen | reach | unlisten | download) "${question[@]}" ;;
+    facts | listen | reach | lost_packets | unlisten | download) "${question[@]}" ;;
     clock) date +%s.%N ;;
   esac
   echo .

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
-# Creates the user etcd if it is missing, and gives it its files. Purging Debian's package etcd-server deletes this user.
+# Gives the user etcd its files. If this user was deleted and created again, it can have another ID.
 lock
-getent group etcd >/dev/null || groupadd --system etcd
-getent passwd etcd >/dev/null ||
-  useradd --system --gid etcd --home-dir "$ROOT/data" --no-create-home --shell /usr/sbin/nologin etcd
 chown root:etcd "$ROOT/credentials"
 chown etcd:etcd "$ROOT/data"
 # The user etcd can put a link below these directories, so chown follows none.

@@ -6,6 +6,7 @@ import pytest
 from etcd_cluster.operations.preflight.evaluate import findings
 from etcd_cluster.operations.preflight.facts import Reach, Unreachable
 from etcd_cluster.operations.preflight.finding import table
+from etcd_cluster.operations.state.packets import Loss
 from tests.operations.looks import GIB, bad, look, wanted
 
 GOLDEN = Path(__file__).parent / "findings.txt"
@@ -61,6 +62,14 @@ def test_each_problem_of_a_host_is_found_and_has_a_fix(case: str) -> None:
     assert [(one.check, one.level) for one in found] == [(check, level)]
     assert words in found[0].found
     assert found[0].fix
+
+
+def test_lost_large_packets_are_an_error_that_names_the_mtu() -> None:
+    reach = Reach(source="m1", target="m2", port=2380, failure="", loss=Loss(source="m1", target="m2", mtu=1500))
+    [found] = bad(look().model_copy(update={"reaches": (reach,)}))
+    assert (found.host, found.check, found.level) == ("m2", "reach", "error")
+    assert "large ones are lost from m1 to m2: the network does not carry the MTU of 1500 bytes" in found.found
+    assert found.fix.startswith("set the MTU of the network interface on m1, m2 ")
 
 
 def test_a_hostname_may_have_a_domain_and_capital_letters() -> None:

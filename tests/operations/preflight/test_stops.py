@@ -41,7 +41,7 @@ def test_after_a_passed_preflight_only_a_rejected_login_stops_a_member() -> None
 
 def test_only_the_member_that_gathered_the_facts_prints_the_table() -> None:
     def printed(seen: Look, member: str) -> str:
-        return refusal(findings(wanted(), seen), wanted(), seen, member)
+        return str(refusal(findings(wanted(), seen), wanted(), seen, member))
 
     new = look(lacks=("nft",))
     assert "┃ host" in printed(new, "m1")

@@ -1,0 +1,15 @@
+# shellcheck shell=bash
+# Prints what this host has of the installation, one word and its value on each line. Changes nothing.
+login=$(getent passwd "${SUDO_USER:-root}" || true)
+echo "shell ${login##*:}"
+echo "unmounted $(unmounted)"
+if [[ -e "$ROOT/identity.json" || -e "$ROOT/initial.yml" ]]; then echo "member yes"; fi
+if getent passwd etcd >/dev/null; then echo "user yes"; fi
+for store in "$ROOT"/{releases,settings,credentials}/*; do
+  if is_complete "$store"; then echo "store $store"; fi
+done
+if [[ ! -e "$ROOT/installed" ]]; then exit 0; fi
+echo "list yes"
+while IFS= read -r file; do
+  [[ -e "$file" || -L "$file" ]] || echo "missing $file"
+done <"$ROOT/installed"

@@ -1,0 +1,4 @@
+# shellcheck shell=bash
+# Prints those of the TARGETS to which large packets are lost. Changes nothing; needs packets.sh.
+# shellcheck disable=SC2086  # one argument for each target
+lost_packets $TARGETS

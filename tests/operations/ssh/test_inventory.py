@@ -1,0 +1,65 @@
+"""What a host reports of its installation, in a directory."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.operations.observe.parse import read
+from etcd_cluster.operations.state.inventory import Inventory
+from etcd_cluster.operations.state.observed import Host
+from tests.operations.directory import Place
+from tests.operations.targets import etcd
+
+STORES = ("releases/1", "settings/s", "credentials/c")
+
+
+@pytest.fixture
+def place(tmp_path: Path) -> Place:
+    made = Place(tmp_path)
+    made.settings("s")
+    for store in STORES:
+        made.upload(f"{store}/.sums", "".join(f"0  {path.name}\n" for path in (made.root / store).iterdir()))
+    assert made.bootstrap("one", "s").returncode == 0
+    (made.root / "initial.yml").unlink()  # it has no valid settings
+    return made
+
+
+def observed(place: Place) -> Host:
+    printed = place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1", STORES=" ".join(STORES))
+    host = read(etcd("m1"), printed.stdout)
+    assert isinstance(host, Host), printed.stderr
+    return host
+
+
+def inventory(place: Place) -> Inventory:
+    return Inventory.read(place.run("inventory").stdout)
+
+
+def delete(path: Path) -> None:
+    if path.is_dir() and not path.is_symlink():
+        shutil.rmtree(path)
+    else:
+        path.unlink()
+
+
+@pytest.mark.parametrize("lost", ["releases/1", "releases/1/etcdctl", "settings/s/.sums", "credentials/c/server.crt"])
+def test_a_deleted_or_incomplete_store_is_missing_for_the_plan_and_for_pulumi(place: Place, lost: str) -> None:
+    [store] = [str(place.root / store) for store in STORES if lost.startswith(store)]
+    assert not inventory(place).lacks(store)
+    delete(place.root / lost)
+    assert observed(place).missing == (store, "the user etcd")  # the directory has no such user
+    assert inventory(place).lacks(store)
+
+
+@pytest.mark.parametrize("lost", ["../etcd.service", "ssl", "revisions/one", "revisions/one/cfg/etcd.yml"])
+def test_a_revision_is_not_current_without_its_unit_and_its_links(place: Place, lost: str) -> None:
+    assert observed(place).current == "one"
+    delete(place.root / lost)
+    assert observed(place).current is None
+
+
+def test_a_listed_file_is_missing_if_it_is_deleted_but_not_if_it_is_masked(place: Place) -> None:
+    (place.root / "masked.timer").symlink_to("/dev/null")
+    place.upload("installed", f"{place.root}/masked.timer\n{place.root}/deleted.timer\n")
+    assert inventory(place).missing_files == (f"{place.root}/deleted.timer",)
