@@ -10,13 +10,11 @@ import pulumi
 from etcd_cluster.components.cluster.preview import UNKNOWN
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.plan.lost_quorum import advice
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.steps import Pause, Refusal
 from etcd_cluster.operations.plan.summary import NOTHING, described, warnings
-from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired, Limits
@@ -117,11 +115,10 @@ def differs(seen: Seen) -> bool:
     steps = plan(seen.observation, seen.desired)
     if isinstance(steps, Refusal) and seen.observation.unreachable:
         if not pulumi.runtime.is_dry_run():
-            without_quorum = advised("", advice(seen.observation, seen.desired))
             pulumi.log.warn(
                 f"{described(seen.observation, seen.desired)}\n"
-                f"These hosts are unreachable: {seen.observation.unreachable_text}. Their members were not checked. "
-                f"Make the hosts reachable, then run 'pulumi up' again. {without_quorum}"
+                f"These hosts are unreachable: {seen.observation.unreachable_text}. Their members were not checked.\n"
+                f"{preview(seen.observation, seen.desired).advice}"
             )
         return False
     return bool(steps) and not (isinstance(steps, tuple) and isinstance(steps[0], Pause))

@@ -1,11 +1,14 @@
 """The command that helps if a majority of the members is lost for good. Pure."""
 
+from collections.abc import Collection
+
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.refusals import RECOVERY, listed
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import damage
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import ByHand, Command, Fix, Mount, Pulumi, ReplaceHosts, Way, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Command, Fix, Mount, Pulumi, ReplaceHosts, Way, way
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import reach
 
@@ -75,5 +78,23 @@ def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if the host of a member of an existing cluster is unreachable."""
     if not seen.unreachable:
         return None
-    fix = (*reach(seen, desired), *advice(seen, desired))
-    return refusals.unreachable_host(seen.unreachable_text, fix, quorum=seen.entries is not None)
+    fix = despite_unreachable(seen, desired, seen.why_unreachable)
+    issues = repairable_majority(seen, desired)
+    return refusals.unreachable_host(seen.unreachable_text, fix, issues, quorum=seen.entries is not None)
+
+
+def despite_unreachable(seen: Observation, desired: Desired, names: Collection[str]) -> Fix:
+    """All ways out while these hosts are unreachable. A restore is the last one."""
+    issues = repairable_majority(seen, desired)
+    others = [way(repair(issues), AGAIN, when="the cluster must work before that")] if issues else []
+    return (*reach(seen, desired, names), *others, *advice(seen, desired))
+
+
+def repairable_majority(seen: Observation, desired: Desired) -> list[HealthIssue]:
+    """The issues after whose repair the reachable members have quorum; none if there is quorum, or no such repair."""
+    holders = {host.name for host in seen.hosts if host.identity and (host.data or host.unmounted)}
+    holders -= {host.name for host in seen.hosts if damage(host, seen)}
+    if seen.entries is not None or 2 * len(holders) <= len(desired.members):
+        return []
+    issues = [issue for issue in health_issues(seen, desired) if issue.member in holders and issue.fix]
+    return [issue.model_copy(update={"journal": ""}) for issue in issues]

@@ -1,9 +1,9 @@
 """Describes a running cluster before a change: its state, and the plan or the refusal. Pure."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.plan.blocked import blocked
-from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.lost_quorum import despite_unreachable, repairable_majority
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
 from etcd_cluster.operations.plan.summary import described, in_words, unpause
@@ -39,9 +39,11 @@ def preview(
     alive = any(host.touched for host in seen.hosts)
     state = described(seen, desired)
     if unreachable := sorted(absent - set(recreated)):
-        fix = (*reach(seen, desired, unreachable), *(advice(seen, desired) if alive else ()))
+        fix = despite_unreachable(seen, desired, unreachable) if alive else reach(seen, desired, unreachable)
         blind = "; ".join(f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable)
-        return Preview(state=state, blind=blind, advice=advised("", fix), fix=fix)
+        return Preview(
+            state=state, blind=blind, advice=advised(_fixes(repairable_majority(seen, desired)), fix), fix=fix
+        )
     if recreated and not alive and desired.known_cluster:
         return Preview(state=state, blind=seen.unreachable_text or "their machines are recreated")
     if recreated and not alive:
@@ -57,15 +59,19 @@ def preview(
     steps = tuple(step for step in steps if not _concerns(step, desired, recreated, moved))
     words = in_words((*_made(seen, desired, recreated, joining), *steps), len(desired.members))
     if issues := _need_a_person(seen, desired, {*recreated, *joining}):
-        lines = "\n".join(f"{issue.member}: {one}" for issue in issues for one in issue.fix)
-        return Preview(state=state, steps=words, advice=lines, fix=(way(repair(issues)),))
+        return Preview(state=state, steps=words, advice=_fixes(issues).rstrip(), fix=(way(repair(issues)),))
     return Preview(state=state, steps=words, fix=_go_on(steps, desired))
 
 
 def _need_a_person(seen: Observation, desired: Desired, renewed: Collection[str]) -> list[HealthIssue]:
-    """The members that no step can start, because of a known fault of their hosts."""
-    faulty = {host.name for host in seen.hosts if cause(host, seen)} - set(renewed)
+    """The members that no step can start: their hosts have a known fault, or etcd ends again and again."""
+    faulty = {host.name for host in seen.hosts if cause(host, seen) or host.unit.has_failed} - set(renewed)
     return [issue for issue in health_issues(seen, desired) if issue.member in faulty and issue.fix]
+
+
+def _fixes(issues: Iterable[HealthIssue]) -> str:
+    """A line for each way. The state has the problems."""
+    return "".join(f"{issue.member}: {one}\n" for issue in issues for one in issue.fix)
 
 
 def _go_on(steps: Plan, desired: Desired) -> Fix:

@@ -231,10 +231,10 @@ def moved(places: Mapping[str, str]) -> Refusal:
     )
 
 
-def unreachable_host(unreachable_text: str, fix: Fix, *, quorum: bool) -> Refusal:
+def unreachable_host(unreachable_text: str, fix: Fix, issues: Iterable[HealthIssue], *, quorum: bool) -> Refusal:
     """A host of an existing cluster is unreachable."""
     state = "The cluster has quorum" if quorum else "The cluster does not answer"
-    return refusal(f"these hosts are unreachable: {unreachable_text}. {state}.", *fix)
+    return refusal(f"these hosts are unreachable: {unreachable_text}. {state}.", *fix, issues=issues)
 
 
 def alarms(raised: Iterable[str], stack: str) -> Refusal:

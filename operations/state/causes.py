@@ -37,6 +37,8 @@ def cause(host: Host, seen: Observation) -> Cause | None:
     """Why etcd does not run, and what to do; None if it runs, or if the cause is not known."""
     if host.status:
         return None
+    if host.defragmenting:
+        return Cause(words="etcd defragments its database", fix=(way(Wait(until="the defragmentation ends")),))
     return unmounted(host) or damage(host, seen) or _masked(host) or failure(host) or _lost_files(host)
 
 
@@ -112,14 +114,12 @@ def _of_network(host: Host, error: str) -> Cause | None:
 
 def silence(host: Host, seen: Observation) -> Cause:
     """What is known if etcd does not answer, and no cause is found."""
-    why = "it defragments its database" if host.defragmenting else host.complaint or last_error(host)
+    why = host.complaint or last_error(host)
     return Cause(words=f"etcd does not answer clients ({host.unit}{'; ' + why if why else ''})", fix=_try(host, seen))
 
 
 def _try(host: Host, seen: Observation) -> Fix:
     quorum = seen.entries is not None
-    if host.defragmenting:
-        return (way(Wait(until="the defragmentation ends")),)
     if host.restore and host.restore.begun:
         return ()
     if not host.data:

@@ -66,3 +66,12 @@ def test_without_any_data_the_command_asks_for_a_snapshot() -> None:
 def test_a_cluster_with_quorum_needs_no_advice() -> None:
     seen, desired = confirmed()
     assert not advice(changed(seen, "m3", **DOWN), desired)
+
+
+def test_a_stopped_majority_beside_a_lost_host_is_started_before_any_restore() -> None:
+    seen, desired = confirmed()
+    stopped = changed(changed(seen, "m2", **DOWN), "m3", **DOWN)
+    lost = Observation(hosts=stopped.hosts[1:], unreachable=(Unreachable(name="m1", reason="no route to host"),))
+    found = preview(lost, desired)
+    assert [one.actions[0].action for one in found.fix] == ["bring_back", "repair", "command"]
+    assert "m3: Run 'systemctl start --no-block etcd' on m3.\n" in found.advice

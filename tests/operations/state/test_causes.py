@@ -126,3 +126,7 @@ def test_a_member_whose_disk_is_not_mounted_is_started_and_never_replaced() -> N
     assert str(plan(seen, confirmed()[1])[0]) == "start m3 (not running)"
     looks_empty = changed(seen, "m3", unmounted="/opt", data=False, identity=None, initial=None, current=None)
     assert "m3: etcd cannot start, because /opt is not mounted" in str(plan(looks_empty, confirmed()[1]))
+
+
+def test_the_preview_has_a_way_out_of_an_unknown_error() -> None:
+    assert "raise `members.m3.rebuild`" in preview(crashed("fatal: something new"), confirmed()[1]).advice

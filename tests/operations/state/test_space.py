@@ -23,7 +23,9 @@ def test_a_database_gets_a_warning_from_80_percent_of_its_quota_on(size, warned)
 def test_a_member_that_defragments_is_not_taken_for_a_broken_one():
     seen, desired = confirmed()
     seen = changed(seen, "m2", status=None, entries=None, defragmenting=True)
-    assert "it defragments its database: wait until that ends" in table(judged(seen, {}, desired))
+    printed = table(judged(seen, {}, desired))
+    assert "m2: etcd defragments its database" in printed
+    assert "m2: Wait until the defragmentation ends." in printed
 
 
 @pytest.mark.parametrize(("disk", "free", "warned"), [(1000, 99, True), (1000, 100, False), (100_000, 200, False)])
