@@ -1,10 +1,12 @@
 """An administrator who does only what is printed: the first way that is possible. This checks the fourth law."""
 
+import base64
 import shlex
 import time
 from collections import Counter
 from collections.abc import Iterable
 from copy import deepcopy
+from pathlib import Path
 from typing import Any
 
 import yaml
@@ -14,7 +16,7 @@ from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.fixes import Action, Fix, Way
 from tests.soak.events import VERSIONS, release
 from tests.soak.findings import FindingError
-from tests.soak.printed import ways_in
+from tests.soak.printed import TASKS, ways_in
 from tests.soak.site import UP, Outcome, Site
 
 SAME_ADVICE = 2  # times for the same problem: more is a circle
@@ -41,6 +43,7 @@ class Administrator:
     def __init__(self, site: Site) -> None:
         self.site, self.hosts = site, site.hosts
         self._followed: Counter[tuple[str, Way]] = Counter()
+        self._copies: dict[str, str] = {}  # where a file is that an advice wants in the project
         self._status: Outcome | None = None  # until the next action
 
     def repair(self) -> None:
@@ -84,7 +87,7 @@ class Administrator:
     def _is_possible(self, action: Action) -> bool:
         match action:
             case fixes.BringBack(members=names):  # he brings back what he can
-                return bool({*names} & self.hosts.off - self.hosts.lost) or not {*names} & self.hosts.lost
+                return bool({*names} & self.hosts.off - self.hosts.lost) or not {*names} & self._gone()
             case fixes.OnHost(members=names) | fixes.MoveAway(members=names):
                 return not {*names} & self.hosts.off
             case fixes.Repair(members=names):
@@ -93,7 +96,18 @@ class Administrator:
                 return self._reverted(keys) != self.site.config
             case fixes.Pulumi(arguments=arguments):
                 return arguments[0] != "destroy"
-        return not isinstance(action, fixes.ByHand | fixes.Mount | fixes.FreeSpace)
+        return self._is_practised(action)
+
+    def _is_practised(self, action: Action) -> bool:
+        if isinstance(action, fixes.ByHand):
+            return action.task in TASKS.values()
+        return not isinstance(action, fixes.Mount | fixes.FreeSpace)
+
+    def _gone(self) -> set[str]:
+        """The members whose hosts do not come back. The stack may still have a host that he has replaced."""
+        members, applied = self.site.members, self.site.applied["members"]
+        replaced = {name for name in members.keys() & applied if members[name]["host_key"] != applied[name]["host_key"]}
+        return self.hosts.lost | replaced
 
     def _repairs(self, names: Iterable[str]) -> list[Way]:
         members = [member for member in self._look().json.get("members", ()) if member["name"] in names]
@@ -108,7 +122,11 @@ class Administrator:
             case fixes.Pulumi(arguments=arguments):
                 return self._command(("pulumi", *(word for word in arguments if word != "--skip-preview")))
             case fixes.Command(arguments=arguments):
-                return self._command(arguments)
+                return self._command(tuple(self._copies.get(word, word) for word in arguments))
+            case fixes.CopyFile():
+                self._copy(action)
+            case fixes.ByHand(task="stop_clients"):
+                self.site.client.pause()
             case fixes.Wait():
                 time.sleep(WAIT)
             case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAway():
@@ -134,6 +152,11 @@ class Administrator:
         self.site.say(f"    which is: {'; '.join(map(str, actions))}", "")
         once = sorted(dict.fromkeys(actions), key=lambda action: action == fixes.UP)
         return self._do_all(once, ("status",))
+
+    def _copy(self, action: fixes.CopyFile) -> None:
+        copy = self.site.folder / Path(action.to).name
+        copy.write_bytes(base64.b64decode(self.hosts.run(action.member, f"base64 {action.path}").stdout))
+        self._copies[action.to] = str(copy)
 
     def _on_hosts(self, action: fixes.BringBack | fixes.SwitchOff | fixes.OnHost | fixes.MoveAway) -> None:
         self.site.disturbed()

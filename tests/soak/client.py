@@ -63,6 +63,10 @@ class Client:
         for file in source.glob("*"):
             Path(shutil.copy(file, self._folder / "new")).replace(self._folder / file.name)
 
+    def pause(self) -> None:
+        """It cannot write until it takes its files again."""
+        (self._folder / "client.key").unlink(missing_ok=True)
+
     def writes(self) -> list[Write]:
         """All acknowledged writes."""
         lines = [line.split(" ", 2) for line in self._log.read_text().split("\n")[:-1]]

@@ -1,6 +1,6 @@
 """Reads the advice of `pulumi up`, which has no JSON: the reverse of the texts in operations/state/fixes.py. Pure.
 
-A sentence is a way only if all of it is understood. So a way with a task for a person is left out.
+A sentence is a way only if all of it is understood. So a way with another task than `TASKS` is left out.
 """
 
 import re
@@ -13,6 +13,7 @@ from etcd_cluster.operations.state.fixes import Fix
 NAMES = r"m\d(?:, m\d)*"
 MEMBERS = rf"(?P<members>{NAMES})"
 PATH = r"/[\w./-]*\w"
+TASKS = {"stop the API servers": "stop_clients"}  # those that the administrator of a walk can do
 TEXTS = {
     "again": r"run the command again",
     "pulumi": r"run 'pulumi (?P<arguments>[^']+)'",
@@ -29,10 +30,12 @@ TEXTS = {
     "remove_members": rf"remove {MEMBERS} from the configuration",
     "replace_hosts": rf"write `address` and `host_key` of another host for (?:each of )?{MEMBERS}",
     "write_host_key": r"write the new key of its host into members\.(?P<member>m\d)\.host_key",
+    "copy_file": r"copy (?P<path>\S+) from (?P<member>m\d) to (?P<to>\S+) on this machine",
+    "by_hand": f"(?P<words>{'|'.join(TASKS)})",
     "wait": r"wait until (?P<until>[^,]+)",
 }
 LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
-COMMAND_LINE = re.compile(r"([Rr]un):\n *\S+ -m operations (.+?) *\n\s*(?=(then |run\b|move |repair )?)")
+COMMAND_LINE = re.compile(r"([Rr]un):\n *\S+ -m operations (.+?) *\n\s*(?=(then |run\b|move |repair |copy |stop )?)")
 CONDITION = re.compile(rf"If (?:{NAMES}|[^,])+, ")
 
 
@@ -53,8 +56,9 @@ def _actions(sentence: str) -> list[dict[str, Any]]:
         kind, found = next(((kind, found) for kind, found in matches if found), ("", None))
         if found is None:
             return []
-        values = found.groupdict("").items()
-        actions.append({"action": kind} | {key: _value(key, text) for key, text in values})
+        values = {key: _value(key, text) for key, text in found.groupdict("").items()}
+        task = {"task": TASKS[found["words"]]} if kind == "by_hand" else {}
+        actions.append({"action": kind} | values | task)
         rest = rest[found.end() :]
     return actions
 

@@ -28,6 +28,8 @@ ACTIONS = (
     fixes.RemoveMembers(members=BOTH),
     fixes.ReplaceHosts(members=BOTH),
     fixes.WriteHostKey(member="m1"),
+    fixes.CopyFile(member="m1", path="/root/etcd.db", to="./etcd.db"),
+    fixes.ByHand(task="stop_clients", words="stop the API servers"),
     fixes.Wait(until="that run ends"),
 )
 
