@@ -4,10 +4,19 @@ from etcd_cluster.operations.commands.diagnostics import warn
 from etcd_cluster.operations.errors import UnreachableError
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.ssh.auth import OTHER_HOST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import ByHand, OnHost, way
+
+STOP_UNITS = "systemctl disable --now etcd etcd-firewall $(cd /etc/systemd/system && ls etcd-*.timer)"
+KEEP = "move /opt/etcd/data and /opt/etcd/snapshots to a safe place outside of /opt/etcd"
+DELETE = (
+    "delete the files of these units in /etc/systemd/system, /opt/etcd, /usr/local/bin/etcdctl, and the etcd-cluster "
+    "block in /etc/hosts"
+)
 
 
 async def uninstall(name: str, desired: Desired, hosts: Hosts) -> None:
@@ -44,10 +53,9 @@ def _other_machine(name: str) -> str:
 
 
 def _left_behind(error: UnreachableError, desired: Desired) -> str:
-    keep = "Move /opt/etcd/data to a safe place. " if desired.on_leave == "keep_data" else ""
-    return (
-        f"{error}. etcd was not uninstalled from this host, and the host still has the keys of {error.name}. If the "
-        "host comes back, run 'systemctl disable --now etcd etcd-firewall $(cd /etc/systemd/system && ls "
-        f"etcd-*.timer)' on it. {keep}Then delete the files of these units in /etc/systemd/system, /opt/etcd, "
-        "/usr/local/bin/etcdctl, and the etcd-cluster block in /etc/hosts"
-    )
+    names = (error.name,)
+    stop = OnHost(members=names, command=STOP_UNITS)
+    keep = [ByHand(task="keep_data", words=KEEP, members=names)] if desired.on_leave == "keep_data" else []
+    delete = ByHand(task="delete_installation", words=DELETE, members=names)
+    problem = f"{error}. etcd was not uninstalled from this host, and the host still has the keys of {error.name}"
+    return advised(problem, [way(stop, *keep, delete, when="the host comes back")])

@@ -51,7 +51,7 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         unit=_unit(values["unit"]),
         journal="\n".join(map(_plain, values["journal"].splitlines())),
         installed=not values["installed"],
-        current=current,
+        current=None if values["incomplete"] else current,
         release=release,
         last_good=last_good,
         last_good_release=last_good_release,

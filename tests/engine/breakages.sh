@@ -36,6 +36,7 @@ break_m1() { # another etcd: unit, process, package, its data where ours go and 
   nft add table inet wall
   nft 'add chain inet wall in { type filter hook input priority 0; }'
   nft add rule inet wall in ip saddr "$M2" tcp dport 2379 drop
+  nft add rule inet wall in ip saddr "$M2" tcp dport 2380 meta length gt 1450 drop
 }
 
 mend_m1() {

@@ -149,3 +149,7 @@ def test_destroy_reports_what_remains_on_an_unreachable_host(cluster: Stack, mac
     assert "the host still has the keys of m2. If the host comes back, run 'systemctl disable --now etcd" in output
     assert "/opt/etcd, /usr/local/bin/etcdctl, and the etcd-cluster block in /etc/hosts" in output
     assert not (PROJECT / ".clients" / cluster.name).exists()
+    lab("machines", "start", "m2", "--set", machines.name)
+    machines.run("m2", output.partition("If the host comes back, run '")[2].partition("'")[0])
+    assert "etcd" not in machines.run("m2", "systemctl list-timers --all; ls /etc/systemd/system/*.wants")
+    machines.run("m2", "! systemctl is-active etcd && ls /opt/etcd/data/member/wal/*.wal")

@@ -128,7 +128,9 @@ def test_a_member_on_a_reinstalled_host_is_replaced_in_one_up(cluster: Stack, ma
     set_members(cluster, fresh(machines), example("reinstalled-host"))
     [remove, *plan] = planned_steps(cluster)
     assert remove == "remove m2 (its data are missing)"
-    assert finished_steps(up_during_writes(cluster, "m2 is reinstalled"))[1:] == plan
+    output = up_during_writes(cluster, "m2 is reinstalled")
+    assert finished_steps(output)[1:] == plan
+    assert "systemctl disable" not in output, "this advice would stop the new member"
     assert voters(machines) == ["m1", "m2", "m4"]
     assert processes(machines, "m1", "m4") == before
     assert serials(machines, "m1", "m4") == issued

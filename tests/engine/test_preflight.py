@@ -12,6 +12,7 @@ from tests.engine.stack import PROJECT, Stack
 
 BREAKAGES = (Path(__file__).parent / "breakages.sh").read_text()
 BROKEN = ("m1", "m2", "m3", "m4")
+LOST = "small packets arrive, but large ones are lost from m2 to m1: the network does not carry the MTU of 1500 bytes"
 ROWS = (
     ("m1", "leftovers", "error", "another etcd runs: process"),
     ("m1", "leftovers", "error", "/etc/systemd/system/etcd.service"),
@@ -20,6 +21,7 @@ ROWS = (
     ("m1", "data", "error", "that no member of this cluster created: member"),
     ("m1", "reach", "error", "m2 cannot connect to port 2379"),
     ("m1", "reach", "error", "its packets to the other members leave from"),
+    ("m1", "reach", "error", LOST),
     ("m2", "architecture", "error", "riscv64"),
     ("m2", "ports", "error", "peer port 2380 is used by python3"),
     ("m2", "disk", "error", "MiB free on /opt/etcd/data"),
@@ -100,7 +102,11 @@ def test_up_reports_all_problems_at_once_and_works_on_the_repaired_hosts(machine
     missing = [row for row in ROWS if not has_finding(failed.text, *row)]
     assert not missing, failed.text
     reasons = {row[3].partition(" leave from ")[0] for row in rows(failed.text) if row[1] == "reach"}
-    assert reasons == {"its packets to the other members", "m2 cannot connect to port 2379: no answer within 10 s"}
+    assert reasons == {
+        "its packets to the other members",
+        "m2 cannot connect to port 2379: no answer within 10 s",
+        LOST,
+    }
     assert [row[0] for row in rows(failed.text) if row[1] == "fdatasync" and "p99" in row[3]][:3] == ["m1", "m2", "m3"]
     # Nothing was installed on the hosts.
     assert "remote:C" not in failed.text

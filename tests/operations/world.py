@@ -23,6 +23,7 @@ class World(Minors):
 
     cut: int | None = None
     changes: int = 0
+    loses_large_packets: bool = False
     done: list[tuple[str, str]] = field(default_factory=list)
 
     @property
@@ -42,6 +43,8 @@ class World(Minors):
         machine = self.machines[name]
         if not machine.reachable:
             raise UnreachableError(name, "switched off")
+        if script.name == "try_packets":
+            return "".join(f"{goal} 1500\n" for goal in script.values["TARGETS"].split() if self.loses_large_packets)
         if script.name in {"observe", "health", "received"}:
             self.live(name)
             return {"observe": self._seen, "health": self._healths, "received": str}[script.name](name)

@@ -119,7 +119,7 @@ while read -r place owner target; do
   esac
 done < <(exec find "$ROOT/current"{,/bin,/ssl} "$ROOT/proved"{,/bin,/ssl} "$ROOT"/{data,data/member,current/ssl}/. "/proc/$process/cwd" \
   -maxdepth 0 -printf '%p %u %l\n' 2>/dev/null)
-is_activated || current="" release=""
+is_activated || report incomplete yes
 for place in ${STORES:-}; do is_complete "$ROOT/$place" || missing+="$ROOT/$place"$'\n'; done
 if [[ -n "${STORES:-}" && -n "$has_wrong_owner" ]] && ! getent passwd etcd >/dev/null; then missing+="the user etcd"; fi
 

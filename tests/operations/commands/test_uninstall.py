@@ -187,7 +187,7 @@ def test_the_advice_for_an_unreachable_host_keeps_its_data_and_stops_its_timers(
     failing(UnreachableError("m1", "no route to host"))
     said = capsys.readouterr().err
     assert "etcd-*.timer" in said
-    assert said.index("Move /opt/etcd/data to a safe place") < said.index("Then delete")
+    assert said.index("move /opt/etcd/data and /opt/etcd/snapshots to a safe place") < said.index("then delete")
 
 
 def test_a_reinstalled_host_gets_no_advice_that_would_delete_its_new_member(capsys) -> None:
