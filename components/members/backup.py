@@ -16,6 +16,7 @@ from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.operations.state import store_causes
 from etcd_cluster.remote.bundle import File, pack
 
 SCRIPTS = Path(__file__).parents[2] / "etcd" / "backup"
@@ -64,8 +65,8 @@ def installation(spec: ClusterSpec, member: Member, uploaded: str, password: pul
 
 
 def scripts(backup: BackupSpec, drill_at: str) -> dict[str, File]:
-    """The scripts, and the units with the interval of the backups and the time of the drill."""
-    files = {}
+    """The scripts, their causes, and the units with the interval of the backups and the time of the drill."""
+    files = {"bin/causes": File(content=store_causes.table())}
     for path in filter(Path.is_file, SCRIPTS.iterdir()):
         text = path.read_text()
         if path.name.endswith(UNITS):

@@ -7,6 +7,7 @@ from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.host_lock import SILENCE
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.store_causes import named_in
 from etcd_cluster.operations.state.units import duration
 
 PAUSE = 1.0  # seconds between two questions for progress, at most
@@ -36,14 +37,18 @@ async def run(name: str, program: str, hosts: Hosts, *arguments: str, login: str
     session = await hosts.open_session(name, Script("backup_program", values))
     began = reported = hosts.clock()
     pause, last = FIRST, ""
+    unsaid: list[str] = []
     try:
         while True:
             answer = await _ask(session, name, program)
             progress = [line.removeprefix(PROGRESS) for line in answer if line.startswith(PROGRESS)]
             code, *output = [line for line in answer if not line.startswith(PROGRESS)] or [""]
             last = progress[-1] if progress else last
-            for line in progress[:-1] if code.strip("0") else progress:  # the error has the last line
-                say(f"{name}: {line}")
+            unsaid += progress
+            # The error has the last line. A program can print its cause some time before it ends.
+            is_error = code != "0" and bool(code or named_in(last))
+            while len(unsaid) > is_error:
+                say(f"{name}: {unsaid.pop(0)}")
             if code:
                 return Result(int(code), "\n".join(output), last)
             if progress:

@@ -1,7 +1,7 @@
 """`backups` lists the backups in the store. `backup` and `drill` do now what the timers of the hosts do."""
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from pydantic import TypeAdapter, ValidationError
@@ -11,12 +11,19 @@ from etcd_cluster.operations.commands.arguments import Answer, Arguments
 from etcd_cluster.operations.commands.table import drawn
 from etcd_cluster.operations.errors import OperationError, RefusalError, ScriptError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.refusals import after_repair
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.backups import SHORT, Backup, Drill
+from etcd_cluster.operations.state.backups import SHORT, Backup, Drill, kind
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Command, way
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.names import once
 from etcd_cluster.operations.state.observed import Host, Observation
+from etcd_cluster.operations.state.store_causes import separated
 from etcd_cluster.operations.state.units import duration, size
+from etcd_cluster.operations.state.unreachable import bring_back
 
 COLUMNS = ("backup", "age", "time (UTC)", "size", "revision", "member", "etcd", "last drill")
 LIST: TypeAdapter[list[Backup]] = TypeAdapter(list[Backup])
@@ -27,12 +34,12 @@ async def answer(asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
     seen = await observe(desired, hosts)
     names = installed(seen)
     if not names:
-        raise _none_installed(desired.cluster, seen)
+        raise _none_installed(desired, seen)
     if asked.command == "backups":
         return _list(asked, desired.cluster, await stored(names, hosts), seen)
     if asked.command == "drill":
         return await _drill(asked, names[0], hosts)
-    return await _backup(asked, desired.cluster, _member(asked.member, names, seen), seen, hosts)
+    return await _backup(asked, desired.cluster, _member(asked.member, names, seen, desired), seen, hosts)
 
 
 def installed(seen: Observation) -> list[str]:
@@ -54,47 +61,69 @@ def _is_healthy(host: Host) -> bool:
     return host.status is not None and host.entries is not None and not host.status.learner
 
 
-def _none_installed(cluster: str, seen: Observation) -> OperationError:
+def _none_installed(desired: Desired, seen: Observation) -> OperationError:
     if not seen.hosts:
-        return OperationError(f"no host of {cluster} can be reached: {seen.unreachable_text}")
-    unread = f" These hosts are unreachable: {seen.unreachable_text}" if seen.unreachable else ""
+        problem = f"no host of {desired.cluster} can be reached: {seen.unreachable_text}"
+        return OperationError(problem, bring_back(seen, desired))
+    configure = ByHand(task="configure_backups", words="set etcd-cluster:backup in the configuration")
+    if not seen.unreachable:
+        return RefusalError(f"{desired.cluster} has no backups", way(configure, UP))
     return RefusalError(
-        f"{cluster} has no backups: set etcd-cluster:backup in the configuration, then run 'pulumi up'.{unread}"
+        f"no reachable host of {desired.cluster} makes backups. These hosts are unreachable: {seen.unreachable_text}",
+        way(configure, UP, when="backups are not configured"),
+        bring_back(seen, desired),
     )
 
 
-def _member(asked: str | None, names: Sequence[str], seen: Observation) -> str:
+def _member(asked: str | None, names: Sequence[str], seen: Observation, desired: Desired) -> str:
     """The member that makes the backup; RefusalError if there is none."""
     if asked is None:
         if _is_healthy(seen[names[0]]):
             return names[0]
-        raise RefusalError(
-            "no member has quorum, so the newest writes could be missing in a backup. docs/recovery.md shows how to "
-            "get the cluster back"
-        )
+        problem = "no member has quorum, so the newest writes could be missing in a backup."
+        raise after_repair(problem, health_issues(seen, desired), *advice(seen, desired)).error()
     if asked in seen.why_unreachable:
         raise UnreachableError(asked, seen.why_unreachable[asked])
     if asked not in names:
+        other = Command(arguments=("backup", names[0]), stack=desired.stack)
         raise RefusalError(
-            f"the host of {asked} makes no backups yet. Run 'pulumi up', or name one of {', '.join(names)}"
+            f"the host of {asked} makes no backups yet", way(UP, AGAIN), way(other, when="another member can make it")
         )
     return asked
 
 
+def _failure(heading: str, report: str) -> OperationError:
+    """The error for what a program on a host has reported."""
+    problem, fix = separated(report)
+    return OperationError(f"{heading}: {problem}", *fix)
+
+
 async def stored(names: Sequence[str], hosts: Hosts, login: str = "") -> list[Backup]:
     """All backups in the store, the one made last first, from the first host that can read it."""
-    problems = []
+    problems: dict[str, str] = {}
     for name in names:
         try:
             done = await backup_program.run(name, "list", hosts, login=login)
             if done.code == 0:
-                return _last_made_first(LIST.validate_json(done.output))
-            problem = f"{name}: {done.cause}"
-        except (UnreachableError, ScriptError, ValidationError) as error:
-            problem = str(error) if isinstance(error, OperationError) else f"{name}: bin/list printed no valid list"
-        say(problem)
-        problems.append(problem)
-    raise OperationError("\n".join(["no host can read the list of backups:", *problems]))
+                backups = _last_made_first(LIST.validate_json(done.output))
+                for line in _each_once(problems):
+                    say(line)
+                return backups
+            problems[name] = done.cause
+        except (UnreachableError, ScriptError) as error:
+            problems[name] = str(error).removeprefix(f"{name}: ")
+        except ValidationError:
+            problems[name] = "bin/list printed no valid list"
+    reports = [separated(line) for line in _each_once(problems)]
+    lines = "".join(f"{problem}\n" for problem, _ in reports)
+    ways = dict.fromkeys(one for _, fix in reports for one in fix)
+    raise OperationError(f"no host can read the list of backups:\n{lines}", *ways)
+
+
+def _each_once(problems: Mapping[str, str]) -> list[str]:
+    """One line for each cause, with the members that have it."""
+    texts = {kind(text): text for text in problems.values()}
+    return once((name, texts[kind(text)]) for name, text in problems.items())
 
 
 def _last_made_first(backups: list[Backup]) -> list[Backup]:
@@ -108,7 +137,7 @@ async def _backup(asked: Arguments, cluster: str, name: str, seen: Observation, 
     say(f"{name} makes a backup")
     done = await backup_program.run(name, "backup", hosts, "now")
     if done.code:
-        raise OperationError(f"{name}: the backup failed: {done.cause}")
+        raise _failure(f"{name}: the backup failed", done.cause)
     if asked.json:
         return Answer(done.output)
     return Answer(drawn(f"new backup of {cluster}:", COLUMNS, [_row(Backup.model_validate_json(done.output), seen)]))
@@ -120,7 +149,7 @@ async def _drill(asked: Arguments, name: str, hosts: Hosts) -> Answer:
     try:
         drill = Drill.model_validate_json(done.output)
     except ValidationError:
-        raise OperationError(f"{name}: no backup was tested: {done.cause}") from None
+        raise _failure(f"{name}: no backup was tested", done.cause) from None
     if asked.json:
         return Answer(done.output, done.code)
     took = f" after {duration(drill.seconds)}" if drill.seconds else ""

@@ -18,14 +18,14 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.backups import SHORT, Backup
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Way, way
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import bring_back
 
 WAIVER = "ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP"
 YES = {"yes", "y", "true", "on", "1"}
-FIX = (
-    "Repair this, then run the command again. To delete the cluster without a last backup, set the environment "
-    f"variable {WAIVER}=yes"
-)
+WAIVE = ByHand(task="waive_last_backup", words=f"set the environment variable {WAIVER}=yes")
+REPAIR = ByHand(task="repair_last_backup", words="repair this")
 
 
 async def last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None:
@@ -50,7 +50,7 @@ async def last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None
     if not saved:
         problems = [f"{desired.cluster} has no last backup: {'; '.join(problems)}"]
         if (names or required) and os.environ.get(WAIVER, "").strip().lower() not in YES:
-            raise RefusalError(f"{problems[0]}. {FIX}{_other_waiver()}")
+            raise RefusalError(problems[0], _repair(names, seen, desired), _waiver())
     try:
         saved.append(_page(Path(f"{path}.md"), desired))
     except OperationError as error:
@@ -58,10 +58,14 @@ async def last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None
     (warn if problems else inform)("\n".join([*problems, *saved, "'pulumi destroy' keeps these files and backups"]))
 
 
-def _other_waiver() -> str:
-    """The end of the refusal, for a user who has set the variable to another value."""
+def _repair(names: list[str], seen: Observation, desired: Desired) -> Way:
+    return bring_back(seen, desired) if seen.unreachable and not names else way(REPAIR, AGAIN)
+
+
+def _waiver() -> Way:
     value = os.environ.get(WAIVER)
-    return f". Its value {value!r} does not allow this" if value else ""
+    note = f"Its value {value!r} does not allow this." if value else ""
+    return way(WAIVE, AGAIN, when="the cluster may be deleted without a last backup", note=note, loses_data=True)
 
 
 def sources(seen: Observation, desired: Desired) -> list[str]:

@@ -9,7 +9,6 @@ from etcd_cluster.operations.commands import space_texts
 from etcd_cluster.operations.commands.arguments import Answer, Arguments
 from etcd_cluster.operations.commands.show import planned
 from etcd_cluster.operations.errors import OperationError, RefusalError, ScriptError, UnreachableError
-from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.usage import Usage, usage
 from etcd_cluster.operations.plan.maintenance import defragmenting, freeing, rebooting, remaining
@@ -17,8 +16,10 @@ from etcd_cluster.operations.plan.maintenance_steps import Reboot
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.plan.stop import FEW
 from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Again, Command, Way, way
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.space import sizes
 
@@ -32,8 +33,8 @@ async def answer(asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
     planner = partial(PLANS[asked.command], names=names, done=done)
     if asked.command == "reboot" and len(desired.members) <= FEW and not asked.yes:
         raise RefusalError(
-            f"{desired.cluster} has fewer than three members, so it has no quorum while a host reboots. To accept "
-            "this, add --yes"
+            f"{desired.cluster} has fewer than three members, so it has no quorum while a host reboots",
+            way(Again(add=("--yes",)), when="you accept this"),
         )
     if asked.dry_run:
         return await planned(planner, asked, desired, hosts)
@@ -41,7 +42,7 @@ async def answer(asked: Arguments, desired: Desired, hosts: Hosts) -> Answer:
         try:
             await follow(planner, desired, hosts, done)
         except OperationError as error:
-            error.args = (f"{error}{_not_rebooted(names, done, desired)}",)
+            _continue_with_the_rest(error, names, done, desired)
             raise
         return _rebooted(asked, done, desired)
     if len(desired.members) == 1:
@@ -71,10 +72,20 @@ def _rebooted(asked: Arguments, done: Sequence[Step], desired: Desired) -> Answe
     return Answer(json.dumps({"rebooted": names}, indent=2) if asked.json else words)
 
 
-def _not_rebooted(names: Sequence[str], done: Sequence[Step], desired: Desired) -> str:
-    """How to continue without a second reboot of the hosts that are done; empty if none or all are."""
+def _continue_with_the_rest(
+    error: OperationError, names: Sequence[str], done: Sequence[Step], desired: Desired
+) -> None:
+    """Changes the advice of the error: the same command would reboot the hosts again that are done."""
     left = remaining(Reboot, names, done)
     if len(left) in {0, len(names)}:
-        return ""
-    again = command_line(f"reboot {' '.join(left)}", desired.stack)
-    return f"\nThe reboot of {', '.join(sorted({*names} - {*left}))} is done. To reboot only the other hosts: {again}"
+        return
+    accepted = ("--yes",) if len(desired.members) <= FEW else ()
+    rest = Command(arguments=("reboot", *left, *accepted), stack=desired.stack)
+
+    def with_rest(one: Way) -> Way:
+        return one.model_copy(update={"actions": tuple(rest if action == AGAIN else action for action in one.actions)})
+
+    rebooted = ", ".join(sorted({*names} - {*left}))
+    error.problem = f"{error.problem.rstrip()}\nThe reboot of {rebooted} is done."
+    error.fix = tuple(map(with_rest, error.fix)) or (way(rest, when="the cause has ended"),)
+    error.args = (advised(error.problem, error.fix),)

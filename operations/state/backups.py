@@ -7,9 +7,11 @@ from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime, timedelta
 from typing import Literal
 
-from pydantic import AwareDatetime, BaseModel, ConfigDict, ValidationError
+from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, ValidationError
 
 from etcd_cluster.etcd.quantities import format_duration
+from etcd_cluster.operations.state.fixes import Fix
+from etcd_cluster.operations.state.store_causes import named_in
 from etcd_cluster.operations.state.units import duration, size
 
 SHORT = 8  # characters of an ID that people see, and that restic accepts
@@ -85,6 +87,7 @@ class Backups(BaseModel):
     drill: Drill | None  # the newest one
     drill_age: float | None  # in seconds
     warnings: tuple[str, ...]
+    fixes: Mapping[str, Fix] = Field(default={})  # by cause, for each cause that a host has named for its last backup
 
     def __str__(self) -> str:
         """The newest backup and the newest drill in one line."""
@@ -128,6 +131,7 @@ def judged(hosts: Mapping[str, HostBackups | None], clock: float) -> Backups | N
             *_of_hosts(known, now),
             *(_of_drill(at, drill, now) if drill else _of_no_drill(known, now)),
         ),
+        fixes={cause.name: cause.fix for one in _problems(known).values() if (cause := named_in(one.reason))},
     )
 
 
@@ -157,15 +161,27 @@ def _of_hosts(known: Mapping[str, HostBackups], now: datetime) -> Iterator[str]:
     """A warning for each problem; hosts with the same one share a line."""
     if unreadable := sorted(name for name, host in known.items() if not host.every):
         yield f"{', '.join(unreadable)}: {UNREADABLE}"
-    attempts = {name: host.backup for name, host in sorted(known.items()) if host.backup}
-    attempts = {name: one for name, one in attempts.items() if one.ended != "skipped"}  # also before a member joins
-    # A backup can be in the store although something else went wrong, such as the removal of old ones.
-    problems = {(one.ended == "failed", one.reason) for one in attempts.values()} - {(False, "")}
-    for failed, reason in sorted(problems):
-        same = {name: one for name, one in attempts.items() if (one.ended == "failed", one.reason) == (failed, reason)}
+    groups: dict[tuple[bool, str], dict[str, Attempt]] = {}
+    for name, one in _problems(known).items():
+        groups.setdefault((one.ended == "failed", kind(one.reason)), {})[name] = one
+    for (failed, _), same in sorted(groups.items()):
         ended = "failed" if failed else "ended with a problem"
-        last = _ago(max(one.time for one in same.values()), now)
-        yield f"{', '.join(same)}: the last backup {ended} {last} ago: {reason or 'no reason'}"
+        last = max(same.values(), key=lambda one: one.time)
+        yield f"{', '.join(same)}: the last backup {ended} {_ago(last.time, now)} ago: {last.reason or 'no reason'}"
+
+
+def _problems(known: Mapping[str, HostBackups]) -> dict[str, Attempt]:
+    """A backup can be in the store although something else went wrong, such as the removal of old ones."""
+    attempts = {name: host.backup for name, host in sorted(known.items()) if host.backup}
+    return {
+        name: one for name, one in attempts.items() if one.ended == "failed" or (one.ended == "done" and one.reason)
+    }
+
+
+def kind(reason: str) -> str:
+    """Equal for reasons with the same cause. The errors in them differ by ports, times and names of files."""
+    cause = named_in(reason)
+    return cause.problem if cause and reason.startswith(cause.problem) else reason
 
 
 def _of_drill(name: str, drill: Drill, now: datetime) -> Iterator[str]:

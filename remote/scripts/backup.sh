@@ -83,7 +83,7 @@ check_store() {
     ETCD_ROOT=$STAGING "$STAGING/bin/check" </dev/null >/dev/null && return
     same_store || is_new_host || fail "the backup store of the configuration cannot be used, so the backups of this host were not changed. Correct \
 'backup' in the configuration, or remove it until the store works, then run 'pulumi up' again"
-    echo "$(hostname): warning: this host cannot reach the backup store now. The member does not need it, so 'pulumi up' continues" >&2
+    echo "$(hostname): warning: this host cannot use the backup store now. The member does not need it, so 'pulumi up' continues" >&2
 }
 
 list_files() {

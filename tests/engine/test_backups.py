@@ -107,7 +107,7 @@ def test_a_wrong_login_is_refused_with_its_cause_and_the_former_one_stays(stack:
 def test_a_store_that_is_away_does_not_stop_a_change(stack: Stack, machines: Machines) -> None:
     machines.run(STORE, "mv /home/keeper/.ssh /home/keeper/away")
     stack.pulumi("config", "set", "--path", "etcd-cluster:backup.every", "1h")
-    assert "warning: this host cannot reach the backup store now" in stack.up()
+    assert "warning: this host cannot use the backup store now" in stack.up()
     assert "EVERY=3600\n" in machines.run("m2", "cat /opt/etcd/backup/settings")
     machines.run(STORE, "mv /home/keeper/away /home/keeper/.ssh")
 

@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
+from etcd_cluster.operations.state import store_causes
 from tests.snapshots import snapshot_file
 
 SCRIPTS = Path(__file__).parents[2] / "etcd/backup"
@@ -68,6 +69,8 @@ class Host:
         for folder in (self.bin, self.store, path / "current/settings", path / "data", path / "path"):
             folder.mkdir(parents=True)
         (path / "current/settings/checksum.sh").symlink_to(SCRIPTS.parent / "checksum.sh")
+        (path / "backup/bin").mkdir()
+        (path / "backup/bin/causes").write_text(store_causes.table())
         self.identity()
         (path / "endpoints").write_text("https://192.0.2.1:2379,https://192.0.2.2:2379,https://192.0.2.3:2379")
         self.program(self.bin / "etcdctl", ETCDCTL)

@@ -134,7 +134,7 @@ def test_a_backup_that_was_stored_but_not_read_back_does_not_count(host: Host) -
 def test_a_snapshot_that_the_store_refuses_stays_on_the_host(host: Host) -> None:
     (host.store / "full").write_text("Fatal: unable to save snapshot: no space left on device")
     done = host.run("backup")
-    assert "It may be full: unable to save snapshot: no space left on device" in done.stderr
+    assert "the backup store is full: unable to save snapshot: no space left on device" in done.stderr
     assert done.returncode == 2, "systemd must not repeat this every two minutes"
     assert "RestartPreventExitStatus=2 " in (SCRIPTS / "etcd-backup.service").read_text()
     assert (host.root / "backup/snapshot/etcd.db").read_bytes() == snapshot_file()

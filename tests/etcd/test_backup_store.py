@@ -9,41 +9,11 @@ import pytest
 from tests.etcd.backup_host import Host, stored
 
 HOUR = timedelta(hours=1)
-MISSING = (
-    "the backup store has no repository. If the store is a directory, mount it. If somebody deleted the repository, "
-    "set backup.store to a new path"
-)
-CAUSES = {
-    "Fatal: wrong password or no key found": "the repository in the backup store has another password than this stack. "
-    "To go on with its backups, set backup.password to the password on their recovery page. Otherwise, set "
-    "backup.store to a new path",
-    "Fatal: unable to open config file: Stat: The specified bucket does not exist\n"
-    "Is there a repository at the following location?\ns3:http://s3.example/b": MISSING,
-    "Fatal: repository does not exist: unable to open config file: stat /b/config: no such file or directory": MISSING,
-    "Stat(<config/>) returned error, retrying after 1.4s: Get: connection refused\n"
-    "signal interrupt received, cleaning up\nFatal: unable to open config file: context canceled": "the backup store "
-    "cannot be used: Get: connection refused",
-    "subprocess ssh: ssh: connect to host b port 22: refused\nFatal: unable to open repository at sftp:b:/b: unable to "
-    "start the sftp session, error: EOF": "the backup store cannot be used: ssh: connect to host b port 22: refused",
-    "subprocess ssh: Host key verification failed.\nFatal: unable to start the sftp session, error: EOF": "the backup "
-    "store has another SSH host key than backup.host_key: Host key verification failed.",
-    "Fatal: client.GetObject: The Access Key Id you provided does not exist in our records.": "the backup store "
-    "refuses backup.credentials: client.GetObject: The Access Key Id you provided does not exist in our records.",
-}
 
 
 @pytest.fixture
 def host(tmp_path: Path) -> Host:
     return Host(tmp_path)
-
-
-@pytest.mark.parametrize("answer", CAUSES)
-def test_the_cause_is_named_if_the_store_cannot_be_used(host: Host, answer: str) -> None:
-    (host.store / "error").write_text(f"{answer}\n")
-    for script in ("list", "backup", "check"):
-        done = host.run(script)
-        assert (done.returncode, done.stdout, done.stderr) == (1, "", f"{CAUSES[answer]}\n")
-    assert host.state()["backup"]["reason"] == CAUSES[answer]
 
 
 def listed(host: Host) -> list[int]:
@@ -83,7 +53,7 @@ def test_hosts_that_missed_a_restore_do_not_make_the_latest_backup(host: Host) -
 
 def test_only_one_member_creates_the_repository(host: Host) -> None:
     (host.store / "config").unlink()
-    assert host.run("check").stderr == f"{MISSING}\n"
+    assert host.run("check").stderr.startswith("the backup store has no repository: ")
     host.settings(FIRST="yes")
     assert host.run("check").returncode == 0
     assert (host.store / "config").exists()

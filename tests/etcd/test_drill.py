@@ -125,7 +125,7 @@ def test_a_drill_without_a_verdict_fails(host: Drilled, ended: str, reason: str)
 def test_a_backup_that_the_store_delivers_only_in_part_fails_with_the_error_of_restic(host: Drilled) -> None:
     (host.store / "broken").write_text("Fatal: ciphertext verification failed\n")
     failed(host, "the backup cannot be read from the store: ciphertext verification failed")
-    assert f"run '{host.root}/backup/bin/repair' on this host" in host.state()["drill"]["reason"]
+    assert f"Run '{host.root}/backup/bin/repair' on this host" in host.state()["drill"]["reason"]
     assert all("--no-cache" in call for call in host.calls("dump")), "the cache would hide files that the store lost"
 
 

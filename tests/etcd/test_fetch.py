@@ -67,10 +67,10 @@ def test_a_backup_or_drill_that_hangs_does_not_block_a_restore(host: Host) -> No
             lambda store: (store / "etcd.db").write_bytes(b"another"),
             "is damaged: its checksum is wrong. Choose another",
         ),
-        (lambda store: (store / "fault").write_text("Fatal: verification failed"), "be damaged: verification failed. "),
+        (lambda store: (store / "fault").write_text("Fatal: verification failed"), "is damaged: verification failed. "),
         (lambda store: (store / "fault").write_text("write /dev/stdout: no space left on device"), "is full. Free up"),
-        (lambda store: (store / "away").write_text("Fatal: wrong password"), "has another password than this stack"),
-        (lambda store: (store / "away").write_text("Fatal: dial tcp: timeout"), "store cannot be used: dial tcp"),
+        (lambda store: (store / "away").write_text("Fatal: wrong password"), "does not open the repository"),
+        (lambda store: (store / "away").write_text("Fatal: dial tcp: timeout"), "store does not answer: dial tcp"),
         (lambda store: (store / "fault").write_text("Fatal: no matching ID found"), "no matching ID found. Choose"),
     ],
 )
@@ -142,4 +142,4 @@ def test_a_backup_of_restic_with_a_changed_byte_is_refused(host: Host) -> None:
     for pack in (host.root / "real/data").glob("*/*"):
         pack.chmod(0o600)
         pack.write_bytes(flip_a_bit(pack.read_bytes()))
-    assert "It may be damaged: " in fetch(host, entry["id"]).stderr
+    assert "in the store is damaged: " in fetch(host, entry["id"]).stderr

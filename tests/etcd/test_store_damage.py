@@ -159,7 +159,7 @@ def keep_only_the_last_three(host: RealStore) -> None:
 def test_a_full_store_gets_free_with_a_smaller_keep(small: RealStore) -> None:
     former = [small.back_up(data(seed, 1)) for seed in range(5)]
     small.holds(data(9, 1))
-    assert "or set a smaller backup.keep and run 'pulumi up'" in small.run("backup", "now").stderr
+    assert "set backup.keep to fewer backups, then run 'pulumi up'" in small.run("backup", "now").stderr
     assert small.ids() == former[::-1]
     keep_only_the_last_three(small)
     new = small.back_up(data(9, 1))

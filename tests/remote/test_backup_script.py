@@ -145,7 +145,7 @@ def test_a_known_store_that_is_away_is_only_a_warning(host: Path) -> None:
     (host / "away").touch()
     done = install(host)
     assert done.returncode == 0
-    assert "warning: this host cannot reach the backup store now" in done.stderr
+    assert "warning: this host cannot use the backup store now" in done.stderr
 
 
 def test_a_store_that_is_away_does_not_stop_a_member_that_gets_a_new_host(host: Path) -> None:

@@ -17,6 +17,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.store_causes import CAUSES
 from tests.operations.drawn import confirmed
 from tests.operations.ssh.test_host_lock import host, target
 from tests.operations.ssh.test_host_lock import run as connected
@@ -106,10 +107,16 @@ def test_the_list_comes_from_the_first_host_that_can_read_the_store(programs, ca
     assert old["drill"]["ended"] == "passed"
 
 
-def test_an_error_has_the_reason_of_every_host(programs) -> None:
-    programs("list", 'echo "the backup store has another password" >&2; exit 1')
-    with pytest.raises(OperationError, match=r"m2: the backup store has another password\nm3: .*\nm1: "):
-        answered("backups")
+@pytest.mark.parametrize(("command", "program"), [("backups", "list"), ("backup", "backup"), ("drill", "drill")])
+def test_a_cause_that_hosts_name_is_printed_once_and_has_its_fix_as_data(programs, capsys, command, program) -> None:
+    [full] = [cause for cause in CAUSES if cause.name == "full"]
+    programs(program, f'echo "{full.problem}: write locks/$$: no space. {full.advice}" >&2; sleep 0.2; exit 1')
+    with pytest.raises(OperationError) as raised:
+        answered(command)
+    printed = f"{capsys.readouterr().err}{raised.value}"
+    assert (printed.count(full.problem), printed.count(str(full.fix[1]))) == (1, 1)
+    assert raised.value.fix == full.fix
+    assert command != "backups" or f"\nm2, m3, m1: {full.problem}" in printed
 
 
 def test_a_healthy_follower_makes_the_backup_and_its_progress_is_printed(programs, capsys) -> None:
@@ -183,7 +190,7 @@ def test_the_cluster_can_be_changed_while_a_backup_runs(programs, tmp_path: Path
 def test_without_backups_the_key_of_the_configuration_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     observed(monkeypatch, confirmed()[0])
     for command in arguments.BACKUPS:
-        with pytest.raises(RefusalError, match="c has no backups: set etcd-cluster:backup in the configuration"):
+        with pytest.raises(RefusalError, match=r"c has no backups\. Set etcd-cluster:backup in the configuration"):
             answered(command)
 
 
@@ -191,7 +198,7 @@ def test_without_backups_the_key_of_the_configuration_is_named(monkeypatch: pyte
 def test_without_quorum_no_member_makes_a_backup_and_the_fix_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     lonely = [one.model_copy(update={"entries": None, "backups": HostBackups(every=1)}) for one in confirmed()[0].hosts]
     observed(monkeypatch, Observation(hosts=tuple(lonely)))
-    with pytest.raises(RefusalError, match=r"no member has quorum.*docs/recovery\.md shows how"):
+    with pytest.raises(RefusalError, match=r"(?s)no member has quorum.*Repair .* restore --from m1"):
         answered("backup")
 
 

@@ -103,7 +103,7 @@ def test_without_quorum_the_member_with_the_newest_data_saves_the_snapshot(end, 
 def test_if_no_member_answers_only_a_required_backup_stops_the_end(end, capsys, monkeypatch) -> None:
     assert {path.suffix for path in end(GONE)} == {"", ".md"}, "the store may have older backups"
     assert "c has no last backup: no member answers. m1: no answer\n" in capsys.readouterr().err
-    with pytest.raises(RefusalError, match=f"no member answers.*set the environment variable {last_backup.WAIVER}=yes"):
+    with pytest.raises(RefusalError, match=f"no member answers.*\n.*\n.*variable {last_backup.WAIVER}=yes"):
         end(GONE, required=True)
     monkeypatch.setenv(last_backup.WAIVER, "yes")
     end(GONE, required=True)
@@ -113,7 +113,9 @@ def test_if_no_member_answers_only_a_required_backup_stops_the_end(end, capsys, 
 @pytest.mark.parametrize("value", ["no", "false", "0", "off", "yes, but not today"])
 def test_only_yes_waives_the_last_backup(end, monkeypatch, value: str) -> None:
     monkeypatch.setenv(last_backup.WAIVER, value)
-    with pytest.raises(RefusalError, match=f"{last_backup.WAIVER}=yes. Its value '{value}' does not allow this"):
+    with pytest.raises(
+        RefusalError, match=f"{last_backup.WAIVER}=yes, then .*. Its value '{value}' does not allow this"
+    ):
         end(GONE, required=True)
 
 

@@ -62,6 +62,14 @@ def test_hosts_with_the_same_problem_share_a_line() -> None:
     )
 
 
+def test_hosts_with_the_same_cause_share_a_line_and_a_fix_although_their_errors_differ() -> None:
+    reasons = {f"m{port}": f"the backup store refuses the connection: from port {port}" for port in (1, 2)}
+    judgement = judged({name: host(ended="failed", reason=reason) for name, reason in reasons.items()}, NOON)
+    assert judgement
+    assert judgement.warnings == (f"m1, m2: the last backup failed 2 h ago: {reasons['m1']}",)
+    assert judgement.model_dump()["fixes"]["refused"][0]["actions"][0]["task"] == "bring_back_store"
+
+
 def test_a_backup_that_could_not_remove_old_ones_is_a_warning() -> None:
     [warning] = warnings(host(backup(), reason="old backups were not removed: no permission"))
     assert warning == "m1: the last backup ended with a problem 2 h ago: old backups were not removed: no permission"
