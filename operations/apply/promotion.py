@@ -7,7 +7,7 @@ from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Repair, way
-from etcd_cluster.operations.state.health import HealthIssue, health_issues
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
 from etcd_cluster.operations.state.member_list import narrowed
 from etcd_cluster.operations.state.observed import Entry, Host
 
@@ -34,7 +34,7 @@ async def promote(entry: Entry, name: str, through: Host, desired: Desired, host
             if BEHIND not in error.stderr:
                 # Only the last line: the others have the time, which would look like progress.
                 reason += f"; {error.stderr.splitlines()[-1].removeprefix('Error: ')}"
-            return (HealthIssue(member=name, words=reason),)
+            return (HealthIssue(member=name, words=reason, restarts=await _restarts(name, desired, hosts)),)
         reason = ""
         return ()
 
@@ -44,12 +44,18 @@ async def promote(entry: Entry, name: str, through: Host, desired: Desired, host
         raise await _explained(name, reason, desired, hosts) from None
 
 
+async def _restarts(name: str, desired: Desired, hosts: Hosts) -> int:
+    """How often systemd has restarted the learner. To wait for one that crashes would not help."""
+    seen = await observe(desired, hosts)
+    return seen[name].unit.restarts if name in seen.reached else 0
+
+
 async def _explained(name: str, reason: str, desired: Desired, hosts: Hosts) -> NotHealthyError:
     """etcd reports only that the learner is not in sync. The reason is on the learner's host."""
     now = await observe(desired, hosts)
     why = [issue for issue in health_issues(now, narrowed(now, desired, name)) if issue.member == name]
-    heading = (
-        f"{name} cannot be promoted to a voter: {reason}. This did not change within {desired.limits.described('step')}"
-    )
+    crashes = name in now.reached and is_down(now[name])
+    since = "etcd does not run" if crashes else f"This did not change within {desired.limits.described('step')}"
+    heading = f"{name} cannot be promoted to a voter: {reason}. {since}"
     problem = "".join(f"{line}\n" for line in (f"{heading}.", *why))
     return NotHealthyError(problem, way(Repair(members=(name,)), AGAIN), issues=why)

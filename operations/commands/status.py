@@ -13,15 +13,17 @@ from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.summary import NOTHING, condition, voting
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state import space
-from etcd_cluster.operations.state.accounts import tools_user
+from etcd_cluster.operations.state.accounts import UNLOCK, tools_user
 from etcd_cluster.operations.state.alarms import raised
 from etcd_cluster.operations.state.authorities import Renewal
 from etcd_cluster.operations.state.backups import Backups
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Strict
-from etcd_cluster.operations.state.fixes import Fix
+from etcd_cluster.operations.state.fixes import UP, Action, Fix, MoveAway, OnHost, Repair, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import without
 from etcd_cluster.operations.state.observed import Host, Observation
+
+UNITS = "/etc/systemd/"
 
 
 class Condition(Strict):
@@ -31,7 +33,7 @@ class Condition(Strict):
     host: str
     unit: str = ""
     health: str  # "healthy", or the health issue
-    fix: Fix = ()  # of the health issue
+    fix: Fix = ()  # of the health issue, or of the changed files
     leader: bool = False
     learner: bool = False
     version: str = ""
@@ -102,17 +104,38 @@ def judged(seen: Observation, inspections: dict[str, Inspection], desired: Desir
         )
         for target in desired.members
     )
+    denied = _denied(inspections, desired)
     return Status(
         cluster=desired.cluster,
         state=condition(seen, desired),
-        preview=preview(seen, desired),
+        preview=_with_findings(preview(seen, desired), members, denied),
         members=members,
         clients=desired.clients,
-        denied=_denied(inspections, desired),
+        denied=denied,
         warnings=space.warnings(seen, desired),
         renewal=desired.renewal,
         backups=seen.backups,
     )
+
+
+def _with_findings(found: Preview, members: tuple[Condition, ...], denied: tuple[str, ...]) -> Preview:
+    """The preview with a fix for what only `status` finds, if the plan has nothing to do."""
+    changed = [one for one in members if one.changed and one.fix]
+    if found.fix or not (denied or changed):
+        return found
+    if denied:
+        return found.model_copy(update={"fix": UNLOCK})
+    # One member at a time: until `pulumi up` has ended, etcd may lack a file.
+    advice = f"{changed[0].name}: {changed[0].fix[0]}"
+    return found.model_copy(update={"fix": (way(Repair(members=(changed[0].name,))),), "advice": advice})
+
+
+def _undo(name: str, changed: tuple[str, ...]) -> Fix:
+    """`pulumi up` installs missing files again, but keeps changed ones: somebody may have changed them for a reason."""
+    actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
+    if any(path.startswith(UNITS) for path in changed):
+        actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
+    return (way(*actions, UP, when="you do not need these changes", note="Move the files to another directory."),)
 
 
 def _denied(inspections: dict[str, Inspection], desired: Desired) -> tuple[str, ...]:
@@ -126,6 +149,8 @@ def _condition(
     target: DesiredMember, host: Host | None, inspected: Inspection, *, issue: HealthIssue | None, applied: int
 ) -> Condition:
     health, fix = (issue.words, issue.fix) if issue else ("healthy", ())
+    if inspected.changed and not issue:
+        fix = _undo(target.name, inspected.changed)
     known = Condition(name=target.name, host=target.host.address, health=health, fix=fix, wanted=target.revision.id)
     if host is None:
         return known

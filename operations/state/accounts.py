@@ -7,11 +7,20 @@ from collections.abc import Iterable, Mapping
 
 from pydantic import Field
 
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.desired import Desired, Strict
+from etcd_cluster.operations.state.fixes import ByHand, way
 
 ROOT = "root"  # the role with all rights
 READ, WRITE, READ_AND_WRITE = 0, 1, 2  # as etcd numbers them
 VERBS = {READ: "read", WRITE: "write", READ_AND_WRITE: "read and write"}
+UNLOCK = (
+    way(
+        ByHand(task="disable_auth", words="run 'etcdctl --user root auth disable' on the host of a member"),
+        when="you have the password of etcd's user root",
+    ),
+    way(ByHand(task="disable_auth_by_restore", words="follow 'Authentication' in docs/recovery.md"), when="you do not"),
+)
 
 
 class Permission(Strict):
@@ -57,11 +66,8 @@ def locked_out(accounts: Accounts, desired: Desired) -> list[str]:
 
 def describe_denial(names: Iterable[str]) -> str:
     """What is wrong with a running cluster that locks these certificates out, and what to do."""
-    return (
-        f"authentication is on in etcd, and these certificates get 'permission denied': {', '.join(sorted(names))}. "
-        "To turn it off, run 'etcdctl --user root auth disable' on the host of a member. It asks for the password of "
-        "etcd's user root. Without this password, see 'Authentication' in docs/recovery.md"
-    )
+    locked = ", ".join(sorted(names))
+    return advised(f"authentication is on in etcd, and these certificates get 'permission denied': {locked}", UNLOCK)
 
 
 def describe_limits(accounts: Accounts, desired: Desired) -> list[str]:

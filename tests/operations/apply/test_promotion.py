@@ -45,3 +45,12 @@ def test_a_learner_that_receives_no_more_data_is_reported_after_the_limit() -> N
     with pytest.raises(NotHealthyError, match=r"m4 cannot be promoted to a voter: 700 of 0 MiB received\. This did"):
         run(place)
     assert place.now < 30
+
+
+def test_a_learner_that_crashes_is_reported_before_the_limit() -> None:
+    place = slow({0: 0, 900: 800})
+    place.bad_settings.add(("m4", place.wanted.target("m4").revision.settings))
+    began = place.now
+    with pytest.raises(NotHealthyError, match=r"m4 cannot be promoted to a voter: .* etcd does not run"):
+        run(place)
+    assert place.now - began < place.wanted.limits.step

@@ -101,6 +101,15 @@ def test_the_table_has_a_row_for_each_member_and_issues_below() -> None:
     assert agrees_with(HERE / "golden" / "status.txt", drawn)
 
 
+def test_changed_files_have_a_way_out_for_one_member_at_a_time() -> None:
+    seen, wanted = confirmed()
+    drift = INSPECTED.model_copy(update={"changed": ("/etc/systemd/system/etcd.service.d/mine.conf",)})
+    status = judged(seen, {"m1": INSPECTED, "m2": drift, "m3": drift}, wanted)
+    assert [str(one) for one in status.preview.fix] == ["Repair m2."]
+    assert [action.action for action in status.members[1].fix[0].actions] == ["move_away", "on_host", "pulumi"]
+    assert "m2: If you do not need these changes, move /etc/systemd/system/etcd.service.d/mine.conf" in table(status)
+
+
 def test_a_missing_leader_is_no_alarm() -> None:
     seen, wanted = confirmed()
     seen = with_status(seen, "m1", errors=("etcdserver: no leader", "memberID:1 alarm:NOSPACE "))

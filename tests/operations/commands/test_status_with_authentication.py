@@ -30,7 +30,7 @@ def status_with(printed: str) -> Status:
 def test_a_healthy_cluster_that_denies_a_certificate_is_not_as_desired(printed: str, denied: str) -> None:
     status = status_with(printed)
     assert not status.as_desired
-    assert f"get 'permission denied': {denied}. To turn it off, run " in table(status)
+    assert f"get 'permission denied': {denied}.\nIf you have the password" in table(status)
 
 
 @pytest.mark.parametrize("role", ["root", "all keys"])
