@@ -93,7 +93,7 @@ list_files() {
             units/*) INSTALLED+=("$units/${file#units/}") ;;
             *) INSTALLED+=("$backup/$file") ;;
         esac
-    done <<<"$(find "$STAGING" ! -type d ! -path "$STAGING/backup" -printf '%P\n')"
+    done <<<"$(find "$STAGING" ! -type d ! -path "$STAGING/backup" ! -name former_repository -printf '%P\n')"
 }
 
 # Files that a run of the former scripts has open stay as they are: each one is replaced by a rename.
@@ -125,9 +125,9 @@ unpack <<<"$plain$SCRIPTS$(base64 -d <<<"$secrets")"
 ln -s "$destination/restic" "$STAGING/restic"
 ln -s . "$STAGING/backup" # where the scripts expect their files, below ETCD_ROOT
 timers=("$STAGING"/units/*.timer)
+list_files # before restic writes its cache and its log there
 choose_place
 check_store
-list_files
 replace_files
 rm -rf "$STAGING"
 systemctl daemon-reload

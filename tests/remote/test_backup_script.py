@@ -15,7 +15,8 @@ from etcd_cluster.remote.commands import text
 OURS = "# Put here by etcd-cluster\n"
 UNITS = ("etcd-backup.service", "etcd-backup.timer", "etcd-drill.service", "etcd-drill.timer")
 PASSWORD = "secret"
-CHECK = '#!/bin/sh\n[ ! -e /HOST/away ] && [ "$(cat "$ETCD_ROOT/backup/password")" != wrong ]\n'
+CACHE = 'mkdir -p "$ETCD_ROOT/backup/cache"; : >"$ETCD_ROOT/backup/cache/tag"'  # restic writes it
+CHECK = f'#!/bin/sh\n{CACHE}\n[ ! -e /HOST/away ] && [ "$(cat "$ETCD_ROOT/backup/password")" != wrong ]\n'
 LIST = '#!/bin/sh\ngrep -Fxf "$ETCD_ROOT/backup/repository" /HOST/repositories\n'
 RESTIC = b"#!/bin/sh\necho restic 0.18.0\n"
 
@@ -34,7 +35,8 @@ def host(tmp_path: Path) -> Path:
 def run(
     host: Path, script: str, arguments: list[str], stdin: str, **variables: str
 ) -> subprocess.CompletedProcess[str]:
-    whole = text("release.sh", script, **variables).replace("/opt/etcd", f"{host}/etcd")
+    listed = '\nprintf "%s\\n" "${INSTALLED[@]}" >/opt/etcd/installed'  # as store.sh does
+    whole = (text("release.sh", script, **variables) + listed).replace("/opt/etcd", f"{host}/etcd")
     argv = ["bash", "-c", whole.replace("/etc/systemd/system", f"{host}/units"), "test", f"{host}/etcd/releases/etcd"]
     environment = {"PATH": f"{host}/bin:/usr/bin:/bin"}
     return subprocess.run(
@@ -100,7 +102,6 @@ def test_a_second_run_keeps_the_results_of_former_backups_and_removes_an_old_log
 
 @pytest.mark.parametrize("lost", ["etcd/backup/bin/check", "etcd/backup/password", "units/etcd-drill.timer"])
 def test_a_lost_file_is_installed_again_also_while_the_store_is_away(host: Path, lost: str) -> None:
-    (host / "etcd/installed").write_text(f"{host / lost}\n")
     install(host)
     (host / "etcd/current").touch()
     (host / lost).unlink()
@@ -108,6 +109,13 @@ def test_a_lost_file_is_installed_again_also_while_the_store_is_away(host: Path,
     done = install(host)
     assert done.returncode == 0, done.stderr
     assert (host / lost).exists()
+
+
+def test_only_files_that_are_installed_are_listed(host: Path) -> None:
+    install(host, former="/srv/former")
+    listed = (host / "etcd/installed").read_text().split()
+    assert str(host / "units/etcd-backup.timer") in listed
+    assert [file for file in listed if not Path(file).exists()] == []
 
 
 def test_a_host_remembers_since_when_it_has_backups_also_from_an_earlier_release(host: Path) -> None:

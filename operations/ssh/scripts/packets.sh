@@ -11,15 +11,16 @@ lost_packets() { # ADDRESS/PORT...: prints "ADDRESS/PORT MTU" for each one to wh
 }
 
 send_packets() { # ADDRESS/PORT
-  local size=16000 socket waiting="" state="" tries
+  local size=16000 socket waiting="" state="" end
   exec 5<>"/dev/tcp/$1" || return
   socket=$(readlink "/proc/$$/fd/5")
   # The header of a TLS record that is longer than the rest, so that etcd waits and does not close the connection.
   printf '\x16\x03\x01\x40\x00' >&5
   dd if=/dev/zero bs="$size" count=1 status=none >&5
-  for ((tries = 0; tries < 20; tries++)); do
-    state=$(ss -Htnei state established "dport = :${1#*/}" | grep -A 1 -w "ino:${socket//[!0-9]/}")
-    read -r _ waiting _ <<<"$state"
+  for ((end = SECONDS + 4; SECONDS < end; )); do
+    # In any state: etcd closes its side if no handshake arrives.
+    state=$(ss -Htnei "dport = :${1#*/}" | grep -A 1 -w "ino:${socket//[!0-9]/}")
+    read -r _ _ waiting _ <<<"$state"
     ((waiting >= size)) || return 0
     sleep 0.2
   done
