@@ -53,12 +53,16 @@ async def act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) -> 
 
 
 def _through(seen: Observation, desired: Desired, *, besides: str) -> Host:
-    """The healthy member that has applied the most entries. The member list is changed through its host."""
-    unhealthy = {issue.member for issue in health_issues(seen, others(seen, desired, besides))} | {besides}
-    able = [host for host in seen.hosts if host.entries is not None and host.status and host.name not in unhealthy]
+    """The voter with quorum that has applied the most entries. The member list is changed through its host.
+
+    A healthy one comes first. But a learner or an alarm is a health issue of every member, and they still vote.
+    """
+    unhealthy = {issue.member for issue in health_issues(seen, others(seen, desired, besides))}
+    voters = [host for host in seen.hosts if host.entries is not None and host.status and not host.status.learner]
+    able = [host for host in voters if host.name != besides]
     if not able:
         raise ChangedError(f"{besides} cannot be added, promoted or removed: no other member is healthy")
-    return max(able, key=lambda host: (host.status.applied if host.status else 0, host.name))
+    return max(able, key=lambda one: (one.name not in unhealthy, one.status.applied if one.status else 0, one.name))
 
 
 def _entry(seen: Observation, peer_url: str) -> Entry:

@@ -12,16 +12,12 @@ from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.fixes import UP, ByHand, RevertKeys, way
+from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down, restarted
 from etcd_cluster.operations.state.member_list import without
 from etcd_cluster.operations.state.observed import Host, Observation, minor
 
 OTHERS = "Members that were changed before keep their new revision. The remaining members were not changed."
-AFTER_ROLLBACK = (
-    way(ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP),
-    way(RevertKeys(), UP, when="you want to undo the change"),
-)
 
 
 async def roll_back(
@@ -61,7 +57,7 @@ async def roll_back(
                 "with the same release. The health check after the rollback reported"
             )
         raise NotHealthyError(f"{result} {how}:\n{error.problem}{others}", *error.fix, issues=error.issues) from None
-    raise NotHealthyError(f"{result} is healthy again. {others}".rstrip(), *AFTER_ROLLBACK) from None
+    raise NotHealthyError(f"{result} is healthy again. {others}".rstrip(), *AFTER_FAILED_CHANGE) from None
 
 
 def switch(desired: Desired, name: str, *, restarted: bool) -> Script:

@@ -49,7 +49,11 @@ from etcd_cluster.operations.plan.restore import (
     ways_out,
 )
 from etcd_cluster.operations.plan.restore_revisions import not_as_configured, with_healthy_revisions
-from etcd_cluster.operations.plan.restore_snapshot import refuse_authentication, refuse_later_data
+from etcd_cluster.operations.plan.restore_snapshot import (
+    refuse_authentication,
+    refuse_distant_minors,
+    refuse_later_data,
+)
 from etcd_cluster.operations.plan.restore_steps import Snapshot
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.progress import say
@@ -149,7 +153,8 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
         restored = await _choose_revisions(asked, desired, seen, contents.minor, hosts)
         accounts = None if asked.disable_auth else contents.accounts
-        if refused := refuse_later_data(contents.minor, restored) or refuse_authentication(accounts, desired):
+        unfit = refuse_later_data(contents.minor, restored) or refuse_distant_minors(restored)
+        if refused := unfit or refuse_authentication(accounts, desired):
             raise refused.error()
         snapshot = _snapshot(asked, desired, seen, source, contents)
         ready = await follow(lambda seen, desired: preparing(seen, desired, snapshot), restored, hosts)

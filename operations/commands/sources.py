@@ -14,7 +14,7 @@ from etcd_cluster.operations.commands.restore_errors import with_fix
 from etcd_cluster.operations.commands.snapshot_file import Room, SnapshotFile, another_source, opened
 from etcd_cluster.operations.commands.transfer import RESTORED, send, snapshot
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError, ScriptError
-from etcd_cluster.operations.plan.lost_quorum import newest_member
+from etcd_cluster.operations.plan.lost_quorum import from_damaged, newest_member
 from etcd_cluster.operations.plan.refusals import from_database
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -147,7 +147,8 @@ async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[
 
 def _from_store(asked: str, known: list[Backup], desired: Desired, seen: Observation) -> Source:
     if asked == LATEST and not known:
-        raise RefusalError(f"the store of {desired.cluster} has no backup yet.", *_without_store(seen))
+        last = from_damaged(seen, desired)
+        raise RefusalError(f"the store of {desired.cluster} has no backup yet.", *_without_store(seen), *last)
     wanted = known[:1] if asked == LATEST else [one for one in known if one.id.startswith(asked[:SHORT])]
     if len(wanted) != 1:
         problem = "several backups whose IDs begin with" if wanted else "no backup"

@@ -10,12 +10,20 @@ from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.join import renamed, weak
 from etcd_cluster.operations.plan.leave import leaving
 from etcd_cluster.operations.plan.membership import entrances
+from etcd_cluster.operations.plan.recovery import owners_repaired
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.plan.stop import healthy, refuse_stop
 from etcd_cluster.operations.plan.upgrade import other_minor
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import Pulumi, way
 from etcd_cluster.operations.state.member_list import listed, without
 from etcd_cluster.operations.state.observed import Entry, Observation
+
+# A preview sees that Pulumi creates a membership, but not whether it deletes one before. `leave` checks again.
+UNCHANGED = way(
+    Pulumi(arguments=("up", "--skip-preview")),
+    when="the configuration of this member is unchanged, and only its last run did not finish",
+)
 
 
 def blocked(
@@ -75,10 +83,12 @@ def _joined(seen: Observation, member: Member) -> Observation:
 
 def _refuse_leaving(seen: Observation, desired: Desired, joining: Collection[str]) -> Refusal | None:
     """The refusal if the first member that leaves and joins again may not leave. The others leave after it is back."""
-    first = next((name for name in sorted(joining) if listed(seen, desired, name)), None)
+    answering = {host.name for host in seen.hosts if host.status}  # these cannot leave before the others
+    members = [name for name in sorted(joining) if listed(seen, desired, name)]
+    first = min(members, key=lambda name: name in answering, default=None)
     newcomers = frozenset(target.name for target in desired.members if not listed(seen, desired, target.name))
     steps = leaving(seen, without(seen, desired, newcomers), first) if first else None
-    return steps if isinstance(steps, Refusal) else None
+    return steps.model_copy(update={"fix": (*steps.fix, UNCHANGED)}) if isinstance(steps, Refusal) else None
 
 
 def _refuse_joining(
@@ -86,6 +96,6 @@ def _refuse_joining(
 ) -> Refusal | None:
     """The refusal if a new member may not join, because unhealthy members are repaired only later, by the plan."""
     newcomers = [name for name in sorted(joining) if not listed(seen, desired, name)]
-    if not newcomers or seen.entries is None or entrances(seen, desired):
+    if not newcomers or seen.entries is None or entrances(seen, desired) or owners_repaired(seen, desired):
         return None
     return weak(seen, desired, newcomers[0], {*recreated, *joining})

@@ -6,6 +6,7 @@ from etcd_cluster.operations.plan import membership_refusals, refusals
 from etcd_cluster.operations.plan.installation import refuse_missing
 from etcd_cluster.operations.plan.lost_quorum import advice
 from etcd_cluster.operations.plan.ownership import refuse_hosts
+from etcd_cluster.operations.plan.recovery import owners_repaired, refuse_alarms
 from etcd_cluster.operations.plan.restore import refuse_restoring
 from etcd_cluster.operations.plan.steps import (
     AddLearner,
@@ -53,7 +54,7 @@ def joining(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     host, entries = seen[name], seen.entries
     if entries is None:
         refused = membership_refusals.joining_without_quorum(name, health_issues(seen, desired), advice(seen, desired))
-        return () if host.touched else refused
+        return () if host.touched else owners_repaired(seen, desired) or refused
     entry = listed(seen, desired, name)
     if (
         entry is not None
@@ -75,6 +76,7 @@ def joining(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
         or (
             None if votes else other_minor(seen, desired, name)
         )  # a voter has joined already, and only its record is missing
+        or owners_repaired(seen, desired)
         or weak(seen, desired, name)
         or _steps(host, entry, failed, outdated=outdated, lost=gone, entered=entered(seen, host))
     )
@@ -128,7 +130,9 @@ def weak(seen: Observation, desired: Desired, name: str, back: Collection[str] =
     leaving = set(voters) & set(leaving_urls(seen, desired)) - set(seen.failed)
     size = len(set(voters) | {desired.member(name).peer_url})
     enough = len(rest.members) - len(issues) + len(leaving) > size // 2
-    return membership_refusals.joining_a_weak_cluster(name, issues) if issues and not enough else None
+    if enough or not issues:
+        return None
+    return refuse_alarms(seen, desired) or membership_refusals.joining_a_weak_cluster(name, issues)
 
 
 def _steps(

@@ -28,7 +28,6 @@ def advice(seen: Observation, desired: Desired) -> Fix:
         return (install(seen, when="all data of the members are lost for good"),)
     newest = newest_member(seen)
     source = newest or ("latest" if seen.backups else "FILE")
-    lost = ("--lost", ",".join(sorted(seen.why_unreachable))) if seen.unreachable else ()
     size = len(desired.members)
     majority = (
         f"a majority of the members ({size // 2 + 1} of {size})"
@@ -37,23 +36,34 @@ def advice(seen: Observation, desired: Desired) -> Fix:
     )
     data = f"with the data of {newest}" if newest else "from a snapshot"
     keep = f" Do not restart etcd on {newest} before that." if newest and seen[newest].status else ""
-    disks = [Mount(member=host.name, path=host.unmounted, empty=True) for host in seen.hosts if host.unmounted]
     restore = way(
-        *disks,
-        Command(arguments=("restore", "--from", source, *lost), stack=desired.stack),
+        *_empty_disks(seen),
+        Command(arguments=("restore", "--from", source, *_lost(seen)), stack=desired.stack),
         when=f"it is impossible to bring {majority} back",
         note=f"The cluster then continues {data}.{keep} The command shows what will be lost, and asks before it "
         "changes anything.",
         loses_data=True,
     )
+    return restore, *from_damaged(seen, desired)
+
+
+def from_damaged(seen: Observation, desired: Desired) -> Fix:
+    """The way that restores the database of a damaged member; none if another member has data."""
     damaged = sorted(host.name for host in seen.hosts if host.data and damage(host, seen))
-    if newest or not damaged:
-        return (restore,)
-    copy, command = refusals.from_database(damaged[0], desired.stack, *lost)
+    if newest_member(seen) or not damaged:
+        return ()
+    copy, command = refusals.from_database(damaged[0], desired.stack, *_lost(seen))
     note = "This works if only its log is damaged."
-    return restore, way(
-        *disks, copy, command, when="there is no snapshot that is new enough", note=note, loses_data=True
-    )
+    when = "there is no snapshot that is new enough"
+    return (way(*_empty_disks(seen), copy, command, when=when, note=note, loses_data=True),)
+
+
+def _empty_disks(seen: Observation) -> list[Mount]:
+    return [Mount(member=host.name, path=host.unmounted, empty=True) for host in seen.hosts if host.unmounted]
+
+
+def _lost(seen: Observation) -> tuple[str, ...]:
+    return ("--lost", ",".join(sorted(seen.why_unreachable))) if seen.unreachable else ()
 
 
 def newest_member(seen: Observation) -> str:

@@ -31,6 +31,26 @@ def _short(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
     return tuple(dict.fromkeys(issue.model_copy(update={"journal": ""}) for issue in issues))
 
 
+def _without_up(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
+    """The issues without ways that are only `pulumi up`: that run ends at this refusal, before it repairs a member."""
+    return _short(
+        issue.model_copy(update={"fix": tuple(one for one in issue.fix if one.actions != (UP,))}) for issue in issues
+    )
+
+
+def _after_others(name: str, problem: str, issues: Iterable[HealthIssue], *, retryable: bool = False) -> Refusal:
+    """Members join and leave before the plan starts. So the plan repairs others only in a run without this change."""
+    issues = _without_up(issues)
+    if any(issue.fix for issue in issues):
+        return after_repair(problem, issues, retryable=retryable)
+    return refusal(problem, _postpone(name), issues=issues, retryable=retryable)
+
+
+def _postpone(name: str) -> Way:
+    note = f"That run repairs the other members, or shows how to. Change {name} again after it."
+    return way(RevertKeys(keys=(f"members.{name}",)), UP, note=note)
+
+
 def unreachable_newcomer(name: str, reason: str, fix: Fix) -> Refusal:
     """The host of a new member is unreachable."""
     return refusal(f"{name} cannot join: the host is unreachable ({reason}).", *fix)
@@ -56,7 +76,7 @@ def joining_without_quorum(name: str, issues: Iterable[HealthIssue], restore: Fi
 def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
     """Too few of the other members are healthy."""
     problem = f"{name} cannot join: the cluster with {name} needs more healthy members for quorum than there are now."
-    return after_repair(problem, _short(issues))
+    return _after_others(name, problem, issues)
 
 
 def joining_with_another_minor(name: str, wanted: str, minors: Iterable[str]) -> Refusal:
@@ -112,15 +132,19 @@ def leaving_without_quorum(name: str, members: Iterable[str], issues: Iterable[H
         f"{name} cannot leave: the cluster of {listed(members)} has no quorum, and without quorum it cannot remove a "
         "member."
     )
-    return _without_quorum(problem, issues, _ask_status(stack))
+    issues = _short(issues)
+    by_hand = _without_up(issues)
+    postpone = [_postpone(name)] if by_hand != issues else []
+    return _without_quorum(problem, by_hand, *postpone, _ask_status(stack))
 
 
 def leaving_a_weak_cluster(name: str, absent: Collection[str], issues: Iterable[HealthIssue]) -> Refusal:
     """Another member is missing or unhealthy."""
     missing = [HealthIssue(member=other, words="the member is not in the cluster at the moment") for other in absent]
-    return after_repair(
+    return _after_others(
+        name,
         f"{name} cannot leave yet: other members are missing or unhealthy, and the cluster could lose its quorum.",
-        _short([*sorted(missing, key=lambda issue: issue.member), *issues]),
+        [*sorted(missing, key=lambda issue: issue.member), *issues],
         retryable=bool(absent),
     )
 

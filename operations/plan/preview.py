@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterable
 from etcd_cluster.operations.plan.blocked import blocked
 from etcd_cluster.operations.plan.lost_quorum import despite_unreachable, repairable_majority
 from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.restore import refuse_restoring
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
 from etcd_cluster.operations.plan.summary import described, in_words, unpause
 from etcd_cluster.operations.sentences import advised
@@ -40,6 +41,8 @@ def preview(
     state = described(seen, desired)
     if unreachable := sorted(absent - set(recreated)):
         fix = despite_unreachable(seen, desired, unreachable) if alive else reach(seen, desired, unreachable)
+        if restoring := refuse_restoring(seen, desired):  # `pulumi up` replaces no host before the restore has ended
+            fix = restoring.fix
         blind = "; ".join(f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable)
         return Preview(
             state=state, blind=blind, advice=advised(_fixes(repairable_majority(seen, desired)), fix), fix=fix
@@ -51,7 +54,7 @@ def preview(
             state=state, steps=f"bootstrap the cluster when the machines of {', '.join(sorted(recreated))} are created"
         )
     there = desired.model_copy(update={"members": tuple(w for w in desired.members if w.name not in absent)})
-    steps = blocked(seen, desired, recreated, joining) or plan(_without_causes(seen, joining), there)
+    steps = blocked(seen, desired, recreated, joining) or _plan_after(_without_causes(seen, joining), there, joining)
     if isinstance(steps, Refusal):
         return Preview(state=state, refusal=steps.words, fix=steps.fix)
     # Replacing the machine of a member does what the plan would do for this member.
@@ -78,6 +81,15 @@ def _go_on(steps: Plan, desired: Desired) -> Fix:
     if steps and isinstance(steps[0], Pause):
         return unpause(desired)
     return (way(UP),) if steps else ()
+
+
+def _plan_after(seen: Observation, desired: Desired, joining: Collection[str]) -> Plan | Refusal:
+    """The plan. A member that is down and joins again is no reason for a refusal: Pulumi replaces it before."""
+    steps = plan(seen, desired)
+    down = [host for host in seen.hosts if host.name in joining and host.data and host.status is None]
+    if not down or seen.entries is None or not isinstance(steps, Refusal):
+        return steps
+    return plan(seen.since(*(host.model_copy(update={"data": False}) for host in down)), desired)
 
 
 def _without_causes(seen: Observation, joining: Collection[str]) -> Observation:

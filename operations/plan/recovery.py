@@ -1,6 +1,8 @@
 """Starts members that are down and do not have the desired revision, before anything else changes. Pure."""
 
-from etcd_cluster.operations.plan.steps import Plan, Start, SwitchRevision
+from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Start, SwitchRevision
+from etcd_cluster.operations.state import alarms
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import listed, matches_entry
@@ -43,6 +45,28 @@ def _down(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
 def _on_trial(host: Host) -> bool:
     """Whether neither its current nor its running revision is the last good one."""
     return host.last_good is None or host.last_good not in {host.current, host.running}
+
+
+def owners_repaired(seen: Observation, desired: Desired) -> Plan:
+    """The step for members that cannot open their files: a start repairs their owner, which systemd never does.
+
+    It comes before every step that needs healthy members, because these may need the quorum that it brings back.
+    """
+    failed = tuple(
+        target.name
+        for target in desired.members
+        if (host := seen.reached.get(target.name))
+        and host.has_wrong_owner
+        and host.unit.has_failed
+        and is_ours(seen, desired, target)
+    )
+    return (Start(members=failed, reason="the user etcd gets its files back"),) if failed else ()
+
+
+def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the cause of an alarm lasts. All members are unhealthy then, and none has a fix of its own."""
+    raised = alarms.lasting(seen, desired)
+    return refusals.alarms(raised, desired.stack) if raised else None
 
 
 def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:

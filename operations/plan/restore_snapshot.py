@@ -5,7 +5,7 @@ from etcd_cluster.operations.plan.restore_revisions import can_read
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import Accounts, locked_out
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, Again, ByHand, ChangeRelease, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, Again, ByHand, ChangeRelease, Pulumi, RevertKeys, way
 
 
 def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
@@ -18,6 +18,23 @@ def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
         "read them.",
         way(ChangeRelease(minor=snapshot_minor), UP, AGAIN),
         way(ByHand(task="choose_backup", words="name an earlier backup with --from"), when="the release has to stay"),
+    )
+
+
+def refuse_distant_minors(desired: Desired) -> Refusal | None:
+    """Members without a last good revision start the configured release, and no upgrade has checked that one."""
+    versions = {target.revision.version for target in desired.members}
+    minors = [int(version.split(".")[1]) for version in versions]
+    if max(minors) - min(minors) <= 1:
+        return None
+    return refusal(
+        f"the members would start with etcd {listed(versions)}, which cannot be in one cluster.",
+        way(
+            RevertKeys(keys=("release",)),
+            Pulumi(arguments=("up", "--skip-preview")),
+            AGAIN,
+            note="Without quorum, Pulumi uploads the files and then refuses to go on.",
+        ),
     )
 
 

@@ -12,6 +12,8 @@ from etcd_cluster.operations.plan.recovery import (
     expired_certificates,
     fallen,
     lacks_quorum,
+    owners_repaired,
+    refuse_alarms,
     revived,
 )
 from etcd_cluster.operations.plan.steps import (
@@ -44,14 +46,15 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
     if refusal := wrong or forbidden(seen, desired):
         return refusal
     idle = tuple(w.name for w in desired.members if w.name in seen.reached and can_start(seen, desired, w))
-    if idle:
-        return (Start(members=idle, reason="not running"), *_after(seen, desired))
+    if starts := (Start(members=idle, reason="not running"),) if idle else owners_repaired(seen, desired):
+        return (*starts, *(_after(seen, desired) if idle else ()))
     down = fallen(seen, desired)
     if (expired := expired_certificates(seen, desired)) and not revived(seen, down):
         return (RenewCertificates(members=expired, reason="clients reject the current ones"),)
     changes = membership(seen, desired)
     if changes:
-        return (revived(seen, down) or changes) if isinstance(changes, Refusal) else changes
+        alarm = refuse_alarms(seen, desired) if seen.entries else None
+        return (revived(seen, down) or alarm or changes) if isinstance(changes, Refusal) else changes
     # A single member that is down is rolled, with a health check. If several are down, none can become healthy before
     # the others are back.
     if (seen.entries is None or len(down) > 1) and (steps := revived(seen, down)):
@@ -96,10 +99,8 @@ def _restored(seen: Observation, desired: Desired) -> Plan:
 
 def _unfit(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if no step can repair the cluster, after all members that can start were started."""
-    if refusal := refuse_unreachable(seen, desired):
+    if refusal := refuse_unreachable(seen, desired) or refuse_alarms(seen, desired):
         return refusal
-    if raised := alarms.lasting(seen, desired):
-        return refusals.alarms(raised, desired.stack)
     changed = [target.name for target in desired.members if is_outdated(seen[target.name], target)]
     size = len(desired.members)
     alone = size == 1 and not (seen.entries is None and any(host.status for host in seen.hosts))

@@ -16,6 +16,7 @@ DAMAGE = re.compile(
     r"walpb: crc mismatch|\[wal\] max entry size|wal: (?:conflicting|slice bounds|snapshot|file (?:not found|sequence))"
     r"|failed to (?:read|repair) WAL|Was the raft log corrupted|failed to recover v3 backend"
     r"|invalid database|checksum error|file size too small|assertion failed: Page|freepages: failed"
+    r"|proto: (?:wrong wireType|illegal|\w+: (?:illegal|wiretype))"
     r").*"
 )
 START = re.compile("^Starting etcd.*$", re.MULTILINE)  # systemd prints it before each attempt
@@ -76,7 +77,7 @@ def failure(host: Host) -> Cause | None:
     """The cause if the last attempt of etcd failed because of its host. After the fix, it can start."""
     if host.status or not host.unit.has_failed:
         return None
-    if host.has_wrong_owner:
+    if host.has_wrong_owner and host.data:  # without data, no run starts this member
         return _then_up("etcd cannot start, because the user etcd is missing or does not own its files")
     error = last_error(host)
     unreadable = host.data and not host.unmounted and EMPTY_LOG in _last_attempt(host)

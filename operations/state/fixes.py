@@ -329,3 +329,7 @@ def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = Fal
 
 
 AFTER_THAT_RUN = way(Wait(until="that run ends"), AGAIN)
+AFTER_FAILED_CHANGE = (
+    way(ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP),
+    way(RevertKeys(), UP, when="you want to undo the change"),
+)

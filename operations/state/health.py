@@ -6,8 +6,8 @@ from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.alarms import complaints
 from etcd_cluster.operations.state.causes import Cause, cause, damage, silence
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Strict
-from etcd_cluster.operations.state.fixes import Fix, Repair
-from etcd_cluster.operations.state.member_list import former_clusters, not_restored
+from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE, Fix, Repair
+from etcd_cluster.operations.state.member_list import former_clusters, listed, lost, not_restored
 from etcd_cluster.operations.state.observed import Host, Observation, Status
 from etcd_cluster.operations.state.unreachable import reach
 
@@ -124,9 +124,17 @@ def _cause(host: Host, seen: Observation, desired: Desired, target: DesiredMembe
     if words := _former_data(host, seen) or _wrong_certificate(host):
         return Cause(words=words)
     if host.status is None:
-        return cause(host, seen) or silence(host, seen)
+        return cause(host, seen) or _with_first_start(silence(host, seen), host, seen, desired)
     words = _reported(host, host.status, seen, desired) or _wrong_version(host, target)
     return Cause(words=words) if words else None
+
+
+def _with_first_start(found: Cause, host: Host, seen: Observation, desired: Desired) -> Cause:
+    """The cause with a fix, if etcd of a new member ends with the desired revision: it has none to roll back to."""
+    entry = listed(seen, desired, host.name)
+    is_new = host.identity is None and not (entry and lost(seen, host, entry))
+    is_stuck = is_new and host.unit.has_failed and not is_outdated(host, desired.target(host.name))
+    return found.model_copy(update={"fix": AFTER_FAILED_CHANGE}) if is_stuck and not found.fix else found
 
 
 def _reported(host: Host, status: Status, seen: Observation, desired: Desired) -> str:
@@ -159,10 +167,10 @@ def _wrong_cluster(host: Host, seen: Observation, desired: Desired) -> str:
     if len(ids := sorted({*seen.cluster_ids} - former_clusters(seen))) > 1:
         return f"the hosts report more than one cluster ID: {', '.join(ids)}"
     staying = [entry for entry in host.entries or () if entry.peer_url not in desired.leaving_urls]
-    listed = {(entry.name, entry.peer_url, entry.learner) for entry in staying}
+    members = {(entry.name, entry.peer_url, entry.learner) for entry in staying}
     wanted = {(member.name, member.peer_url, False) for member in desired.voters}
-    if listed != wanted:
-        return f"the member list is {_names(listed)} instead of {_names(wanted)}"
+    if members != wanted:
+        return f"the member list is {_names(members)} instead of {_names(wanted)}"
     return ""
 
 

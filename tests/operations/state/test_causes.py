@@ -45,6 +45,7 @@ def test_without_quorum_no_member_can_be_rebuilt() -> None:
         "fatal: failed to open WAL: wal: file not found which matches the snapshot index '12'",
         "fatal: failed to read WAL, cannot be repaired: walpb: crc mismatch",
         "panic: failed to recover v3 backend from snapshot: failed to find database snapshot file",
+        "fatal: discovery failed: proto: wrong wireType = 2 for field Type",
         "panic: failed to open database: invalid database",
         "panic: assertion failed: Page expected to be: 5, but self identifies as 6365935209750747224",
         "panic: tocommit(44) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?",
