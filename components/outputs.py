@@ -70,22 +70,6 @@ def control_plane(
     }
 
 
-def renewed(client: str, credentials: Path, *, kubernetes: bool) -> str:
-    """The warning after the certificate of a client was renewed."""
-    new = credentials / "client.crt"
-    fix = f"If {client} uses a copy of the former certificate, replace the copy with {new}."
-    if kubernetes:
-        fix = (
-            f"On every control plane node, replace {CERT_FILE} with {new}. The key stays the same, and the API server "
-            "needs no restart."
-        )
-    return (
-        f"the certificate of the client {client} was renewed, but 'pulumi up' cannot renew copies of it. After the "
-        "former certificate has expired, clients that still use it cannot connect again, for example when a member "
-        f"restarts. {fix}"
-    )
-
-
 def new_files(folder: Path, kubernetes: str, generation: int) -> str:
     """The warning while the authorities are renewed: which files clients need, and how to check them."""
     files = folder / kubernetes

@@ -28,7 +28,7 @@ from etcd_cluster.components.members.member import member_files
 from etcd_cluster.components.members.release import warn_of_known_faults
 from etcd_cluster.components.monitoring import for_prometheus
 from etcd_cluster.components.operation import cluster_input, network_input, preflight_input, rollout_input
-from etcd_cluster.components.pki import renewal
+from etcd_cluster.components.pki import copies, renewal
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.private_files import Gate
@@ -77,7 +77,7 @@ class EtcdCluster:
         ready = Ownership(spec, hosts.cluster, checked).hosts
         pki = Pki(spec, renewal.phase(spec, last))
         password = backup_password(spec, hosts.operator.private_key_pem)
-        members = member_files(spec, ready, pki.issuers, password, installed)
+        members = member_files(spec, ready, pki.issuers, password, copies.record(spec, last, pki), installed)
         live = hosts.cluster | network_input(spec) | rollout_input(spec, pki.renewal) | preflight_input(spec)
         cluster = Cluster(spec.name, live, hosts.hosts, hosts.lifecycles, members, sentinel=sentinel, probe=spec.probe)
         cluster.preview(name)

@@ -1,15 +1,23 @@
 """The settings of certificates and their authorities."""
 
+import re
 from datetime import timedelta
-from typing import Literal
+from typing import Annotated, Literal
 
-from pydantic import Field
+from pydantic import AfterValidator, Field
 
 from etcd_cluster.config.types import Label
-from etcd_cluster.etcd.model import Strict
+from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Days
 
 ADMIN = "admin"
+
+
+def parse_day(text: str) -> str:
+    """A date; Malformed for anything else. Pulumi adds a time to a date that is written without quotes."""
+    if not re.fullmatch(r"\d{4}-\d\d-\d\d(T[\d:]+Z)?", text):
+        raise Malformed("is not a date", "write the date that 'pulumi up' prints, for example \"2027-12-23\"")
+    return text[:10]
 
 
 class Lifetime(Strict):
@@ -75,6 +83,13 @@ class Certificates(Strict):
     leaf: LeafLifetime = Field(default=LeafLifetime(), description="The certificates of members and clients.")
     clients: tuple[Label, ...] = Field(
         default=("apiserver",), description="The clients that get their own certificate. `admin` always gets one."
+    )
+    copied: Annotated[dict[Label, Annotated[str, AfterValidator(parse_day)]], Kind("mapping of dates")] = Field(
+        default={},
+        description="For each client, the last day of its current certificate. This confirms that you have replaced "
+        "all copies of the former one, which ends the warning and the alert "
+        "([certificates.md](certificates.md#copies-of-client-certificates)).",
+        examples=[{"apiserver": "2027-12-23"}],
     )
 
     @property

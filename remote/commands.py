@@ -100,7 +100,7 @@ def command_line(user: str, arguments: Sequence[str]) -> str:
 class Script:
     """A script for a host. Previews and errors print its arguments, so the arguments are short."""
 
-    text: str
+    text: pulumi.Input[str]
     arguments: Sequence[pulumi.Input[str]]
     stdin: pulumi.Input[str]
 
@@ -124,7 +124,7 @@ def run(
         name,
         connection=connection(host),
         create=pulumi.Output.all(*script.arguments).apply(lambda known: command_line(host.user, known)),
-        stdin=pulumi.Output.from_input(script.stdin).apply(lambda data: sent(script.text, data)),
+        stdin=pulumi.Output.all(script.text, script.stdin).apply(lambda known: sent(*known)),
         triggers=[trigger],
         add_previous_output_in_env=False,
         logging=command.remote.Logging.STDERR if shown else command.remote.Logging.NONE,

@@ -1,7 +1,7 @@
 """Installs the files of a member on its host. The running member does not change."""
 
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -17,10 +17,21 @@ from etcd_cluster.components.pki.certificates import Issuers
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import files, paths
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.operations.state.client_copies import Ends
 from etcd_cluster.remote import commands
 from etcd_cluster.remote.bundle import pack_public
 from etcd_cluster.remote.commands import Script
 from etcd_cluster.remote.host import Host
+
+
+@dataclass(frozen=True)
+class Shared:
+    """What is the same for all members."""
+
+    issuers: Issuers
+    password: pulumi.Output[str]  # of the backups
+    clients: pulumi.Output[Ends]
+    local: Mapping[str, Path]  # the files to upload. Each one is read once, to check it
 
 
 class MemberFiles(Component):
@@ -36,14 +47,12 @@ class MemberFiles(Component):
         spec: ClusterSpec,
         member: Member,
         host: Host,
-        issuers: Issuers,
-        password: pulumi.Output[str],
-        local: Mapping[str, Path],
+        shared: Shared,
         installed: Installed,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        name = f"{spec.name}-{member.name}"
+        name, issuers, local = f"{spec.name}-{member.name}", shared.issuers, shared.local
         super().__init__("members", f"{name}-files", opts)
         plain = files.files(spec.etcd_settings, member, spec.version)
         digest = files.digest(plain)
@@ -53,12 +62,12 @@ class MemberFiles(Component):
             f"{name}-restic", host, spec.backup.restic.store, local, installed, opts=self.child()
         )
         uploads = [*software.resources, *(restic.resources if restic else ())]
-        backups = backup.installation(spec, member, restic.uploaded if restic else "", password)
+        backups = backup.installation(spec, member, restic.uploaded if restic else "", shared.password)
         shell = pulumi.ResourceHook(f"{name}-shell", installed.refuse_csh)
         install = commands.run(
             f"{name}-install",
             replace(host, before_write=(*host.before_write, shell)),
-            installation(spec, host, member, software.uploaded, plain, credentials.stored, backups),
+            installation(spec, host, member, software.uploaded, plain, credentials.stored, backups, shared.clients),
             trigger=installed.install_trigger(),
             shown=spec.backup is not None,
             opts=self.child(depends_on=uploads),
@@ -83,14 +92,12 @@ def member_files(
     hosts: Mapping[str, Host],
     issuers: Issuers,
     password: pulumi.Output[str],
+    clients: pulumi.Output[Ends],
     installed: Mapping[str, Installed],
 ) -> dict[str, MemberFiles]:
     """The files of all members, by name."""
-    local = files_to_upload(spec)  # once for all members, because it reads each file to check it
-    return {
-        one.name: MemberFiles(spec, one, hosts[one.name], issuers, password, local, installed[one.name])
-        for one in spec.etcd_members
-    }
+    shared = Shared(issuers, password, clients, files_to_upload(spec))
+    return {one.name: MemberFiles(spec, one, hosts[one.name], shared, installed[one.name]) for one in spec.etcd_members}
 
 
 def installation(
@@ -101,6 +108,7 @@ def installation(
     plain: Mapping[str, str],
     credentials: pulumi.Input[str],
     backups: backup.Installation,
+    clients: pulumi.Output[Ends],
 ) -> Script:
     """The script that installs everything at once: user, directories, data volume, time servers, backups, three stores.
 
@@ -108,13 +116,17 @@ def installation(
     stay.
     """
     release = spec.release
-    return Script(
-        text=commands.text(
+
+    def text(ends: Ends) -> str:
+        return commands.text(
             *("prepare.sh", "time.sh", "release.sh", backups.script, "timers.sh", "store.sh"),
             COMMON=pack_public({name: text for name, text in plain.items() if name != files.CONFIG}),
-            **timers.bundles(spec, member),
+            **timers.bundles(spec, member, ends),
             **backups.variables,
-        ),
+        )
+
+    return Script(
+        text=clients.apply(text) if spec.metrics_textfile else text({}),
         arguments=[
             host.data_device,
             " ".join(spec.time_servers),

@@ -5,17 +5,19 @@ from pathlib import Path
 
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.operations.state.client_copies import Ends
 from etcd_cluster.remote.bundle import pack_public
 
 SOURCES = Path(__file__).parents[2] / "etcd"
 
 
-def bundles(spec: ClusterSpec, member: Member) -> dict[str, str]:
+def bundles(spec: ClusterSpec, member: Member, clients: Ends) -> dict[str, str]:
     """The variables of `timers.sh`. The bundle of a program that the configuration turns off is empty."""
-    return {"DEFRAG": pack_public(_files("defrag")) if spec.defrag else "", "TEXTFILE": _textfile(spec, member)}
+    defrag = pack_public(_files("defrag")) if spec.defrag else ""
+    return {"DEFRAG": defrag, "TEXTFILE": _textfile(spec, member, clients)}
 
 
-def _textfile(spec: ClusterSpec, member: Member) -> str:
+def _textfile(spec: ClusterSpec, member: Member, clients: Ends) -> str:
     if spec.metrics_textfile is None:
         return ""
     settings = {
@@ -23,6 +25,7 @@ def _textfile(spec: ClusterSpec, member: Member) -> str:
         "CLUSTER": spec.name,
         "MEMBER": member.name,
         "ENDPOINT": member.loopback_client_url,
+        "CLIENTS": " ".join(f"{client}={end.timestamp():.0f}" for client, end in sorted(clients.items())),
     }
     text = "".join(f"{name}={shlex.quote(value)}\n" for name, value in settings.items())
     return pack_public(_files("textfile") | {"settings": text})

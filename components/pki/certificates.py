@@ -1,6 +1,6 @@
 """Keys and the certificates of members and clients."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 import pulumi
@@ -85,27 +85,6 @@ class Holder:
     addresses: Sequence[str] = field(default=())
 
 
-def renewal_hooks(
-    renewed: Callable[[], None] | None,
-) -> tuple[pulumi.ResourceHookBinding | None, pulumi.ResourceHookBinding | None]:
-    """Hooks of a key and of its certificate: `renewed` is called if the certificate is newer than the key."""
-    if renewed is None:
-        return None, None
-    keys: list[str] = []
-
-    def key_created(created: pulumi.ResourceHookArgs) -> None:
-        keys.append(created.name)
-
-    def certificate_created(_: pulumi.ResourceHookArgs) -> None:
-        if not keys:
-            renewed()
-
-    return (
-        pulumi.ResourceHookBinding(after_create=[key_created]),
-        pulumi.ResourceHookBinding(after_create=[certificate_created]),
-    )
-
-
 class Leaf(Component):
     """A certificate that an authority of the cluster signs. A new generation of authorities also gives it a new key."""
 
@@ -118,16 +97,14 @@ class Leaf(Component):
         *,
         issuer: Issuer,
         lifetime: LeafLifetime,
-        renewed: Callable[[], None] | None = None,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("pki", name, opts)
-        key_hooks, certificate_hooks = renewal_hooks(renewed)
         # CRITICAL: only another name is sure to give another key. Pulumi ignores a trigger that it has not recorded
         # before, and version 0.1.0 recorded none. Version 0.2.0 used the first name for the keys of all generations.
         keeps_key = issuer.has_signed and issuer.generation > 1
         aliases = [pulumi.Alias(name=key_name(name))] if keeps_key else None
-        options = self.child(hooks=key_hooks, aliases=aliases, replacement_trigger=issuer.generation)
+        options = self.child(aliases=aliases, replacement_trigger=issuer.generation)
         key = private_key(key_name(name, issuer.generation), options)
         request = tls.CertRequest(
             f"{name}-request",
@@ -146,7 +123,7 @@ class Leaf(Component):
             early_renewal_hours=lifetime.renew_days * HOURS_PER_DAY,
             allowed_uses=["digital_signature", *sorted(holder.uses)],
             set_subject_key_id=True,
-            opts=self.child(hooks=certificate_hooks),
+            opts=self.child(),
         )
         self.pair = key_pair(key, certificate)
         self.register_outputs({})

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.components import client_files, outputs
+from etcd_cluster.components import outputs
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.pki import company, kept_keys
 from etcd_cluster.components.pki.authority import Authority, authority_name
@@ -40,17 +40,12 @@ class Pki(Component):
         kept = kept_keys.warn_of_kept_keys(spec.name, renewal)
         authorities = {plane: {n: self._authority(plane, n) for n in renewal.generations} for plane in PLANES}
         self.issuers = Issuers(**{plane: self._issuer(plane, authorities[plane]) for plane in PLANES})
-        # If all clients get files of another authority, one text about all of them is printed instead.
-        all_changed = self.issuers.client.chain is not None or renewal.revoked
         self.clients = {
             client: Leaf(
                 f"{spec.name}-client-{client}",
                 Holder(common_name=client, uses=CLIENT_ONLY),
                 issuer=self.issuers.client,
                 lifetime=spec.certificates.leaf,
-                renewed=None
-                if all_changed
-                else partial(_warn_of_copies, client, kubernetes=client == spec.kubernetes_client),
                 opts=self.child(),
             ).pair
             for client in spec.certificates.client_names
@@ -109,12 +104,6 @@ class Pki(Component):
             trusted=pulumi.Output.all(*trusted).apply(bundle),
             chain=signs.signed_by(former[0].issuer, certificates.leaf) if chained else None,
         )
-
-
-def _warn_of_copies(client: str, *, kubernetes: bool) -> None:
-    """Warns in the run that renews the certificate of a client: this program cannot renew copies of it."""
-    files = client_files.directory(pulumi.get_stack(), client)
-    pulumi.log.warn(outputs.renewed(client, files, kubernetes=kubernetes))
 
 
 def _warn_when_due(plane: Plane, not_after: pulumi.Output[str], successor: int, certificates: Certificates) -> None:

@@ -215,6 +215,30 @@ groups:
             the certificate ends in -ca, replace the authorities (docs/certificates.md). Otherwise run 'pulumi up': it
             renews the certificate without a restart.
           runbook: docs/alerts.md#etcdcertificateexpiressoon
+      - alert: EtcdClientCertificateExpiresVerySoon
+        expr: >-
+          max by (cluster, client) (etcdcluster_client_not_after_timestamp_seconds) - time() < 7 * 86400
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.cluster }}: the certificate of the client {{ $labels.client }} expires within a week"
+          description: >-
+            This certificate, or a copy of a former one, expires in {{ $value | humanizeDuration }}. After that, the
+            client cannot connect. Run 'pulumi up': it prints which copies to replace, and how to confirm that.
+          runbook: docs/alerts.md#etcdclientcertificateexpiresverysoon
+      - alert: EtcdClientCertificateExpiresSoon
+        expr: >-
+          max by (cluster, client) (etcdcluster_client_not_after_timestamp_seconds) - time() < 30 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.cluster }}: the certificate of the client {{ $labels.client }} expires soon"
+          description: >-
+            This certificate, or a copy of a former one, expires in {{ $value | humanizeDuration }}. After that, the
+            client cannot connect. Run 'pulumi up': it prints which copies to replace, and how to confirm that.
+          runbook: docs/alerts.md#etcdclientcertificateexpiressoon
       - alert: EtcdFilesChanged
         expr: >-
           etcdcluster_changed_files > 0

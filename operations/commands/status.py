@@ -17,6 +17,7 @@ from etcd_cluster.operations.state.accounts import UNLOCK, tools_user
 from etcd_cluster.operations.state.alarms import raised
 from etcd_cluster.operations.state.authorities import Renewal
 from etcd_cluster.operations.state.backups import Backups
+from etcd_cluster.operations.state.client_copies import Expiry, expiries
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Strict
 from etcd_cluster.operations.state.fixes import UP, Action, Fix, MoveAway, OnHost, Repair, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_outdated
@@ -60,6 +61,7 @@ class Status(Strict):
     preview: Preview = Field(serialization_alias="verdict")
     members: tuple[Condition, ...]
     clients: Mapping[str, datetime] = Field(default={})  # when the certificate of each client expires
+    expiring: tuple[Expiry, ...] = ()  # clients whose certificates, or copies of them, must be replaced
     rejected: tuple[str, ...] = ()  # clients that cannot connect because of a certificate
     denied: tuple[str, ...] = ()  # certificates that get 'permission denied', because authentication is on in etcd
     warnings: tuple[str, ...] = ()  # about the size of the database
@@ -112,6 +114,7 @@ def judged(seen: Observation, inspections: dict[str, Inspection], desired: Desir
         members=members,
         clients=desired.clients,
         denied=denied,
+        expiring=expiries(desired, seen.clock),
         warnings=space.warnings(seen, desired),
         renewal=desired.renewal,
         backups=seen.backups,

@@ -85,7 +85,7 @@ def notes(status: Status) -> list[str]:
     lines += [f"this client cannot connect: {client}" for client in status.rejected]
     if status.denied:
         lines.append(describe_denial(status.denied))
-    lines += [f"warning: {warning}" for warning in status.warnings]
+    lines += [f"warning: {warning}" for warning in (*status.warnings, *status.expiring)]
     if status.clients:
         ends = ", ".join(f"{name} {end.date().isoformat()}" for name, end in sorted(status.clients.items()))
         lines.append(

@@ -2,13 +2,14 @@
 
 import json
 import subprocess
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any
 
 from pydantic import ValidationError
 
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.stack import version
+from etcd_cluster.operations.state.client_copies import OUTPUT as COPIES
 from etcd_cluster.operations.state.desired import Desired
 
 ROOT = "::pulumi:pulumi:Stack::"  # in the URN of the stack itself
@@ -89,7 +90,18 @@ def newest(exported: dict[str, Any]) -> Desired | None:
     desired = understood(_plain(last["inputs"]["stdin"]))
     cluster_ids = [_cluster_id(one) for one in targets if one["urn"].endswith(NOUNS[0])]
     known = {"known_cluster": next(iter(cluster_ids), ""), "clients": _clients(desired.cluster, resources)}
-    return desired.model_copy(update=known)
+    return desired.model_copy(update=known | {"client_copies": _copies(exported), "renew_clients": _renew(resources)})
+
+
+def _copies(exported: dict[str, Any]) -> dict[str, datetime]:
+    """When the first certificate of each client expires that may be in use."""
+    known = outputs(exported).get(COPIES, {})
+    return {client: min(map(datetime.fromisoformat, ends.values())) for client, ends in known.items()}
+
+
+def _renew(resources: list[dict[str, Any]]) -> timedelta:
+    hours = [(one.get("inputs") or {}).get("earlyRenewalHours", 0) for one in resources if CLIENT in one["urn"]]
+    return timedelta(hours=min(hours, default=0))
 
 
 def _clients(cluster: str, resources: list[dict[str, Any]]) -> dict[str, datetime]:

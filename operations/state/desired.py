@@ -3,7 +3,7 @@
 import hashlib
 import re
 from collections.abc import Mapping
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Literal, Self
 
@@ -148,6 +148,8 @@ class Desired(Strict):
     export_error: str = ""  # why the other members could not be read from the stack
     returning: str = ""  # the release with which a leaving member joins again; empty: it does not join again
     clients: Mapping[str, datetime] = Field(default={})  # when the certificate of each client expires
+    client_copies: Mapping[str, datetime] = Field(default={})  # the same for the first one that may be in use
+    renew_clients: timedelta = timedelta(0)  # `pulumi up` renews these certificates so long before they expire
     renewal: Renewal | None = None  # of the certificate authorities; None if there is none
     recovery_page: SecretStr = SecretStr("")  # how to get a backup from the store when the stack is gone
     store_login: SecretStr = SecretStr("")  # the configured login to the backup store; hosts may have a former one

@@ -3,10 +3,8 @@
 from pathlib import Path
 
 import yaml
-from pulumi import ResourceHookArgs
 
 from etcd_cluster.components import outputs
-from etcd_cluster.components.pki.certificates import renewal_hooks
 from etcd_cluster.etcd.members import Member
 
 PROJECT = Path(__file__).parents[2]
@@ -36,24 +34,3 @@ def test_the_stacks_to_copy_set_the_progress_notifications_that_kubeadm_sets() -
     for name in ("Pulumi.dev.yaml", "Pulumi.hosts.yaml", "examples/project/Pulumi.production.yaml"):
         settings = yaml.safe_load((PROJECT / name).read_text())["config"]["etcd-cluster:settings"]
         assert settings["watch_progress_notify_interval"] == "5s"
-
-
-def test_a_renewed_certificate_is_reported_but_not_the_first_one() -> None:
-    reported: list[str] = []
-    for first in (True, False):
-        key, certificate = renewal_hooks(lambda: reported.append("renewed"))
-        created = ResourceHookArgs(urn="", id="", name="c-client-admin", type="")
-        if first:
-            key.after_create[0](created)
-        certificate.after_create[0](created)
-        assert reported == ([] if first else ["renewed"])
-
-
-def test_the_warning_after_a_renewal_names_the_new_file_and_its_place_on_control_plane_nodes() -> None:
-    place = yaml.safe_load(outputs.kubeadm_external_etcd(MEMBERS, FILES))["etcd"]["external"]["certFile"]
-    assert f"On every control plane node, replace {place} with {FILES}/client.crt" in outputs.renewed(
-        "apiserver", FILES, kubernetes=True
-    )
-    other = outputs.renewed("backup", Path(".clients/prod/backup"), kubernetes=False)
-    assert "replace the copy with .clients/prod/backup/client.crt" in other
-    assert "control plane" not in other

@@ -113,10 +113,17 @@ def test_clients_that_members_reject_are_named_by_status_and_before_a_change(
     assert f"this client cannot connect: {rejected}" in status.stdout
     assert "client certificates until: admin 2" in status.stdout
 
-    cluster.pulumi("config", "set", "--path", "etcd-cluster:certificates.leaf.validity", "300d")
+    cluster.pulumi("config", "set", "--path", "etcd-cluster:certificates.authority.renew", "400d")
+    cluster.pulumi("config", "set", "--path", "etcd-cluster:certificates.leaf.validity", "400d")
     output = cluster.up()
     assert f"these clients cannot connect to status because of a certificate: {rejected}" in output
-    assert "warning: the certificate of the client admin was renewed" in output
+    assert "warning: the certificate of the client apiserver was renewed" in output
+
+    [expiry] = json.loads(run_operations(cluster, "status", "--json").stdout)["expiring"]
+    _, confirm, _ = expiry["fix"][0]["actions"]
+    cluster.pulumi("config", "set", "--path", f"etcd-cluster:{confirm['key']}", confirm["value"])
+    assert "was renewed" not in cluster.up()
+    assert "was renewed" not in run_operations(cluster, "status").stdout
 
 
 def test_an_unknown_member_or_stack_is_reported_without_a_traceback(cluster: Stack) -> None:

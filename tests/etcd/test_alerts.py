@@ -22,6 +22,7 @@ FSYNC = 'etcd_disk_wal_fsync_duration_seconds_bucket{{job="etcd",cluster="c",ins
 ROUND_TRIP = 'etcd_network_peer_round_trip_time_seconds_bucket{{job="etcd",cluster="c",instance="m1",To="2",le="{}"}}'
 HANDLED = 'grpc_server_handled_total{{job="etcd",cluster="c",instance="m1",grpc_type="{}",grpc_code="{}"}}'
 CERTIFICATE = "etcdcluster_certificate_not_after_timestamp_seconds"
+CLIENT = 'etcdcluster_client_not_after_timestamp_seconds{{cluster="c",member="{}",client="apiserver"}}'
 DRILL = 'etcdcluster_drill_timestamp_seconds{{cluster="c",member="{}",result="{}"}}'
 CONFIGURED = 'etcdcluster_backup_configured_timestamp_seconds{{cluster="c",member="{}"}}'
 BACKUP = {"etcdcluster_backup_interval_seconds": "1000x60"}
@@ -99,6 +100,14 @@ CASES: dict[str, tuple[list[Series], list[Series]]] = {  # alert -> it fires, it
     ),
     "EtcdCertificateExpiresVerySoon": ([one(CERTIFICATE, 7 * DAY)], [one(CERTIFICATE, NOW + 7 * DAY)]),
     "EtcdCertificateExpiresSoon": ([one(CERTIFICATE, 30 * DAY)], [one(CERTIFICATE, NOW + 30 * DAY)]),
+    "EtcdClientCertificateExpiresVerySoon": (
+        [one(CLIENT.format("m1"), 7 * DAY)],
+        [one(CLIENT.format("m1"), NOW + 7 * DAY)],
+    ),
+    "EtcdClientCertificateExpiresSoon": (
+        [one(CLIENT.format("m1"), 30 * DAY) | one(CLIENT.format("m2"), 30 * DAY) | one(CERTIFICATE, 365 * DAY)],
+        [one(CLIENT.format("m1"), NOW + 30 * DAY) | one(CLIENT.format("m2"), DAY)],  # m2 has missed the confirmation
+    ),
     "EtcdFilesChanged": ([one("etcdcluster_changed_files", 1)], [{"etcdcluster_changed_files": "0 1x59"}]),
     "EtcdMetricsOld": (
         [one('node_textfile_mtime_seconds{file="/x/etcd-cluster.prom"}', NOW - 901)],

@@ -56,7 +56,9 @@ class Host:
 
     def install(self, **configuration: object) -> None:
         spec = parse(CONFIG | {"defrag": False} | configuration)
-        script = text("timers.sh", **bundles(spec, spec.etcd_members[0])).replace("/opt/etcd/", f"{self.root}/")
+        script = text("timers.sh", **bundles(spec, spec.etcd_members[0], {"apiserver": EXPIRES})).replace(
+            "/opt/etcd/", f"{self.root}/"
+        )
         self.run("bash", "-c", script.replace("/etc/systemd/system", f"{self.path}/units"))
 
     def metrics(self) -> dict[str, float]:
@@ -77,6 +79,7 @@ def test_a_host_without_backups_reports_certificates_alarms_and_changed_files(ho
     (host.root / "current/bin/file").write_text("changed")
     assert host.metrics() == {
         f'etcdcluster_certificate_not_after_timestamp_seconds{{{M1},certificate="server"}}': EXPIRES.timestamp(),
+        f'etcdcluster_client_not_after_timestamp_seconds{{{M1},client="apiserver"}}': EXPIRES.timestamp(),
         f'etcdcluster_alarm{{{M1},type="NOSPACE"}}': 1,
         f'etcdcluster_alarm{{{M1},type="CORRUPT"}}': 0,
         f"etcdcluster_changed_files{{{M1}}}": 1,

@@ -1,0 +1,74 @@
+"""A renewal does not end the warning and the alert about a client certificate: its copies still expire."""
+
+from datetime import datetime, timedelta
+from typing import Any
+
+import pytest
+
+from etcd_cluster.components.pki import copies
+from etcd_cluster.config.parse import parse
+from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.client_copies import OUTPUT, expiries
+from etcd_cluster.operations.state.fixes import UP
+from tests.components.stacks import RELEASE, existing
+from tests.operations.targets import desired
+from tests.program import run
+
+FIRST, SECOND, THIRD = (f"{year}-01-01T00:00:00+00:00" for year in (2026, 2027, 2028))
+CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
+EARLIER_VERSION = {"certificates": {"client-apiserver": FIRST, "client-admin": FIRST}}
+
+
+def up(last: dict[str, Any], end: str, phase: Renewal | None = None, **certificates: object) -> dict[str, Any]:
+    """The outputs after a run in which all clients have certificates with this end."""
+    spec = parse(CONFIG | {"certificates": certificates})
+    current = dict.fromkeys(spec.certificates.client_names, end)
+    return {OUTPUT: copies.as_output(copies.after_run(spec, last, phase or Renewal(), current))}
+
+
+def test_every_run_warns_until_the_copies_are_confirmed(capsys: pytest.CaptureFixture[str]) -> None:
+    last = up({}, FIRST)
+    assert not capsys.readouterr().err
+    for _ in range(2):
+        last = up(last, SECOND)
+        assert last[OUTPUT] == {"admin": {"1": SECOND}, "apiserver": {"1": FIRST}}
+        assert 'set certificates.copied.apiserver to "2027-01-01"' in capsys.readouterr().err
+    last = up(last, SECOND, copied={"apiserver": "2027-01-01"})
+    assert up(last, SECOND)[OUTPUT]["apiserver"] == {"1": SECOND}
+    assert not capsys.readouterr().err
+
+
+@pytest.mark.parametrize("day", ["2027-01-01", "2099-01-01"])
+def test_a_confirmation_of_another_certificate_does_not_count(day: str) -> None:
+    assert up(up({}, SECOND), THIRD, copied={"apiserver": day})[OUTPUT]["apiserver"] == {"1": SECOND}
+
+
+def test_admin_has_copies_if_it_is_the_client_of_kubernetes() -> None:
+    assert up(EARLIER_VERSION, SECOND, clients=[])[OUTPUT] == {"admin": {"1": FIRST}}
+
+
+def test_copies_of_the_former_authority_count_until_members_refuse_them() -> None:
+    signed = up(up({}, FIRST), SECOND, Renewal(generation=2, phase="sign"))
+    assert signed[OUTPUT]["apiserver"] == {"1": FIRST, "2": SECOND}
+    assert up(signed, SECOND, Renewal(generation=2))[OUTPUT]["apiserver"] == {"2": SECOND}
+
+
+def test_hosts_report_the_date_of_the_copies_and_the_confirmation_changes_only_their_installation() -> None:
+    config = CONFIG | {"metrics_textfile": "/var/lib/metrics"}
+    outputs = {"pulumi:pulumi:readStackOutputs": {"outputs": EARLIER_VERSION}}
+    renewed = run(config, outputs)
+    confirmed = run(config | {"certificates": {"copied": {"apiserver": "2027-01-01"}}}, outputs)
+    for program, end in ((renewed, FIRST), (confirmed, SECOND)):
+        assert f"apiserver={datetime.fromisoformat(end).timestamp():.0f}" in str(program["c-m1-install"].inputs)
+    assert renewed["c-rollout"].inputs["stdin"] == confirmed["c-rollout"].inputs["stdin"]
+
+
+def test_status_warns_before_the_renewal_and_after_it() -> None:
+    first, second = map(datetime.fromisoformat, (FIRST, SECOND))
+    known = {"clients": {"a": first}, "client_copies": {"a": first}, "renew_clients": timedelta(days=60)}
+    before = desired(3).model_copy(update=known)
+    due = (first - timedelta(days=60)).timestamp()
+    assert expiries(before, due - 1) == ()
+    assert [one.fix[0].actions for one in expiries(before, due)] == [(UP,)]
+    [former] = expiries(before.model_copy(update={"clients": {"a": second}}), due)
+    assert "copies of the former one are valid only until 2026-01-01" in former.words
