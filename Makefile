@@ -88,13 +88,7 @@ soak-scenarios: venv ## run the tests on container machines that are too long fo
 	$(BIN)/pytest -m soak
 
 bench: venv ## measure the dev stack, existing hosts, rollouts, a restore, and changes of members and VMs during writes
-	$(BIN)/python -m bench
-	$(BIN)/python -m bench.hosts
-	$(BIN)/python -m bench.roll
-	$(BIN)/python -m bench.large
-	$(BIN)/python -m bench.restore
-	$(BIN)/python -m bench.members
-	$(BIN)/python -m bench.machines
+	code=0; for name in '' .hosts .roll .large .restore .members .machines; do $(BIN)/python -m bench$$name || code=1; done; exit $$code
 
 lock: venv ## write requirements*.txt from pyproject.toml
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml -o requirements.txt

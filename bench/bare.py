@@ -5,7 +5,7 @@ There are no certificates, no users, and no checks before or after.
 
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -43,9 +43,10 @@ def bootstrap(machines: Machines) -> float:
     return time.monotonic() - began
 
 
-def restart(machines: Machines) -> float:
-    """The seconds of a loop that restarts one member of a running cluster at a time."""
-    return timed(lambda: [machines.run(one["name"], "systemctl restart etcd") for one in machines.machines])
+def restart(machines: Machines, names: Collection[str] = ()) -> float:
+    """The seconds of a loop that restarts one member of a running cluster at a time. No names: all."""
+    names = names or [one["name"] for one in machines.machines]
+    return timed(lambda: [machines.run(name, "systemctl restart etcd") for name in names])
 
 
 def _everywhere(act: Callable[[dict[str, Any]], None], machines: Machines) -> None:

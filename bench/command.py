@@ -1,6 +1,7 @@
 """The common part of the benchmarks in the lab: starts the lab, measures, prints and stores the figures."""
 
 import argparse
+import os
 import sys
 import tempfile
 import time
@@ -17,7 +18,7 @@ from tests.engine.stack import PROJECT, Stack
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance
 
-SIZES = (3, 5, 7, 9)
+SIZES = tuple(map(int, os.environ.get("BENCH_SIZES", "3 5 7 9").split()))
 ROUNDS = 3
 Figures = TypeVar("Figures", bound="DataclassInstance")
 
@@ -27,8 +28,9 @@ def command(
     about: str | None,
     measure: Callable[[], Sequence[Figures]],
     print_table: Callable[[Sequence[Figures]], None],
+    worse: Callable[[Sequence[Figures]], list[str]] = lambda _: [],
 ) -> int:
-    """Runs a benchmark and returns the exit code. If something fails, prints the error and returns 1."""
+    """Runs a benchmark and returns the exit code. It is 1 if something fails, or if `worse` returns a line."""
     parser = argparse.ArgumentParser(prog=f"python -m bench.{name}", description=about)
     place = PROJECT / ".cache" / f"bench-{name}.json"
     parser.add_argument("--output", type=Path, default=place, help="file for the figures, as JSON")
@@ -44,7 +46,9 @@ def command(
         return 1
     print_table(figures)
     keep(figures, arguments.output)
-    return 0
+    lines = worse(figures)
+    sys.stderr.writelines(f"worse than bare restarts: {line}\n" for line in lines)
+    return 1 if lines else 0
 
 
 def timed(work: Callable[[], object]) -> float:

@@ -1,21 +1,24 @@
 """python -m bench.machines [--output FILE]: adds, removes, replaces and rebuilds VMs while clients write.
 
 Each change is one `pulumi up` of a cluster with three members. The VMs are like those of the dev stack, but belong to
-another stack. If an acknowledged write is lost, the exit code is 1.
+another stack. If an acknowledged write is lost, or if a change causes longer gaps or more failed writes than bare
+restarts of the members, the exit code is 1.
 """
 
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
 import yaml
 
-from bench.command import command
-from bench.members import print_table
-from bench.writes import Figures, measure
+from bench.command import ROUNDS, command, timed
+from bench.compare import Figures
+from bench.members import BARE, print_table, worse
+from bench.writes import measure
 from etcd_cluster.remote.artifacts import digest
 from tests.engine.stack import PROJECT, Stack
 
@@ -63,6 +66,13 @@ def up(stack: Stack, members: dict[str, dict[str, Any]], **more: object) -> floa
     return time.monotonic() - began
 
 
+def restart(stack: Stack, names: Collection[str]) -> float:
+    """The seconds of a loop that restarts etcd on one VM at a time."""
+    enter = ["./lab/run", ".venv/bin/python", "-m", "tests.vm.enter"]
+    commands = [[*enter, name, "sudo -n systemctl restart etcd", stack.name] for name in names]
+    return timed(lambda: [subprocess.run(argv, cwd=PROJECT, check=True) for argv in commands])
+
+
 def figures() -> list[Figures]:
     """Measures one change after the other."""
     three, four = virtual("m1", "m2", "m3"), virtual("m1", "m2", "m3", "m4")
@@ -74,6 +84,7 @@ def figures() -> list[Figures]:
         try:
             stack.up()
             return [
+                *(measure(BARE, stack, lambda: restart(stack, three), rate=RATE) for _ in range(ROUNDS)),
                 measure("add a VM", stack, lambda: up(stack, four), rate=RATE),
                 measure("remove a VM", stack, lambda: up(stack, three), removed={"m4"}, rate=RATE),
                 measure("replace a VM", stack, lambda: up(stack, rebuilt), removed={"m3"}, rate=RATE),
@@ -91,7 +102,7 @@ def figures() -> list[Figures]:
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("machines", __doc__, figures, print_table)
+    return command("machines", __doc__, figures, print_table, worse)
 
 
 if __name__ == "__main__":

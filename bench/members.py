@@ -1,7 +1,8 @@
 """python -m bench.members [--output FILE]: adds, removes, replaces and rebuilds a member while clients write.
 
 Each change is one `pulumi up` of a cluster with three members on new container machines. The clients connect and wait
-like API servers of Kubernetes. If an acknowledged write is lost, the exit code is 1.
+like API servers of Kubernetes. If an acknowledged write is lost, or if a change causes longer gaps or more failed
+writes than bare restarts of the members, the exit code is 1.
 """
 
 import sys
@@ -13,14 +14,17 @@ from typing import Any
 from rich.console import Console
 from rich.table import Table
 
-from bench import writes
-from bench.command import command, stack_on, timed
-from bench.writes import Figures
+from bench import compare, writes
+from bench.bare import restart
+from bench.command import ROUNDS, command, stack_on, timed
+from bench.compare import Figures
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, fresh, listed, named, set_members
 from tests.engine.stack import Stack
 
 AWAY = 20.0  # seconds; longer than etcd lets any request wait
+BARE = "bare restarts"
+POWER_CUT = "lose the host of the leader"  # no change of this program, so it is not compared
 
 
 def up(stack: Stack, machines: Machines, members: dict[str, dict[str, Any]]) -> float:
@@ -48,10 +52,11 @@ def changes(stack: Stack, machines: Machines) -> list[Figures]:
     up(stack, machines, three)
     measure = partial(writes.measure, kubernetes=True)
     figures = [
+        *(measure(BARE, stack, lambda: restart(machines, three)) for _ in range(ROUNDS)),
         measure("add a member", stack, lambda: up(stack, machines, four)),
         measure("remove a member", stack, lambda: up(stack, machines, three), removed={"m4"}),
         measure("rebuild a member", stack, lambda: up(stack, machines, three | {"m3": {"rebuild": 1}}), removed={"m3"}),
-        measure("lose the host of the leader", stack, lambda: lose_leader(machines), removed={"m3"}),
+        measure(POWER_CUT, stack, lambda: lose_leader(machines), removed={"m3"}),
     ]
     lab("machines", "kill", "--set", machines.name, "m3")
     # If m3 was the leader, requests wait for some seconds. Continue when a request is answered.
@@ -78,6 +83,12 @@ def print_table(figures: Sequence[Figures]) -> None:
     Console().print(table)
 
 
+def worse(figures: Sequence[Figures]) -> list[str]:
+    """Compares each change with the bare restarts."""
+    bare = [one for one in figures if one.what == BARE]
+    return [line for one in figures if one.what not in {BARE, POWER_CUT} for line in compare.worse([one], bare)]
+
+
 def figures() -> list[Figures]:
     """Creates the machines and the stack, and measures all changes."""
     with made("bmembers", 4) as machines:
@@ -88,7 +99,7 @@ def figures() -> list[Figures]:
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("members", __doc__, figures, print_table)
+    return command("members", __doc__, figures, print_table, worse)
 
 
 if __name__ == "__main__":

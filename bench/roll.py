@@ -2,7 +2,7 @@
 
 The whole `pulumi up` is compared with a loop of `systemctl restart` of the same unit on the same machines. The speed of
 a machine varies, so both are measured several times, in turns. The benchmark creates container machines for this. If an
-acknowledged write is lost, the exit code is 1.
+acknowledged write is lost, or if clients have longer gaps or more failed writes than in the loop, the exit code is 1.
 """
 
 import sys
@@ -14,10 +14,12 @@ from itertools import count
 from rich.console import Console
 from rich.table import Table
 
+from bench import compare
 from bench.bare import restart
 from bench.command import ROUNDS, SIZES, command, sized, spread, stack_on, timed
+from bench.compare import Figures
 from bench.hosts import no_op
-from bench.writes import Figures, measure
+from bench.writes import measure
 from tests.engine.conftest import made
 from tests.engine.stack import Stack
 
@@ -49,7 +51,7 @@ def rounds(size: int) -> list[Round]:
         measured = partial(measure, stack=stack, rate=WRITES // (size + 1))
         loop, up = partial(restart, machines), partial(roll, stack)
         return [
-            Round(size, measured("the loop", change=loop), measured("pulumi up", change=up), no_op(stack))
+            Round(size, measured("the loop", change=loop), measured(f"{size} members", change=up), no_op(stack))
             for _ in range(ROUNDS)
         ]
 
@@ -57,7 +59,8 @@ def rounds(size: int) -> list[Round]:
 def print_table(figures: Sequence[Round]) -> None:
     """Prints the figures as a table."""
     table = Table(
-        "members", "pulumi up", "the loop", "times the loop", "without changes", "longest gap", "gap with one endpoint"
+        *("members", "pulumi up", "the loop", "times the loop", "without changes"),
+        *("longest gap", "in the loop", "gap with one endpoint", "in the loop", "failed writes", "in the loop"),
     )
     for size in sorted({one.members for one in figures}):
         runs = [one for one in figures if one.members == size]
@@ -68,14 +71,24 @@ def print_table(figures: Sequence[Round]) -> None:
             spread([one.up.seconds / one.loop.seconds for one in runs], "{:.1f}".format),
             spread([one.no_op for one in runs], "{:.1f} s".format),
             spread([one.up.gap * 1000 for one in runs], "{:.0f} ms".format),
+            spread([one.loop.gap * 1000 for one in runs], "{:.0f} ms".format),
             spread([one.up.pinned_gap for one in runs], "{:.2f} s".format),
+            spread([one.loop.pinned_gap for one in runs], "{:.2f} s".format),
+            spread([one.up.failed for one in runs], "{:.0f}".format),
+            spread([one.loop.failed for one in runs], "{:.0f}".format),
         )
     Console().print(table, GOALS)
 
 
+def worse(figures: Sequence[Round]) -> list[str]:
+    """Compares the rounds of each size."""
+    sizes = [[one for one in figures if one.members == size] for size in sorted({one.members for one in figures})]
+    return [line for runs in sizes for line in compare.worse([one.up for one in runs], [one.loop for one in runs])]
+
+
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("roll", __doc__, lambda: [one for size in SIZES for one in rounds(size)], print_table)
+    return command("roll", __doc__, lambda: [one for size in SIZES for one in rounds(size)], print_table, worse)
 
 
 if __name__ == "__main__":

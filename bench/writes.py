@@ -1,24 +1,10 @@
 """Measures the effect of a change on clients that write to the cluster."""
 
 from collections.abc import Callable, Collection
-from dataclasses import dataclass
 
+from bench.compare import Figures
 from tests.engine.stack import Stack
 from tests.engine.writes import writing
-
-
-@dataclass(frozen=True)
-class Figures:
-    """The figures of one change."""
-
-    what: str
-    seconds: float
-    gap: float  # longest time without an acknowledgement, for the client with all endpoints
-    pinned_gap: float  # the same for clients with one endpoint, without those of removed members
-    acknowledged: int
-    unknown: int
-    failed: int  # writes of the client with all endpoints that ended with an error
-    wait: float  # the longest time until the result of one of its writes
 
 
 def measure(

@@ -1,4 +1,4 @@
-"""python -m tests.vm.enter MEMBER COMMAND: runs a command on a VM of the dev stack. Start this program in the lab."""
+"""python -m tests.vm.enter MEMBER COMMAND [STACK]: runs a command on a VM. Start this program in the lab."""
 
 import asyncio
 import sys
@@ -9,8 +9,8 @@ from etcd_cluster.operations.ssh.auth import keys, options
 from etcd_cluster.operations.stack import export
 
 
-async def _output(member: str, command: str) -> str:
-    access = export.read("dev").target(member).host
+async def _output(member: str, command: str, stack: str = "dev") -> str:
+    access = export.read(stack).target(member).host
     async with keys(access) as offered, asyncssh.connect(**options(access), client_keys=offered) as connection:
         return str((await connection.run(command, check=True)).stdout)
 

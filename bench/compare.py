@@ -1,0 +1,42 @@
+"""Whether a change disturbs clients more than bare restarts of the members on the same machines. Pure."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from statistics import median
+
+# An election takes at least `election_timeout`, 1 s. So half of it lets no election pass that bare restarts avoid, but
+# it lets the pauses pass that a busy machine causes.
+SECONDS = 0.5
+# While leadership moves, etcd can drop the writes that are under way, in both ways. At these rates that is one write.
+WRITES = 1
+
+
+@dataclass(frozen=True)
+class Figures:
+    """The figures of one change."""
+
+    what: str
+    seconds: float
+    gap: float  # longest time without an acknowledgement, for the client with all endpoints
+    pinned_gap: float  # the same for clients with one endpoint, without those of removed members
+    acknowledged: int
+    unknown: int
+    failed: int  # writes of the client with all endpoints that ended with an error
+    wait: float  # the longest time until the result of one of its writes
+
+
+COMPARED = (
+    ("gap", "seconds without a write", SECONDS),
+    ("pinned_gap", "seconds without a write for a client with one endpoint", SECONDS),
+    ("failed", "failed writes", WRITES),
+)
+
+
+def worse(ours: Sequence[Figures], bare: Sequence[Figures]) -> list[str]:
+    """A line for each figure whose median is above the worst run of the bare restarts, by more than the tolerance."""
+    lines = []
+    for figure, words, tolerance in COMPARED:
+        own, limit = median(getattr(one, figure) for one in ours), max(getattr(one, figure) for one in bare)
+        if own > limit + tolerance:
+            lines.append(f"{ours[0].what}: {own:g} {words}, but at most {limit:g} with bare restarts")
+    return lines
