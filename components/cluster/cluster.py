@@ -138,6 +138,7 @@ class Cluster(Component):
         self.applied = pulumi.Output.unsecret(
             pulumi.Output.all(rollout.stdin, wanted).apply(lambda both: both[0] == both[1])
         )
+        rollout.stdout.apply(lambda _: self._look.warn_unless_rolled_out())
         output = rollout.stdout.apply(json.loads)
         self.cluster_id = output.apply(lambda known: str(known["cluster_id"]))
         self.waiting = output.apply(lambda known: _waiting(name, known.get("waiting", [])))

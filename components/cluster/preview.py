@@ -22,6 +22,7 @@ class Look:
         self._asked, self._targets = asked, targets
         self._seen: asyncio.Future[Seen | None] | None = None
         self.changed = False  # whether this run changes a membership, and so the input of the rollout
+        self.rolled_out = False  # whether the rollout has run
 
     async def seen(self) -> "Seen | None":
         """What the hosts report; None, after a warning, if they cannot be checked."""
@@ -58,10 +59,26 @@ class Look:
         known = pulumi.Output.all(_marked(known_cluster), joining, installing, _marked(name))
         _: pulumi.Output[None] = known.apply(report)
 
+    def warn_unless_rolled_out(self) -> None:
+        """After the rollout of `pulumi up`. If it has run, it has printed the warnings that are still true."""
+        if self.rolled_out or pulumi.runtime.is_dry_run() or self._seen is None or not self._seen.done():
+            return
+        from etcd_cluster.components.cluster.probe import warn  # noqa: PLC0415
+
+        if seen := self._seen.result():
+            warn(seen)
+
     def options(self) -> pulumi.ResourceOptions:
         """Options of the rollout: it also runs if only the cluster differs from the configuration."""
+
+        def runs(_: pulumi.ResourceHookArgs) -> None:
+            self.rolled_out = True
+
+        hook = pulumi.ResourceHook("rollout-runs", runs)
         return pulumi.ResourceOptions(
-            ignore_changes=[MARK], transforms=[self._unless_as_configured] if self.probe else []
+            ignore_changes=[MARK],
+            transforms=[self._unless_as_configured] if self.probe else [],
+            hooks=pulumi.ResourceHookBinding(before_create=[hook], before_update=[hook]),
         )
 
     async def _unless_as_configured(

@@ -15,11 +15,14 @@ from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.steps import Pause, Refusal
 from etcd_cluster.operations.plan.summary import NOTHING, described, warnings
+from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired, Limits
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import bring_back
 
 SECONDS = 10  # that this check may add to a run
 
@@ -56,14 +59,25 @@ async def look(output: pulumi.Output[dict[str, Any]]) -> Seen | None:
         pulumi.log.warn(f"{desired.cluster} was not checked: {error}")
         return None
     if not seen.hosts and not recreated:  # so nothing shows whether there is a cluster
-        pulumi.log.warn(
-            f"{desired.cluster} was not checked: {seen.unreachable_text}. Make sure that this machine can log in to "
-            "the hosts, then run the command again"
-        )
+        pulumi.log.warn(advised(f"{desired.cluster} was not checked: {seen.unreachable_text}", _connect(seen, desired)))
         return None
-    for warning in warnings(seen, desired):
-        pulumi.log.warn(warning)
     return Seen(desired=desired, recreated=frozenset(recreated), observation=seen)
+
+
+def _connect(seen: Observation, desired: Desired) -> Fix:
+    """Only a host that answers can refuse a login."""
+    if any(host.refused for host in seen.unreachable):
+        return (way(ByHand(task="repair_login", words="make sure that this machine can log in to the hosts"), AGAIN),)
+    address = ByHand(task="set_ssh_address", words="set `ssh_address` or `jump`")
+    existing = any(not target.data_volume for target in desired.members)
+    other = (way(address, AGAIN, when="SSH uses another address than etcd"),) if existing else ()
+    return (bring_back(seen, desired), *other)
+
+
+def warn(seen: Seen) -> None:
+    """Prints what needs attention, but changes no plan."""
+    for warning in warnings(seen.observation, seen.desired):
+        pulumi.log.warn(warning)
 
 
 async def issues(stack: str) -> tuple[list[str], str]:
@@ -131,6 +145,7 @@ def report(seen: Seen, known_cluster: str, joining: Collection[str], installing:
     needs them too. So `pulumi up` has to start, and it refuses after the installation.
     """
     desired = seen.desired.model_copy(update={"known_cluster": "" if known_cluster == UNKNOWN else known_cluster})
+    warn(seen)
     hosts = (host.model_copy(update={"missing": ()}) for host in seen.observation.hosts)
     installed = seen.observation.since(*hosts)  # Pulumi installs the desired revisions before the plan starts
     found = preview(installed, desired, seen.recreated, joining)

@@ -74,9 +74,16 @@ def row(member: Condition) -> tuple[str, ...]:
 
 def notes(status: Status) -> list[str]:
     """The lines below the table: all issues, and the plan."""
-    lines = once((one.name, one.health) for one in status.members if one.health != "healthy")
-    unnamed = [(one.name, alarm) for one in status.members for alarm in one.alarms if alarm not in one.health]
-    lines += once((name, f"alarm {alarm}") for name, alarm in unnamed)
+    refusal = status.preview.refusal  # it can have the same findings, and then also has their fix
+    findings = [(one.name, one.health) for one in status.members if one.health != "healthy"]
+    findings += [
+        (one.name, f"alarm {alarm}") for one in status.members for alarm in one.alarms if alarm not in one.health
+    ]
+    lines = once(
+        (name, words)
+        for name, words in findings
+        if name not in refusal or words.removeprefix("etcd reports ").strip() not in refusal
+    )
     lines += [
         f"{one.name}: this file was changed on the host: {file}" for one in status.members for file in one.changed
     ]

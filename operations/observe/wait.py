@@ -1,5 +1,6 @@
 """Waits until the cluster passes a health check, or reports the issues."""
 
+import re
 from collections.abc import Awaitable, Callable
 
 from etcd_cluster.operations.errors import NotHealthyError
@@ -9,6 +10,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired, LimitName, Limits
 from etcd_cluster.operations.state.fixes import AGAIN, way
 from etcd_cluster.operations.state.health import HealthIssue, disagreements, health_issues, repair
+from etcd_cluster.operations.state.names import once
 from etcd_cluster.operations.state.observed import Observation
 
 Judge = Callable[[Observation, Desired], tuple[HealthIssue, ...]]
@@ -21,6 +23,7 @@ CRASHES = 3  # restarts during the wait that count as a crash loop
 CONTINUES = "The run continues from the current state."
 QUIET, EVERY = 3.0, 10.0  # seconds until the first progress line, and between two of them
 SAME = 60.0  # seconds between two progress lines while nothing changes
+CHANGING = re.compile(r"unit \S+, result \S+,|\d+")  # the parts of a reason that do not make it another one
 
 
 async def wait_healthy(
@@ -63,7 +66,7 @@ async def wait_until(
     began, passed = hosts.clock(), None
     known: set[str] = set()
     before: dict[str, int] = {}
-    reported, last_line = began + QUIET - EVERY, ""
+    progress = _Progress(began)
     while True:
         looked = hosts.clock()
         issues = await look()
@@ -77,16 +80,29 @@ async def wait_until(
             late = now - began >= limits.seconds(limit)
             if why := _hopeless(issues, before) or (late and _late(limits.described(limit))):
                 raise _not_healthy(why, issues)
-            line = "; ".join(issue.headline for issue in issues)
-            if now - reported > (EVERY if line != last_line else SAME):
-                say(f"waiting: {line}" if line != last_line else f"still waiting, at most {limits.described(limit)}")
-                reported, last_line = now, line
+            progress.report(issues, now, limit, left=limits.seconds(limit) - (now - began))
         elif passed is not None and now - passed >= stable_seconds:
             return
         else:
             passed = passed if passed is not None else now
         pause = max(POLL, now - looked) if passed is None else max(passed + stable_seconds - hosts.clock(), 0.01)
         await hosts.sleep(pause)
+
+
+class _Progress:
+    """Prints each reason of a wait once."""
+
+    def __init__(self, began: float) -> None:
+        self._reported = began + QUIET - EVERY
+        self._said: set[tuple[str, str]] = set()
+
+    def report(self, issues: tuple[HealthIssue, ...], now: float, limit: LimitName, *, left: float) -> None:
+        reasons = {(issue.member, CHANGING.sub("", issue.words)): issue for issue in issues}
+        new = once((issue.member, issue.words) for reason, issue in reasons.items() if reason not in self._said)
+        if now - self._reported > (EVERY if new else SAME):
+            say(f"waiting: {'; '.join(new)}" if new else f"still waiting, {left:.0f} s of limits.{limit} are left")
+            self._reported = now
+            self._said |= reasons.keys()
 
 
 def _hopeless(issues: tuple[HealthIssue, ...], before: dict[str, int]) -> str:

@@ -8,6 +8,7 @@ from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.desired import Strict
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import HealthIssue
+from etcd_cluster.operations.state.names import once
 
 
 class Step(Strict):
@@ -178,7 +179,8 @@ class Refusal(Strict):
 
     @property
     def _reason(self) -> str:
-        return "".join(f"{line}\n" for line in (self.problem, *self.issues)) if self.issues else self.problem
+        issues = once((issue.member, str(issue).removeprefix(f"{issue.member}: ")) for issue in self.issues)
+        return "".join(f"{line}\n" for line in (self.problem, *issues)) if issues else self.problem
 
     def error(self) -> RefusalError:
         """The error that ends a command with this refusal."""

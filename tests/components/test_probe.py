@@ -6,6 +6,7 @@ import pulumi
 import pytest
 
 from etcd_cluster.components.cluster import probe
+from etcd_cluster.components.cluster.preview import Look
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.state.backups import Attempt, HostBackups
@@ -60,10 +61,30 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
         return changed(seen, "m2", backups=HostBackups(every=60, backup=failed))
 
     monkeypatch.setattr(probe, "observe", observed)
-    looked = look()
-    assert "the backups of c need attention:\nm2: the last backup failed" in capsys.readouterr().err
-    assert looked
-    assert not differs(looked.observation, wanted)
+
+    async def up(*, rolled_out: bool) -> str:
+        check = Look(wanted.model_dump(), wanted.model_dump()["members"], probe=True)
+        looked = await check.seen()
+        assert looked
+        assert not differs(looked.observation, wanted)
+        check.rolled_out = rolled_out
+        check.warn_unless_rolled_out()
+        return capsys.readouterr().err
+
+    warning = "the backups of c need attention:\nm2: the last backup failed"
+    assert asyncio.run(up(rolled_out=False)).count(warning) == 1
+    assert warning not in asyncio.run(up(rolled_out=True)), "a rollout prints the warnings itself"
+
+
+def test_hosts_without_a_route_are_not_blamed_on_the_login(monkeypatch, capsys) -> None:
+    async def no_route(_: Desired, __: Connections) -> Observation:
+        return Observation(hosts=(), unreachable=(Unreachable(name="m1", reason="Network is unreachable"),))
+
+    monkeypatch.setattr(probe, "observe", no_route)
+    assert look() is None
+    output = capsys.readouterr().err
+    assert "`ssh_address`" in output
+    assert "log in" not in output
 
 
 def differs(seen: Observation, wanted: Desired, *recreated: str) -> bool:

@@ -89,6 +89,11 @@ def test_a_file_is_found_as_people_type_its_name(asked: str) -> None:
     assert source.sha256 == hashlib.sha256(Path("a b.db").read_bytes()).hexdigest()
 
 
+def test_the_date_of_a_file_is_not_called_the_time_of_its_snapshot() -> None:
+    saved("copy.db")
+    assert "copy.db, a file that was last changed at " in chosen("copy.db").words
+
+
 def test_a_file_with_the_name_of_a_backup_needs_a_path() -> None:
     for name in ("4f0c21ab", "latest", "abcd"):
         saved(name)

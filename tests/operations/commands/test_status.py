@@ -123,8 +123,8 @@ def test_a_finding_of_several_members_is_printed_once() -> None:
     for name in ("m1", "m2", "m3"):
         seen = with_status(seen, name, errors=("memberID:1 alarm:NOSPACE ",))
     lines = [line for line in table(judged(seen, {}, wanted)).splitlines() if "NOSPACE" in line]
-    assert [line.count("NOSPACE") for line in lines] == [1, 1], "as the state of the members, and in the refusal"
-    assert lines[0].startswith("m1, m2, m3: ")
+    assert [line.count("NOSPACE") for line in lines] == [1]
+    assert "m1, m2, m3: " in lines[0]
 
 
 def exported(*resources: tuple[str, str, str], cluster_id: str = "") -> dict[str, dict]:

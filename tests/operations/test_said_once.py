@@ -1,0 +1,59 @@
+"""Each thing is said once, and truly."""
+
+import asyncio
+from itertools import count
+from types import SimpleNamespace
+
+import pytest
+
+from etcd_cluster.operations.commands.status import judged
+from etcd_cluster.operations.commands.table import table
+from etcd_cluster.operations.errors import NotHealthyError
+from etcd_cluster.operations.observe.wait import wait_until
+from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.steps import ArchiveData
+from etcd_cluster.operations.state.desired import Limits
+from etcd_cluster.operations.state.health import HealthIssue
+from etcd_cluster.operations.state.service import Unit
+from tests.operations.drawn import confirmed
+from tests.operations.plan.test_leave import BARE
+from tests.operations.plan.test_planner import changed
+from tests.operations.state.test_causes import MISMATCH, crashed
+
+
+def test_status_has_a_cause_once_although_it_is_also_the_reason_of_the_refusal() -> None:
+    assert table(judged(crashed(MISMATCH), {}, confirmed()[1])).count("are damaged") == 1
+
+
+def test_status_has_one_line_for_members_without_quorum() -> None:
+    seen, wanted = confirmed()
+    for name in ("m1", "m2", "m3"):
+        seen = changed(seen, name, entries=None)
+    assert table(judged(seen, {}, wanted)).count("etcd reports no leader") == 1
+
+
+def test_a_wait_prints_no_line_twice_although_the_unit_changes_its_state(capsys: pytest.CaptureFixture[str]) -> None:
+    seconds, looks = count(step=5), count()
+
+    async def look() -> tuple[HealthIssue, ...]:
+        unit = Unit(sub="start" if next(looks) % 2 else "auto-restart")
+        return tuple(HealthIssue(member=name, words=f"etcd does not answer ({unit})") for name in ("m1", "m2"))
+
+    hosts = SimpleNamespace(clock=lambda: next(seconds), sleep=lambda _: asyncio.sleep(0))
+    with pytest.raises(NotHealthyError):
+        asyncio.run(wait_until(look, hosts, Limits(step=300), "step"))
+    lines = [line.split("s  ", 1)[1] for line in capsys.readouterr().err.splitlines()]
+    assert lines[0].startswith("waiting: m1, m2: etcd does not answer")
+    assert all(line.startswith("still waiting") for line in lines[1:])
+    assert 1 < len(set(lines)) == len(lines) <= 5
+
+
+def test_deleted_data_are_not_archived() -> None:
+    assert ArchiveData(members=("m1",), has_data=False).action == "remove the former identity of m1"
+
+
+def test_a_new_member_is_not_called_they() -> None:
+    seen, wanted = confirmed()
+    for name in ("m1", "m2", "m3"):
+        seen = changed(seen, name, **BARE)
+    assert str(plan(seen, wanted)[1]) == "start m1, m2, m3"
