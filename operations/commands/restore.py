@@ -36,6 +36,7 @@ from etcd_cluster.operations.errors import InvalidInputError, NotHealthyError, O
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.last_good import read_last_good
 from etcd_cluster.operations.observe.snapshot import Contents, read_on_host
+from etcd_cluster.operations.plan.installation import refuse_missing
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.restore import (
@@ -66,6 +67,7 @@ from etcd_cluster.operations.state.accounts import describe_limits
 from etcd_cluster.operations.state.backups import Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.inventory import USER
 from etcd_cluster.operations.state.names import spelled
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import Origin
@@ -138,7 +140,8 @@ async def _look(asked: Arguments, desired: Desired, hosts: Hosts) -> tuple[Desir
 
 async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts: Hosts) -> Prepared | Answer:
     """Restores the snapshot beside the data of the members; an Answer if the cluster was restored from it before."""
-    if refused := refuse_foreign(seen, desired):
+    without_user = [target.name for target in desired.members if USER in seen[target.name].missing]
+    if refused := refuse_foreign(seen, desired) or refuse_missing(seen, without_user):
         raise refused.error()
     clients = await connected(desired, hosts)
     await hosts.lock(target.name for target in desired.members)
@@ -154,7 +157,8 @@ async def _prepare(asked: Arguments, desired: Desired, seen: Observation, hosts:
         restored = await _choose_revisions(asked, desired, seen, contents.minor, hosts)
         accounts = None if asked.disable_auth else contents.accounts
         unfit = refuse_later_data(contents.minor, restored) or refuse_distant_minors(restored)
-        if refused := unfit or refuse_authentication(accounts, desired):
+        configured = {target.name for target in desired.members} - set(not_as_configured(restored, desired))
+        if refused := unfit or refuse_missing(seen, configured) or refuse_authentication(accounts, desired):
             raise refused.error()
         snapshot = _snapshot(asked, desired, seen, source, contents)
         ready = await follow(lambda seen, desired: preparing(seen, desired, snapshot), restored, hosts)

@@ -18,6 +18,7 @@ from etcd_cluster.operations.plan.lost_quorum import from_damaged, newest_member
 from etcd_cluster.operations.plan.refusals import from_database
 from etcd_cluster.operations.progress import say
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.backups import AHEAD, SHORT, Backup
 from etcd_cluster.operations.state.desired import Desired
@@ -181,6 +182,8 @@ async def _from_member(name: str, desired: Desired, seen: Observation, hosts: Ho
     path = recovery_files.folder(desired.stack) / f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}.db"
     say(f"{name} saves a snapshot of its data")
     try:
+        if host.has_wrong_owner and not host.status:  # the copy of its data runs as the user etcd
+            await hosts.run(name, Script("repair_owner"))
         await recovery_files.save(path, snapshot(name, desired, seen, hosts))
     except ScriptError as error:
         # Only later ones of the members that do not answer: two that cannot start would name each other for ever.

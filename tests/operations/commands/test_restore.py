@@ -299,3 +299,15 @@ def test_giving_up_needs_a_restore_that_has_begun_and_takes_no_source() -> None:
         answered("--abort")
     with pytest.raises(SystemExit):
         answered("--abort", "--from", "m1")
+
+
+@pytest.mark.parametrize("missing", ["the user etcd", "/opt/etcd/releases/3.6"])
+def test_a_host_that_lacks_a_part_of_the_installation_gets_it_first(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, missing: str
+) -> None:
+    known = {"backups": HostBackups(every=1), "clock": 43200, "missing": (missing,)}
+    seen = Observation(hosts=(confirmed()[0].hosts[0].model_copy(update=known),))
+    monkeypatch.setattr(restore, "observe", lambda *_: asyncio.sleep(0, seen))
+    with pytest.raises(RefusalError, match=f"the host of m1 lacks {missing}. Only 'pulumi up' installs this"):
+        answered("--yes")
+    assert not (tmp_path / FILE).exists()
