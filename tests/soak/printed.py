@@ -36,13 +36,15 @@ TEXTS = {
 }
 LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
 COMMAND_LINE = re.compile(r"([Rr]un):\n *\S+ -m operations (.+?) *\n\s*(?=(then |run\b|move |repair |copy |stop )?)")
+OF_MEMBER = re.compile(r" *m\d: ")
 CONDITION = re.compile(rf"If (?:{NAMES}|[^,])+, ")
 
 
 def ways_in(output: str) -> Fix:
-    """The ways that Pulumi prints at the end of a run, in their order."""
+    """The ways that Pulumi prints at the end of a run, in their order. Those for single members come last."""
     text = f"{output.rpartition('Diagnostics:')[2]}\n"
     text = COMMAND_LINE.sub(lambda found: f"{found[1]} <{found[2]}>{', ' if found[3] else '. '}", text)
+    text = "\n".join(sorted(text.splitlines(), key=lambda line: bool(OF_MEMBER.match(line)))) + "\n"
     ways = [actions for sentence in re.split(r"\. |\.?\n", text) if (actions := _actions(sentence.strip()))]
     return tuple(dict.fromkeys(TypeAdapter(Fix).validate_python([{"actions": actions} for actions in ways])))
 

@@ -45,6 +45,11 @@ def test_an_action_is_read_from_its_text_at_each_place_of_a_way(action: Action) 
     assert read(*ways) == [one.actions for one in ways]
 
 
+def test_the_fix_of_one_member_is_not_taken_for_the_fix_of_the_refusal() -> None:
+    output = "Diagnostics:\n  no quorum.\n  m1: it is down. Run 'pulumi up'.\n  Repair m1, m2.\n"
+    assert [found.actions for found in ways_in(output)] == [(fixes.Repair(members=BOTH),), (UP,)]
+
+
 def test_every_text_has_an_example() -> None:
     assert {action.action for action in ACTIONS} == TEXTS.keys()
 
