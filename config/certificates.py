@@ -15,7 +15,7 @@ ADMIN = "admin"
 
 def parse_day(text: str) -> str:
     """A date; Malformed for anything else. Pulumi adds a time to a date that is written without quotes."""
-    if not re.fullmatch(r"\d{4}-\d\d-\d\d(T[\d:]+Z)?", text):
+    if not re.fullmatch(r"\d{4}-\d\d-\d\d( 00:00:00 \+0000 UTC)?", text):
         raise Malformed("is not a date", "write the date that 'pulumi up' prints, for example \"2027-12-23\"")
     return text[:10]
 

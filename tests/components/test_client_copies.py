@@ -43,6 +43,11 @@ def test_a_confirmation_of_another_certificate_does_not_count(day: str) -> None:
     assert up(up({}, SECOND), THIRD, copied={"apiserver": day})[OUTPUT]["apiserver"] == {"1": SECOND}
 
 
+def test_a_date_without_quotes_confirms_although_pulumi_adds_a_time() -> None:
+    copied = {"apiserver": "2027-01-01 00:00:00 +0000 UTC"}
+    assert up(up({}, FIRST), SECOND, copied=copied)[OUTPUT]["apiserver"] == {"1": SECOND}
+
+
 def test_admin_has_copies_if_it_is_the_client_of_kubernetes() -> None:
     assert up(EARLIER_VERSION, SECOND, clients=[])[OUTPUT] == {"admin": {"1": FIRST}}
 
