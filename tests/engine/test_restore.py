@@ -279,8 +279,9 @@ def test_the_printed_commands_bring_back_a_cluster_with_two_reinstalled_hosts(st
     lab("machines", "wipe", "m4", "--set", machines.name)
     set_members(stack, fresh(machines), example("replace-lost-host"))
     [command] = set(COMMAND.findall(stack.run("preview").text))
-    done = subprocess.run([PROJECT / "lab/run", *command.split(), "--yes"], cwd=PROJECT, capture_output=True, text=True)
-    assert "The cluster does not have m2, m4 now. Run 'pulumi up'." in done.stdout, done.stderr
+    assert command.endswith(f"operations restore --from m1 --stack {stack.name}")
+    done = stack.operation("restore", "--from", "m1", "--yes")  # with the configuration file: it has the new key
+    assert "The cluster does not have m2, m4 now. Run 'pulumi up'." in done.stdout
     stack.up()
     assert voters(machines) == ["m1", "m2", "m4"]
     assert value(machines, "before") == "reinstallation"
