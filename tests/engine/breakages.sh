@@ -58,7 +58,7 @@ break_m2() { # no room, data in memory, a port that is taken, a wrong machine, c
     fake uname '[ "$1" != -m ] || { echo riscv64 && exit; }'
     fake date 'exec /usr/bin/date --date=+7seconds "$@"'
   }
-  fake dd 'echo "2300 bytes copied, 0.0213 s, 108 kB/s" >&2; exit'
+  fake dd 'case "$*" in *dsync*) echo "2300 bytes copied, 0.0213 s, 108 kB/s" >&2 && exit ;; esac'
 }
 
 mend_m2() {
