@@ -18,8 +18,8 @@ def record_version(outputs: Mapping[str, Any]) -> None:
 
     `outputs` are those of the last run.
     """
-    if words := version.refusal(pulumi.get_stack(), outputs):
-        raise pulumi.RunError(words)
+    if refusal := version.refusal(pulumi.get_stack(), outputs):
+        raise pulumi.RunError(str(refusal))
     if outputs and outputs.get(version.OUTPUT) != VERSION:
         long_output.leave_out()
     pulumi.export(version.OUTPUT, VERSION)

@@ -132,7 +132,7 @@ class Cluster(Component):
             update=converge,
             remembers=True,  # the cluster that it bootstrapped: no other one is ever bootstrapped instead
             environment=mark(),
-            opts=pulumi.ResourceOptions.merge(self.child(depends_on=after), self._look.options()),
+            opts=pulumi.ResourceOptions.merge(self.child(depends_on=after), self._look.options(name)),
         )
         # A resource that is left out of a run has the inputs of an earlier run.
         self.applied = pulumi.Output.unsecret(

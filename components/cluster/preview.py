@@ -68,13 +68,13 @@ class Look:
         if seen := self._seen.result():
             warn(seen)
 
-    def options(self) -> pulumi.ResourceOptions:
+    def options(self, name: str) -> pulumi.ResourceOptions:
         """Options of the rollout: it also runs if only the cluster differs from the configuration."""
 
         def runs(_: pulumi.ResourceHookArgs) -> None:
             self.rolled_out = True
 
-        hook = pulumi.ResourceHook("rollout-runs", runs)
+        hook = pulumi.ResourceHook(f"{name}-rollout-runs", runs)
         return pulumi.ResourceOptions(
             ignore_changes=[MARK],
             transforms=[self._unless_as_configured] if self.probe else [],

@@ -7,7 +7,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import version
 from etcd_cluster.operations.state.client_copies import OUTPUT as COPIES
 from etcd_cluster.operations.state.desired import Desired
@@ -55,8 +55,8 @@ def exported(stack: str, *, secrets: bool = True) -> dict[str, Any]:
     if done.returncode != 0:
         raise OperationError(f"the stack {stack} cannot be read: {done.stderr.strip() or done.stdout.strip()}")
     printed: dict[str, Any] = json.loads(done.stdout)
-    if words := version.refusal(stack, outputs(printed)):
-        raise RefusalError(words)
+    if refusal := version.refusal(stack, outputs(printed)):
+        raise refusal
     return printed
 
 

@@ -4,18 +4,21 @@ import re
 from collections.abc import Mapping
 
 from etcd_cluster import VERSION
+from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 
 OUTPUT = "etcd_cluster_version"
 
 
-def refusal(stack: str, outputs: Mapping[str, object]) -> str:
-    """Why this version may not change the stack, which has these outputs; empty if it may."""
+def refusal(stack: str, outputs: Mapping[str, object]) -> RefusalError | None:
+    """Why this version may not change the stack, which has these outputs; None if it may."""
     former = str(outputs.get(OUTPUT) or "")
     if _numbers(former) <= _numbers(VERSION):
-        return ""
-    return (
+        return None
+    return RefusalError(
         f"etcd-cluster {former} has changed the stack {stack}. This is the earlier version {VERSION}, which may not "
-        f"understand the state of the stack. Nothing was changed. Use etcd-cluster {former} or later"
+        f"understand the state of the stack. Nothing was changed.",
+        way(ByHand(task="update_program", words=f"install etcd-cluster {former} or later"), AGAIN),
     )
 
 
