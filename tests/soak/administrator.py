@@ -1,6 +1,7 @@
 """An administrator who does only what is printed: the first way that is possible. This checks the fourth law."""
 
 import base64
+import re
 import shlex
 import time
 from collections import Counter
@@ -22,6 +23,7 @@ from tests.soak.site import UP, Outcome, Site
 SAME_ADVICE = 2  # times for the same problem: more is a circle
 WAYS = 15  # in one repair
 WAIT = 10  # seconds
+PASSWORD = re.compile(r"\b[0-9a-f]{64}\b")
 FIX = TypeAdapter(Fix)
 
 
@@ -123,10 +125,8 @@ class Administrator:
                 return self._command(("pulumi", *(word for word in arguments if word != "--skip-preview")))
             case fixes.Command(arguments=arguments):
                 return self._command(tuple(self._copies.get(word, word) for word in arguments))
-            case fixes.CopyFile():
-                self._copy(action)
-            case fixes.ByHand(task="stop_clients"):
-                self.site.client.pause()
+            case fixes.CopyFile() | fixes.ByHand():
+                self._on_this_machine(action)
             case fixes.Wait():
                 time.sleep(WAIT)
             case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAway():
@@ -152,6 +152,16 @@ class Administrator:
         self.site.say(f"    which is: {'; '.join(map(str, actions))}", "")
         once = sorted(dict.fromkeys(actions), key=lambda action: action == fixes.UP)
         return self._do_all(once, ("status",))
+
+    def _on_this_machine(self, action: fixes.CopyFile | fixes.ByHand) -> None:
+        match action:
+            case fixes.CopyFile():
+                self._copy(action)
+            case fixes.ByHand(task="stop_clients"):
+                self.site.client.pause()
+            case fixes.ByHand(task="set_backup_password"):
+                page = (self.site.local[1] / "recovery.md").read_text()
+                self.site.set_backup_password(PASSWORD.findall(page)[0])
 
     def _copy(self, action: fixes.CopyFile) -> None:
         copy = self.site.folder / Path(action.to).name

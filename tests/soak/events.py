@@ -140,6 +140,7 @@ def user_deleted(site: Site, random: Random) -> str:
 def state_lost(site: Site, _: Random) -> str:
     if not site.holders:
         raise ImpossibleError
+    site.config.get("backup", {}).pop("password", None)  # only the lost stack can decrypt it
     site.stack, site.is_moving, site.backups = site.new_stack(), True, []
     return _up(site, "the state is lost, and a new stack has the same configuration")
 

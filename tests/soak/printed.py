@@ -13,7 +13,10 @@ from etcd_cluster.operations.state.fixes import Fix
 NAMES = r"m\d(?:, m\d)*"
 MEMBERS = rf"(?P<members>{NAMES})"
 PATH = r"/[\w./-]*\w"
-TASKS = {"stop the API servers": "stop_clients"}  # those that the administrator of a walk can do
+TASKS = {  # those that the administrator of a walk can do
+    "stop the API servers": "stop_clients",
+    "set backup.password to the password on their recovery page": "set_backup_password",
+}
 TEXTS = {
     "again": r"run the command again",
     "pulumi": r"run 'pulumi (?P<arguments>[^']+)'",

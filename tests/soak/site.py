@@ -97,6 +97,11 @@ class Site:
         stack.secret("ssh.private_key", self.hosts.machines.key)
         return stack
 
+    def set_backup_password(self, password: str) -> None:
+        self._write_configuration()
+        self.stack.secret("backup.password", password)
+        self.config["backup"] = yaml.safe_load(self.stack.file.read_text())["config"]["etcd-cluster:backup"]
+
     def disturbed(self) -> None:
         """Call this after a change of a host that no command has made."""
         self._serves = None
