@@ -6,6 +6,7 @@ from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS, after_repair, 
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Command, Fix, Pulumi, RevertKeys, Wait, Way, way
 from etcd_cluster.operations.state.health import HealthIssue, repair
+from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY
 
 DESTROY = Pulumi(arguments=("destroy",))
 
@@ -17,8 +18,11 @@ def _ask_status(stack: str) -> Way:
 
 
 def _others(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
-    """The issues that have a fix. Without quorum, all other members only report that they have no leader."""
-    return _short(issue for issue in issues if issue.fix)
+    """The issues whose fix helps a cluster without quorum.
+
+    Members without a fix only report that they have no leader. A host with a new key has no data, so it cannot vote.
+    """
+    return _short(issue for issue in issues if issue.fix and OTHER_HOST_KEY not in issue.words)
 
 
 def _without_quorum(problem: str, issues: Iterable[HealthIssue], *restore: Way, retryable: bool = False) -> Refusal:

@@ -21,7 +21,8 @@ def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
     if not foreign:
         return None
     theirs = Observation(hosts=tuple(seen[name] for name in foreign))
-    return refusals.foreign_cluster(foreign, theirs.reached.get(newest_member(theirs)), desired.stack)
+    source = theirs.reached.get(newest_member(theirs))
+    return refusals.foreign_cluster(foreign, source, desired.stack, has_backups=theirs.backups is not None)
 
 
 def refuse_former(seen: Observation) -> Refusal | None:

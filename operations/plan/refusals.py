@@ -33,6 +33,8 @@ RECOVERY = "docs/recovery.md"
 
 FOREIGN = "belongs to a cluster that another stack bootstrapped, so this host is not changed"
 FORMER_MEMBERS = RevertKeys(keys=("members",))
+# It comes before the cluster stops: with another password, the next run cannot use the store, and starts no member.
+KEEP_PASSWORD = ByHand(task="set_backup_password", words="set backup.password to the password on their recovery page")
 JOINS_EMPTY = "The member joins without data."
 
 
@@ -108,7 +110,7 @@ def foreign_etcd(names: Iterable[str]) -> Refusal:
     )
 
 
-def foreign_cluster(names: Iterable[str], source: Host | None, stack: str) -> Refusal:
+def foreign_cluster(names: Iterable[str], source: Host | None, stack: str, *, has_backups: bool) -> Refusal:
     """Another stack bootstrapped a cluster on these hosts. `source` has its newest data."""
     members = tuple(sorted(names))
     import_copy = ByHand(task="import_state", words="import the copy with 'pulumi stack import'")
@@ -120,6 +122,7 @@ def foreign_cluster(names: Iterable[str], source: Host | None, stack: str) -> Re
         way(destroy, AGAIN, when="the other cluster is not needed any more", loses_data=True),
         way(import_copy, UP, when="the state of that stack is lost and you have a copy"),
         way(
+            *([KEEP_PASSWORD] if has_backups else []),
             *save,
             *_set_aside(members, IDENTITY, INITIAL, DATA),
             UP,

@@ -11,6 +11,7 @@ from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import version
 from etcd_cluster.operations.state.client_copies import OUTPUT as COPIES
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, way
 
 ROOT = "::pulumi:pulumi:Stack::"  # in the URN of the stack itself
 COMMAND = "etcd:cluster:Cluster$command:local:Command::"  # in the URN; users may have other local commands
@@ -75,7 +76,7 @@ def recorded(stack: str, exported: dict[str, Any]) -> Desired:
     """The newest desired state in this output of `pulumi stack export --show-secrets`; OperationError if none."""
     wanted = newest(exported)
     if wanted is None:
-        raise OperationError(f"the stack {stack} has no cluster yet: run 'pulumi up' first")
+        raise OperationError(f"the stack {stack} has no cluster yet.", way(UP))
     return wanted
 
 

@@ -243,7 +243,7 @@ class WriteHostKey(Strict):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"write the new key of its host into members.{self.member}.host_key"
+        return f"write the new host key into members.{self.member}.host_key"
 
 
 class Wait(Strict):

@@ -32,7 +32,7 @@ TEXTS = {
     "revert_keys": r"restore the former (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration",
     "remove_members": rf"remove {MEMBERS} from the configuration",
     "replace_hosts": rf"write `address` and `host_key` of another host for (?:each of )?{MEMBERS}",
-    "write_host_key": r"write the new key of its host into members\.(?P<member>m\d)\.host_key",
+    "write_host_key": r"write the new host key into members\.(?P<member>m\d)\.host_key",
     "copy_file": r"copy (?P<path>\S+) from (?P<member>m\d) to (?P<to>\S+) on this machine",
     "by_hand": f"(?P<words>{'|'.join(TASKS)})",
     "wait": r"wait until (?P<until>[^,]+)",

@@ -196,7 +196,7 @@ def test_commands_refuse_a_stack_that_a_later_version_has_changed(
 
 
 def test_the_error_for_a_stack_without_a_cluster_has_a_fix() -> None:
-    with pytest.raises(OperationError, match="has no cluster yet: run 'pulumi up' first"):
+    with pytest.raises(OperationError, match=r"has no cluster yet\. Run 'pulumi up'"):
         export.recorded("s", {"deployment": {}})
     with pytest.raises(OperationError, match="has no cluster yet"):
         export.recorded("s", exported(("c-m1-guard", "2026-01-02T00:00:00Z", "new")))

@@ -10,6 +10,7 @@ from etcd_cluster.operations.plan.leave import leaving, nothing_to_leave
 from etcd_cluster.operations.plan.steps import ArchiveData, Refusal, RemoveMember
 from etcd_cluster.operations.state.member_list import entry_of
 from etcd_cluster.operations.state.observed import Observation, Unreachable
+from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY
 from tests.operations.apply.test_killed_anywhere import run
 from tests.operations.drawn import UNITS, confirmed, situation
 from tests.operations.plan.test_planner import changed
@@ -193,3 +194,13 @@ def test_a_former_name_does_not_remove_the_member_that_now_has_its_peer_url() ->
         assert nothing_to_leave(told, former, "n2") == (
             "n2 is not a member of the cluster: the member at https://192.0.2.2:2380 is m2"
         )
+
+
+def test_without_quorum_the_key_of_a_reinstalled_host_is_no_repair() -> None:
+    """The member leaves because its new key is written. To advise that again would be a circle."""
+    seen, wanted = confirmed()
+    seen = changed(changed(seen, "m2", entries=None), "m3", **DOWN)
+    seen = Observation(hosts=seen.hosts[1:], unreachable=(Unreachable(name="m1", reason=OTHER_HOST_KEY),))
+    refusal = leaving(seen, wanted, "m1")
+    assert "host_key" not in str(refusal)
+    assert str(refusal.fix[0]) == "Repair m3, then run the command again."
