@@ -1,6 +1,7 @@
 """The steps with which a member leaves a running cluster. Pure."""
 
 from etcd_cluster.operations.plan import membership_refusals
+from etcd_cluster.operations.plan.lost_quorum import advice
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.plan.restore import refuse_restoring
 from etcd_cluster.operations.plan.steps import ArchiveData, Plan, Refusal, RemoveMember
@@ -9,7 +10,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.member_list import entry_of, listed, named, without
 from etcd_cluster.operations.state.observed import Entry, Observation
-from etcd_cluster.operations.state.unreachable import bring_back
+from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY, bring_back
 
 
 def leaving(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
@@ -22,8 +23,9 @@ def leaving(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     if nothing_to_leave(seen, desired, name):
         return ()
     if seen.entries is None:
-        issues = health_issues(seen, desired)
-        return membership_refusals.leaving_without_quorum(name, _others(seen, name), issues, desired.stack)
+        issues = _to_repair(seen, desired, name)
+        restore = advice(seen, desired) if _is_reinstalled(seen, name) else ()  # `status` knows only the former key
+        return membership_refusals.leaving_without_quorum(name, _others(seen, name), issues, desired.stack, restore)
     aside = ArchiveData(members=(name,), reason="this member was removed")
     entry = listed(seen, desired, name)
     if entry is None:
@@ -48,6 +50,15 @@ def nothing_to_leave(seen: Observation, desired: Desired, name: str) -> str:
     if seen.entries is None or entry or _was_removed(seen, name):
         return ""
     return f"{name} is not a member of the cluster"
+
+
+def _is_reinstalled(seen: Observation, name: str) -> bool:
+    """Whether a new machine has the address. The member leaves its former one, so the key is no issue."""
+    return seen.why_unreachable.get(name, "").startswith(OTHER_HOST_KEY)
+
+
+def _to_repair(seen: Observation, desired: Desired, name: str) -> list[HealthIssue]:
+    return [issue for issue in health_issues(seen, desired) if issue.member != name or not _is_reinstalled(seen, name)]
 
 
 def _others(seen: Observation, name: str) -> tuple[str, ...]:
@@ -76,7 +87,8 @@ def _weak(seen: Observation, entries: tuple[Entry, ...], desired: Desired, name:
         return None
     # `desired` may be older than some members: the stack recorded it when this member was created.
     absent = frozenset(target.name for target in desired.members if listed(seen, desired, target.name) is None)
-    issues = [issue for issue in health_issues(seen, without(seen, desired, absent)) if issue.member != name]
+    issues = _to_repair(seen, without(seen, desired, absent), name)
+    issues = [issue for issue in issues if issue.member != name or name not in seen.reached]  # it may still vote
     issues += [HealthIssue(member=_named(entries, url), words="etcd does not answer") for url in seen.failed]
     missing = absent if rest + 1 < len(desired.members) else ()
     return membership_refusals.leaving_a_weak_cluster(name, missing, issues) if missing or issues else None

@@ -130,7 +130,9 @@ def leaving_in_the_dark(name: str, unreachable: Mapping[str, str], back: Way, st
     )
 
 
-def leaving_without_quorum(name: str, members: Iterable[str], issues: Iterable[HealthIssue], stack: str) -> Refusal:
+def leaving_without_quorum(
+    name: str, members: Iterable[str], issues: Iterable[HealthIssue], stack: str, restore: Fix
+) -> Refusal:
     """Hosts of an existing cluster answer, but the cluster has no quorum."""
     problem = (
         f"{name} cannot leave: the cluster of {listed(members)} has no quorum, and without quorum it cannot remove a "
@@ -139,7 +141,7 @@ def leaving_without_quorum(name: str, members: Iterable[str], issues: Iterable[H
     issues = _short(issues)
     by_hand = _without_up(issues)
     postpone = [_postpone(name)] if by_hand != issues else []
-    return _without_quorum(problem, by_hand, *postpone, _ask_status(stack))
+    return _without_quorum(problem, by_hand, *postpone, *(restore or [_ask_status(stack)]))
 
 
 def leaving_a_weak_cluster(name: str, absent: Collection[str], issues: Iterable[HealthIssue]) -> Refusal:

@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.plan.blocked import blocked
 from etcd_cluster.operations.plan.lost_quorum import despite_unreachable, repairable_majority
+from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.restore import refuse_restoring
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
@@ -15,7 +16,7 @@ from etcd_cluster.operations.state.fixes import UP, Fix, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair
 from etcd_cluster.operations.state.member_list import listed, matches_entry
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import reach
+from etcd_cluster.operations.state.unreachable import reach, replace_lost
 
 
 class Preview(Strict):
@@ -41,6 +42,8 @@ def preview(
     state = described(seen, desired)
     if unreachable := sorted(absent - set(recreated)):
         fix = despite_unreachable(seen, desired, unreachable) if alive else reach(seen, desired, unreachable)
+        if seen.hosts and not alive and not desired.known_cluster:
+            fix += replace_lost(desired, unreachable)
         if restoring := refuse_restoring(seen, desired):  # `pulumi up` replaces no host before the restore has ended
             fix = restoring.fix
         blind = "; ".join(f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable)
@@ -54,7 +57,8 @@ def preview(
             state=state, steps=f"bootstrap the cluster when the machines of {', '.join(sorted(recreated))} are created"
         )
     there = desired.model_copy(update={"members": tuple(w for w in desired.members if w.name not in absent)})
-    steps = blocked(seen, desired, recreated, joining) or _plan_after(_without_causes(seen, joining), there, joining)
+    refusal = refuse_foreign(seen, desired) or blocked(seen, desired, recreated, joining)
+    steps = refusal or _plan_after(_without_causes(seen, joining), there, joining)
     if isinstance(steps, Refusal):
         return Preview(state=state, refusal=steps.words, fix=steps.fix)
     # Replacing the machine of a member does what the plan would do for this member.

@@ -25,7 +25,7 @@ def reach(seen: Observation, desired: Desired, names: Collection[str] = (), *, a
     away = sorted(names or seen.why_unreachable)
     return (
         bring_back(seen, desired, away, again=again),
-        *(_replace(desired, away) if seen.entries is not None else ()),
+        *(replace_lost(desired, away) if seen.entries is not None else ()),
     )
 
 
@@ -42,7 +42,8 @@ def bring_back(seen: Observation, desired: Desired, names: Collection[str] = (),
     return way(*actions, *([AGAIN] if again else []))
 
 
-def _replace(desired: Desired, away: Collection[str]) -> Fix:
+def replace_lost(desired: Desired, away: Collection[str]) -> Fix:
+    """The way for hosts that never come back."""
     existing = _existing(desired, away)
     actions: list[Action] = [ReplaceHosts(members=existing)] if existing else []
     if len(existing) < len(away):
