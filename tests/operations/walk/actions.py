@@ -1,0 +1,235 @@
+"""What an administrator does for each action of a fix. A new class of action gets a case here.
+
+`work` returns None if the action is impossible in this world: a lost host does not come back.
+"""
+
+import hashlib
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from etcd_cluster.operations.state import fixes
+from tests.operations.walk.commands import UP, Line
+from tests.operations.walk.events import RELEASES, bring_back
+from tests.operations.walk.scripts import save_snapshot
+from tests.operations.walk.stack import Configuration, Stack
+from tests.operations.walk.world import Machine, World
+
+Work = Callable[[], object] | Line  # by hand, or a command
+RESTORE = ("restore", "--yes", "--json")  # the administrator agrees to what the advice has named
+VALUED = ("--from", "--lost")
+
+
+def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:  # noqa: PLR0911
+    """`line` is the command that has printed the action."""
+    match action:
+        case fixes.Again():
+            return [_again(line, action)]
+        case fixes.Pulumi():
+            is_up = action.arguments[0] == "up"
+            return [("pulumi", *action.arguments)] if is_up else None  # there are no VMs, and the data are needed
+        case fixes.Command():
+            return _command(action.arguments)
+        case fixes.Wait():
+            return []
+        case fixes.ByHand():
+            return _by_hand(world, action, line)
+        case fixes.BringBack():
+            machines = [world.machines[name] for name in action.members]
+            return [partial(bring_back, machine) for machine in machines if machine.power != "lost"] or None
+        case fixes.SwitchOff() | fixes.ReplaceHosts() | fixes.OnHost() | fixes.MoveAway():
+            works = [_on_host(world, action, name) for name in action.members]
+        case fixes.Mount() | fixes.FreeSpace() | fixes.WriteHostKey() | fixes.CopyFile():
+            works = [_on_host(world, action, action.member)]
+        case _:
+            works = [_edit(world, action)]
+    return None if None in works else works
+
+
+def _again(line: Line, action: fixes.Again) -> Line:
+    words = list(line)
+    for option in {*action.remove, *({*action.add} & {*VALUED})} & {*words}:
+        place = words.index(option)
+        del words[place : place + 1 + (option in VALUED)]
+    return (*words, *action.add)
+
+
+def _command(arguments: Line) -> list[Work] | None:
+    match arguments:
+        case ["status"]:
+            return [("status", "--json")]
+        case ["restore", "--from", "FILE", *_]:
+            return None  # the administrator has no file
+        case ["restore", *rest]:
+            return [(*RESTORE, *rest)]
+        case _:
+            return [arguments]
+
+
+def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:  # noqa: PLR0911
+    machine = world.machines[name]
+    match action:
+        case fixes.SwitchOff():
+            return partial(_switch_off, machine)
+        case fixes.ReplaceHosts():
+            return partial(_replace_host, world, name)
+        case _ if machine.power == "lost":
+            return None
+        case fixes.WriteHostKey():
+            return partial(_write_key, world, name)
+        case fixes.Mount():
+            return partial(setattr, machine, "disk", "mounted") if action.empty == (machine.disk == "lost") else None
+        case fixes.FreeSpace():
+            return partial(setattr, machine, "full", False)
+        case fixes.CopyFile():
+            return partial(_copy, world, name, action.to) if machine.data and machine.disk == "mounted" else None
+        case fixes.MoveAway():
+            return partial(_move_away, machine, action.paths)
+        case _:
+            return _shell(world, name, action.command)
+
+
+def _shell(world: World, name: str, command: str) -> Work | None:
+    machine = world.machines[name]
+    match command.split():
+        case ["systemctl", "disable", "--now", "etcd", *_]:
+            return partial(_disable, machine)
+        case ["systemctl", "start", *_]:
+            return machine.start
+        case ["systemctl", "stop", *_]:
+            return machine.stop
+        case ["/opt/etcd/check/snapshot", _]:
+            return _nothing if machine.opened else None  # `_copy` reads the data
+        case _:
+            raise NotImplementedError(f"tests/operations/walk/actions.py cannot run '{command}'")
+
+
+def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
+    match action.task:
+        case "stop_clients" | "set_backup_password":  # the model has no passwords
+            return []
+        case "choose_source":
+            is_new = "--from" in line and "latest" not in line and any(one.backups for one in world.machines.values())
+            return [_again(line, fixes.Again(add=("--from", "latest")))] if world.store and is_new else None
+        case "correct_change" | "correct_configuration":
+            is_wrong = world.configuration.settings == "refused"
+            return [partial(_set, world, settings="plain")] if is_wrong else None
+        case "create_from_backup":
+            is_gone = all(world.machines[name].power == "lost" for name in world.configuration.names)
+            return [partial(_new_stack, world), UP, RESTORE] if is_gone and world.store else None
+        case "correct_addresses" | "destroy_other_stack" | "import_state" | "find_data" | "finish_restore_by_hand":
+            return None  # the condition of its way is never true in a walk
+        case "restore_by_hand" | "take_snapshot" | "choose_backup" | "read_journal":
+            return None  # no walk needs an expert
+        case _:
+            raise NotImplementedError(f"tests/operations/walk/actions.py has no task {action.task}")
+
+
+def _edit(world: World, action: fixes.Action) -> Work | None:
+    now = world.configuration
+    edited = _edited(now, world.former, action)
+    return None if edited is None or not edited.members else partial(_apply, world, now, edited)
+
+
+def _edited(  # noqa: PLR0911
+    now: Configuration, former: Configuration | None, action: fixes.Action
+) -> Configuration | None:
+    match action, getattr(action, "key", "").split("."):
+        case fixes.RaiseKey(), ["members", name, "rebuild"]:
+            member = now.member(name)
+            return member and now.with_member(member._replace(rebuild=member.rebuild + 1))
+        case fixes.RaiseKey(), ["settings", "quota"]:
+            return now._replace(quota=now.quota + 1)
+        case fixes.RemoveKey(), ["pause_after"]:
+            return now._replace(pause_after=0)
+        case fixes.SetKey(), ["probe"]:
+            return None  # it is never false
+        case fixes.SetKey(), ["release", "downgrade"]:
+            return now._replace(downgrade=action.value)
+        case fixes.RemoveMembers(), _:
+            return now.without(*action.members)
+        case fixes.ChangeRelease(), _:
+            return now._replace(version=max(one for one in RELEASES if one.startswith(action.minor)))
+        case fixes.RevertKeys(), _:
+            reverted = former and _reverted(now, former, action.keys)
+            # The release may have been restored by an earlier advice, and only the stack does not know it yet.
+            return None if reverted == now and action.keys != ("release",) else reverted
+        case _:
+            raise NotImplementedError(f"tests/operations/walk/actions.py cannot {action}")
+
+
+def _reverted(now: Configuration, former: Configuration, keys: tuple[str, ...]) -> Configuration:
+    for key in keys:
+        match key.split("."):
+            case ["release"]:
+                now = now._replace(version=former.version, downgrade=former.downgrade)
+            case ["members"]:
+                now = now._replace(members=former.members)
+            case ["members", name]:
+                now = now.with_member(member) if (member := former.member(name)) else now.without(name)
+    return now if keys else former._replace(generation=now.generation)
+
+
+def _apply(world: World, before: Configuration, edited: Configuration) -> None:
+    """Writes only what this action changes: other actions of the same way may have edited the configuration."""
+    changed = {key: value for key, value in edited._asdict().items() if value != getattr(before, key)}
+    if members := changed.pop("members", None):
+        world.configuration = world.configuration.without(*({*before.names} - {*edited.names}))
+        for member in {*members} - {*before.members}:
+            world.configuration = world.configuration.with_member(member)
+    _set(world, **changed)
+
+
+def _set(world: World, **keys: object) -> None:
+    world.configuration = world.configuration._replace(**keys)
+
+
+def _write_key(world: World, name: str) -> None:
+    if member := world.configuration.member(name):
+        world.configuration = world.configuration.with_member(member._replace(key=world.machines[name].key))
+
+
+def _replace_host(world: World, name: str) -> None:
+    """The new host gets the address of the former one."""
+    world.machines[name] = Machine(key=world.machines[name].key + 1)
+    _write_key(world, name)
+
+
+def _new_stack(world: World) -> None:
+    world.stack = Stack(world.stack.number + 1)
+    for name in world.configuration.names:
+        _replace_host(world, name)
+
+
+def _switch_off(machine: Machine) -> None:
+    machine.power = "lost"
+    machine.stop()
+
+
+def _disable(machine: Machine) -> None:
+    machine.stop()
+    machine.enabled = False
+
+
+def _move_away(machine: Machine, paths: tuple[str, ...]) -> None:
+    for path in paths:
+        match path.removeprefix("/opt/etcd/"):
+            case "data/member":
+                machine.archive() if machine.disk == "mounted" else None
+            case "identity.json":
+                machine.identity = ""
+            case "initial.yml":
+                machine.initial = ""
+            case _:
+                raise NotImplementedError(f"tests/operations/walk/actions.py cannot move {path} away")
+
+
+def _copy(world: World, name: str, to: str) -> None:
+    """Copies a snapshot or the database to the operator's machine. In damaged data, only the log is damaged."""
+    content = save_snapshot(world, world.machines[name].data._replace(damaged=False))
+    Path(to).write_bytes(content)
+    world.files[to] = hashlib.sha256(content).hexdigest()
+
+
+def _nothing() -> None:
+    """Work that changes nothing in the model."""

@@ -1,0 +1,90 @@
+"""The commands that an administrator types. The laws are checked after each one."""
+
+import io
+import json
+from collections.abc import Mapping
+from contextlib import redirect_stderr
+from dataclasses import dataclass, field, replace
+
+from pydantic import TypeAdapter
+
+from etcd_cluster.operations import progress
+from etcd_cluster.operations.commands.arguments import Answer
+from etcd_cluster.operations.commands.run import run as run_command
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.state.fixes import Fix
+from tests.operations.walk import edges, laws
+from tests.operations.walk.engine import Up, parsed
+from tests.operations.walk.etcd import write
+from tests.operations.walk.hosts import Run
+from tests.operations.walk.states import seen_states, state_of
+from tests.operations.walk.world import World
+from tests.operations.world import KilledError
+
+Line = tuple[str, ...]
+UP = ("pulumi", "up")
+STATUS = ("status", "--json")
+KILLED = 137
+FIX = TypeAdapter(Fix)
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """What the administrator sees of a command."""
+
+    line: Line
+    code: int
+    words: str = ""  # the result, or the error
+    progress: str = ""
+    fix: Fix = ()
+    repairs: Mapping[str, Fix] = field(default_factory=dict)  # the fix of each unhealthy member
+
+
+def command(world: World, *line: str, killed_after: int | None = None) -> Outcome:
+    """Runs `pulumi up`, or a command of the product for the stack. It can be killed after a number of changes."""
+    before = world.copy()
+    outcome = _outcome(Run(world, killed_after), line)
+    ending = f"killed after {killed_after} changes" if outcome.code == KILLED else f"exit code {outcome.code}"
+    error = f": {outcome.words}" if outcome.code and outcome.words else ""
+    world.history.append(f"$ {' '.join(line)} -> {ending}{error}")
+    laws.check(before, world, outcome)
+    write(world)
+    seen_states.add(state_of(world))
+    return outcome
+
+
+def _outcome(run: Run, line: Line) -> Outcome:
+    edges.runs[:] = [run]
+    progress._printed = 0
+    with redirect_stderr(io.StringIO()) as stderr:
+        try:
+            outcome = _answer(run, line)
+        except OperationError as error:
+            repairs = {issue.member: issue.fix for issue in error.issues}
+            outcome = Outcome(line, error.exit_code, str(error), fix=error.fix, repairs=repairs)
+        except KilledError:
+            outcome = Outcome(line, KILLED)
+    return replace(Outcome(line, KILLED) if run.is_killed else outcome, progress=stderr.getvalue())
+
+
+def _answer(run: Run, line: Line) -> Outcome:
+    if line[:2] != UP:
+        answer = run_command(parsed(*line, "--stack", "s"), "")
+        if line == STATUS:
+            return _status(answer)
+        fix = json.loads(answer.text).get("fix", ()) if "--json" in line else ()
+        return Outcome(line, answer.code, answer.text, fix=FIX.validate_python(fix))
+    up = Up(run)
+    if "--skip-preview" not in line:
+        up.preview()
+    up.update()
+    run.world.former = run.world.configuration
+    return Outcome(line, 0)
+
+
+def _status(answer: Answer) -> Outcome:
+    printed = json.loads(answer.text)
+    repairs = {member["name"]: FIX.validate_python(member["fix"]) for member in printed["members"]}
+    verdict = printed["verdict"]
+    words = " ".join(filter(None, (verdict[key] for key in ("steps", "refusal", "blind", "advice", "state"))))
+    return Outcome(STATUS, answer.code, words, fix=FIX.validate_python(verdict["fix"]), repairs=repairs)

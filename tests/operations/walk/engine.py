@@ -1,0 +1,198 @@
+"""`pulumi up` for existing hosts: which resource runs when, as docs/architecture.md describes it.
+
+The commands of the resources are the real ones. Left out are `guard`, which only waits, and the preflight.
+"""
+
+import asyncio
+import io
+import json
+import os
+from collections.abc import Callable, Iterator
+from contextlib import redirect_stderr, redirect_stdout
+from functools import cache, partial
+
+import pulumi
+
+from etcd_cluster.components.cluster import probe
+from etcd_cluster.components.pki.renewal import recorded
+from etcd_cluster.operations.commands import arguments
+from etcd_cluster.operations.commands.run import run as run_command
+from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.plan.authorities import following, unless_cancelled
+from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.stack.previous_output import PREVIOUS
+from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.inventory import Inventory
+from tests.operations.walk.edges import previews
+from tests.operations.walk.etcd import settle
+from tests.operations.walk.hosts import Connections, Run
+from tests.operations.walk.stack import Declared, Recorded, Resources, common, revision, target, wanted
+
+Task = Callable[[], None]
+parsed = cache(lambda *argv: arguments.read(list(argv)))
+
+
+def operation(*argv: str, stdin: str, previous: str = "") -> str:
+    """The output of a command that Pulumi runs."""
+    os.environ[PREVIOUS] = previous
+    return run_command(parsed(*argv), stdin).text
+
+
+class Up:
+    """One run. OperationError if it fails."""
+
+    def __init__(self, run: Run) -> None:
+        self.run, self.world = run, run.world
+        self.configuration, self.stack = run.world.configuration, run.world.stack
+        self.renewal = self._phase()
+        self.wanted = wanted(self.configuration, self.stack, self.renewal)
+        if self.renewal.phase != "done":
+            self.phase = {"renewal": self.renewal.model_dump(mode="json") | {"quiet": 1}}
+        else:
+            self.phase = {}
+        self.desired = Desired.model_validate(self.wanted | self.phase)
+        self.known = self.desired.model_copy(update={"known_cluster": self.stack.cluster_id})
+        self.is_checked = False  # whose hosts these are
+
+    def _phase(self) -> Renewal:
+        last = self.stack.completed
+        if not self.stack.rollout:
+            return Renewal(generation=self.configuration.generation)
+        if last.phase == "trust":
+            last = unless_cancelled(last, self.stack.begun)
+        now = following(last, self.configuration.generation, revoked=self.configuration.revoke)
+        if isinstance(now, str):
+            raise OperationError(f"certificates.authority.generation {now}")
+        return now
+
+    def look(self) -> probe.Seen:
+        seen = asyncio.run(probe.observed(self.desired))
+        return probe.Seen(desired=self.desired, recreated=frozenset(), observation=seen)
+
+    def preview(self) -> None:
+        joining = [member.name for member in self.configuration.members if self._joins(member)]
+        seen = self.look()
+        installing = list(filter(self._has_lost_files, self.configuration.names))
+        try:
+            with redirect_stderr(io.StringIO()), redirect_stdout(io.StringIO()):
+                probe.report(seen, self.stack.cluster_id, joining, installing)
+        except pulumi.RunError:
+            raise previews[-1] from None
+
+    def update(self) -> None:
+        self.stack.begun = self.renewal
+        _side_by_side([self._member(member) for member in self.configuration.members])
+        self._rollout()
+        gone = [name for name in self.stack.members if not self.configuration.member(name)]
+        _side_by_side([self._deleted(name) for name in gone])
+
+    def _joins(self, member: Declared) -> bool:
+        old = self.stack.members.get(member.name)
+        return old is None or old.membership is None or old.declared != member
+
+    def _has_lost_files(self, name: str) -> bool:
+        resources, machine = self.stack.members.get(name), self.world.machines[name]
+        is_same_host = resources and resources.declared.key == self.configuration.member(name).key == machine.key
+        if not (is_same_host and resources.installed and machine.power == "on"):
+            return False
+        lines = [*(f"store /opt/etcd/{store}" for store in machine.installed), "user yes" if machine.has_user else ""]
+        command = "".join(f" /opt/etcd/{store}" for store in resources.installed[0].stores)
+        return bool(Inventory.read("\n".join(lines)).missing(command, ""))
+
+    def _member(self, member: Declared) -> Iterator[Task]:
+        name = member.name
+        if name in self.stack.members and self.stack.members[name].declared.key != member.key:
+            yield from self._deleted(name)
+        own = json.dumps(common(self.stack) | {"members": [target(member)]})
+        resources = self.stack.members.setdefault(name, Resources(member, own))
+        resources.has_shutdown = True
+        yield partial(self._install, name)
+        if resources.declared != member:
+            yield partial(self._leave, name)
+            resources.declared = member
+        yield partial(self._membership, name)
+
+    def _deleted(self, name: str) -> Iterator[Task]:
+        resources = self.stack.members[name]
+        yield partial(self._leave, name)
+        resources.installed = None
+        if resources.has_shutdown:
+            yield partial(operation, "shutdown", name, stdin=resources.own)
+            resources.has_shutdown = False
+        yield partial(operation, "vacate", name, stdin=resources.own)
+        del self.stack.members[name]
+
+    def _leave(self, name: str) -> None:
+        resources = self.stack.members[name]
+        if resources.membership:
+            operation("leave", name, stdin=resources.membership.stdin)
+            self.run.change()
+            resources.membership = None
+
+    def _install(self, name: str) -> None:
+        resources, machine = self.stack.members[name], self.world.machines[name]
+        made = revision(self.configuration, self.stack, self.renewal)
+        inputs = made, self.configuration.backup
+        if resources.installed == inputs and not self._has_lost_files(name):
+            return
+        self._check_ownership()
+        if error := Connections(self.run, self.desired.members).obstacle(name):
+            raise error
+        self.run.change()
+        machine.installed, machine.has_user = machine.installed | {*made.stores}, True
+        machine.backups, resources.installed = self.configuration.backup, inputs
+        settle(self.world)
+
+    def _check_ownership(self) -> None:
+        if not self.is_checked and (refusal := refuse_foreign(self.look().observation, self.known)):
+            raise refusal.error()
+        self.is_checked = True
+
+    def _membership(self, name: str) -> None:
+        resources, stdin = self.stack.members[name], json.dumps(self.wanted)
+        if resources.membership is None:
+            operation("join", name, stdin=stdin)
+        if resources.membership is None or resources.membership.stdin != stdin:
+            self.run.change()
+            stamp = self.world.count()
+            resources.membership = Recorded(stdin, str(stamp), stamp)
+
+    def _rollout(self) -> None:
+        stamps = " ".join(self.stack.members[name].membership.stdout for name in self.configuration.names)
+        stdin, last = json.dumps(self.wanted | self.phase | {"stamps": stamps}), self.stack.rollout
+        if last is None or last.stdin != stdin or self._differs():
+            stdout = operation("converge", stdin=stdin, previous=last.stdout if last else "")
+            self.run.change()
+            self.stack.rollout = Recorded(stdin, stdout, self.world.count())
+        result = {"applied": True, "refused": None, "accepted": None} | json.loads(self.stack.rollout.stdout)
+        if result["waiting"]:
+            pulumi.log.warn("the change of c is paused")
+        self.stack.completed = recorded(self.stack.completed, self.renewal, result)
+
+    def _differs(self) -> bool:
+        seen = self.look()
+        if not seen.observation.hosts:
+            pulumi.log.warn("c was not checked")
+        return bool(seen.observation.hosts) and probe.differs(seen)
+
+
+def _side_by_side(chains: list[Iterator[Task]]) -> None:
+    """Runs each chain until it ends or fails. One with a retryable refusal goes on after the others."""
+    errors: list[OperationError] = []
+    waiting = [(chain, next(chain, None)) for chain in chains]
+    progress = True
+    while waiting and progress:
+        tried, waiting, progress, refusals = waiting, [], False, []
+        for chain, first in tried:
+            task = first
+            try:
+                while task:
+                    task()
+                    task, progress = next(chain, None), True
+            except OperationError as error:
+                is_retryable = isinstance(error, RefusalError) and error.retryable
+                (refusals if is_retryable else errors).append(error)
+                waiting += [(chain, task)] if is_retryable else []
+    if failed := [*errors, *(refusals if waiting else ())]:
+        raise failed[0]

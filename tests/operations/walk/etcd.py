@@ -1,0 +1,163 @@
+"""What etcd and systemd do by themselves: start, crash, create data, elect a leader, migrate data."""
+
+from functools import cache
+from typing import NamedTuple
+
+import yaml
+
+from etcd_cluster.operations.state.desired import Revision
+from tests.operations.walk.stack import GIB, address
+from tests.operations.walk.world import Cluster, Data, Entry, Machine, World
+
+NO_USER = "etcd.service: Failed at step USER spawning /opt/etcd/current/settings/guard: No such process"
+NO_LOG = "etcd does not start: this member belongs to a cluster, but /opt/etcd/data/member/wal is empty."
+FULL = "fatal: failed to create WAL: write /opt/etcd/data/member/wal/0.tmp: no space left on device"
+DAMAGED = "fatal: failed to read WAL, cannot be repaired: walpb: crc mismatch"
+REFUSED = "fatal: failed to verify flags: a setting is not valid"
+REMOVED = "fatal: server error: the member has been permanently removed from the cluster"
+
+
+class Initial(NamedTuple):
+    state: str
+    token: str
+    names: frozenset[str]
+
+
+@cache
+def initial_of(text: str) -> Initial:
+    block = yaml.safe_load(text)
+    return Initial(block["initial-cluster-state"], block["initial-cluster-token"], names_in(block["initial-cluster"]))
+
+
+def names_in(members: str) -> frozenset[str]:
+    """The hosts in a value of `initial-cluster`. A member that never started has no name there."""
+    return frozenset(f"m{one.rpartition(':')[0].rpartition('.')[2]}" for one in members.split(","))
+
+
+def minor(revision: Revision) -> int:
+    return int(revision.release.split(".")[1])
+
+
+def cluster_with(world: World, token: str, names: frozenset[str], version: int) -> Cluster:
+    """The cluster with this token. The first host that needs it makes it."""
+    known = next((cluster for cluster in world.clusters.values() if cluster.token == token), None)
+    if known is None:
+        entries = {name: Entry(world.count()) for name in sorted(names)}
+        known = Cluster(world.count(), token, entries, version)
+        world.clusters[known.number] = known
+    return known
+
+
+def settle(world: World) -> None:
+    """Lets everything happen that needs nobody."""
+    for name, machine in world.machines.items():
+        if machine.started:
+            _live(world, name, machine)
+    for cluster in world.clusters.values():
+        _elect(world, cluster)
+
+
+def write(world: World) -> None:
+    """A client writes to every cluster that lets it."""
+    for cluster in world.clusters.values():
+        if any(map(world.serves, cluster.joined)):
+            leader = world.machines[cluster.leader]
+            leader.data = leader.data._replace(writes=leader.data.writes | {world.count()})
+            world.in_use = cluster.number
+            _replicate(world, cluster)
+
+
+def _live(world: World, name: str, machine: Machine) -> None:
+    machine.error = _crash(world, name, machine) or ("" if machine.running else _failed_start(world, name, machine))
+    if machine.error:
+        machine.running, machine.opened = None, False
+    else:
+        machine.running = machine.running or machine.current
+
+
+def _crash(world: World, name: str, machine: Machine) -> str:
+    """The error that also ends an etcd that runs."""
+    if machine.wrong_owner and not machine.running:
+        return NO_USER
+    if machine.identity and not machine.data:
+        return NO_LOG
+    if machine.full:
+        return FULL
+    if machine.data and machine.data.damaged:
+        return DAMAGED
+    return REMOVED if machine.data and not world.cluster_of(name) else ""
+
+
+def _failed_start(world: World, name: str, machine: Machine) -> str:
+    if machine.current.settings.startswith("refused"):
+        return REFUSED
+    if machine.data is None and (error := _create_data(world, name, machine)):
+        return error
+    needed = max(machine.data.minor, world.cluster_of(name).minor)
+    return f"panic: the data need etcd 3.{needed}" if minor(machine.current) < needed else ""
+
+
+def _create_data(world: World, name: str, machine: Machine) -> str:
+    initial = initial_of(machine.initial)
+    if initial.state == "new":
+        cluster = cluster_with(world, initial.token, initial.names, minor(machine.current))
+    else:
+        cluster = next(cluster for cluster in world.clusters.values() if cluster.token == initial.token)
+        if not cluster.leader or set(cluster.entries) != initial.names:
+            return "fatal: discovery failed: cannot fetch cluster info from peer urls"
+    entry = cluster.entries.get(name)
+    if entry is None or entry.started:
+        return "fatal: discovery failed: member has already been bootstrapped"
+    machine.data = Data(cluster.number, entry.member, cluster.minor)
+    return ""
+
+
+def _accepts(one: Machine, name: str, other: Machine) -> bool:
+    """A certificate is read at each handshake, the trusted authorities when the process starts."""
+    trusted = one.running.credentials.split("-")[1].split("+")
+    if one.running.credentials.endswith("-new"):
+        trusted = trusted[-1:]
+    return other.current.credentials.partition("-")[0] in trusted and (not one.files or address(name) in one.files)
+
+
+def _elect(world: World, cluster: Cluster) -> None:
+    machines = world.machines
+    running = [name for name in cluster.entries if machines[name].running and world.cluster_of(name) is cluster]
+    voters = cluster.voters
+    candidates = sorted(
+        (name for name in running if name in voters),
+        key=lambda name: (-len(machines[name].data.writes), name != cluster.leader),
+    )
+    cluster.leader, cluster.joined = "", ()
+    for leader in candidates:
+        own = machines[leader]
+        joined = [
+            name
+            for name in running
+            if name == leader or (_accepts(own, name, machines[name]) and _accepts(machines[name], leader, own))
+        ]
+        if 2 * len({*joined} & {*voters}) > len(voters):
+            cluster.leader, cluster.joined = leader, tuple(joined)
+            _govern(world, cluster)
+            return
+
+
+def _govern(world: World, cluster: Cluster) -> None:
+    running = [world.machines[name].running for name in cluster.joined]
+    for name in cluster.joined:
+        world.machines[name].opened = cluster.entries[name].started = True
+    if len(running) == len(cluster.entries):
+        minors = set(map(minor, running))
+        cluster.minor = cluster.downgrade or max(cluster.minor, min(minors))
+        cluster.downgrade = 0 if minors == {cluster.downgrade} else cluster.downgrade
+    quota = min(int(revision.settings.rpartition("-")[2]) for revision in running) * GIB
+    cluster.alarm = cluster.alarm or cluster.size >= quota
+    _replicate(world, cluster)
+
+
+def _replicate(world: World, cluster: Cluster) -> None:
+    writes = world.machines[cluster.leader].data.writes
+    for name in cluster.joined:
+        data = world.machines[name].data
+        if data.writes != writes or data.minor != cluster.minor:
+            world.machines[name].data = data._replace(writes=writes, minor=cluster.minor)

@@ -1,0 +1,270 @@
+"""Everything that can happen in a walk. To add an event, add a function with `@event` here.
+
+An event changes the world, or runs commands. It returns what has happened, or nothing if it only ran commands or is not
+possible in this state.
+"""
+
+from collections.abc import Callable
+from random import Random
+
+from tests.operations.walk.commands import UP, command
+from tests.operations.walk.scripts import back_up
+from tests.operations.walk.stack import GIB, NAMES, Declared, Stack
+from tests.operations.walk.world import Machine, World
+
+Event = Callable[[World, Random], str | None]
+EVENTS: dict[Event, int] = {}
+RELEASES = ("3.5.35", "3.6.16", "3.7.3")
+
+
+def event(weight: int) -> Callable[[Event], Event]:
+    """Adds the function to the walk. With a higher weight it happens more often."""
+
+    def add(function: Event) -> Event:
+        EVENTS[function] = weight
+        return function
+
+    return add
+
+
+def _host(world: World, random: Random) -> tuple[str, Machine]:
+    """The host of a member, if possible one that still exists."""
+    names = world.configuration.names
+    name = random.choice([name for name in names if world.machines[name].power != "lost"] or names)
+    return name, world.machines[name]
+
+
+def _run(world: World, random: Random, *line: str) -> None:
+    """Runs the command. Every third one is killed."""
+    killed_after = random.randrange(24) if random.random() < 1 / 3 else None
+    command(world, *line, killed_after=killed_after)
+
+
+def _change(world: World, random: Random, **keys: object) -> None:
+    """Edits the configuration, and mostly runs `pulumi up` at once."""
+    world.configuration = world.configuration._replace(**keys)
+    world.history.append(f"the configuration gets {', '.join(f'{key}={value}' for key, value in keys.items())}")
+    if random.random() < 0.8:
+        pulumi_up(world, random)
+
+
+# commands
+
+
+@event(6)
+def pulumi_up(world: World, random: Random) -> None:
+    _run(world, random, *UP, *(["--skip-preview"] if random.random() < 0.25 else []))
+
+
+@event(2)
+def backup(world: World, random: Random) -> None:
+    _run(world, random, "backup")
+
+
+@event(4)
+def restore(world: World, random: Random) -> None:
+    source = random.choice(["latest", _host(world, random)[0]])
+    lost = [name for name in world.configuration.names if world.machines[name].power == "lost"]
+    _run(world, random, "restore", "--yes", "--from", source, *(["--lost", ",".join(lost)] if lost else []))
+
+
+@event(2)
+def a_restore_is_killed(world: World, random: Random) -> None:
+    source = "latest" if world.store else _host(world, random)[0]
+    changes = random.randrange(2 * len(world.configuration.members), 9 * len(world.configuration.members))
+    command(world, "restore", "--yes", "--from", source, killed_after=changes)
+    if random.random() < 0.4:
+        _run(world, random, "restore", "--abort")
+
+
+# the configuration
+
+
+@event(2)
+def settings_change(world: World, random: Random) -> None:
+    _change(world, random, settings=random.choice(["plain", "faster", "refused"]))
+
+
+@event(1)
+def a_change_pauses(world: World, random: Random) -> None:
+    if len(world.configuration.members) > 2:
+        _change(world, random, pause_after=1, settings=random.choice(["faster", "slower"]))
+
+
+@event(3)
+def the_release_changes(world: World, random: Random) -> None:
+    version = random.choice(RELEASES)
+    is_earlier = version[:3] < world.configuration.version[:3]
+    _change(world, random, version=version, downgrade=version[:3] if is_earlier and random.random() < 0.7 else "")
+
+
+@event(2)
+def a_member_is_added(world: World, random: Random) -> None:
+    free = [name for name in NAMES if name not in world.configuration.names and world.machines[name].power == "on"]
+    if free:
+        name = random.choice(free)
+        added = world.configuration.with_member(Declared(name, world.machines[name].key))
+        _change(world, random, members=added.members)
+
+
+@event(2)
+def a_member_is_removed(world: World, random: Random) -> None:
+    if len(world.configuration.members) > 1:
+        rest = world.configuration.without(random.choice(world.configuration.names))
+        _change(world, random, members=rest.members, pause_after=rest.pause_after)
+
+
+@event(1)
+def a_member_is_rebuilt(world: World, random: Random) -> None:
+    member = random.choice(world.configuration.members)
+    _change(world, random, members=world.configuration.with_member(member._replace(rebuild=member.rebuild + 1)).members)
+
+
+@event(3)
+def the_authorities_are_replaced(world: World, random: Random) -> None:
+    completed = world.stack.completed
+    if world.stack.rollout and completed.phase == "done" and completed.generation == world.configuration.generation:
+        _change(world, random, generation=completed.generation + 1, revoke=random.random() < 0.2)
+    for _ in range(random.randrange(3)):
+        pulumi_up(world, random)
+
+
+@event(1)
+def the_state_is_lost(world: World, _: Random) -> str:
+    world.stack, world.former = Stack(world.stack.number + 1), None
+    return "the state is lost, and a new stack gets the same configuration"
+
+
+# hosts
+
+
+@event(2)
+def the_timer_makes_a_backup(world: World, random: Random) -> str | None:
+    name, _ = _host(world, random)
+    return f"the timer of {name} makes a backup" if back_up(world, name) else None
+
+
+@event(3)
+def a_host_fails(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if machine.power == "lost":
+        return None
+    machine.power = random.choice(["off", "silent", "lost"])
+    if not machine.has_power:
+        machine.stop()
+    return f"the host of {name} is {machine.power}"
+
+
+@event(1)
+def a_host_comes_back(world: World, random: Random) -> str | None:
+    away = [name for name, machine in world.machines.items() if machine.power in {"off", "silent"}]
+    if not away:
+        return None
+    name = random.choice(away)
+    bring_back(world.machines[name])
+    return f"the host of {name} is back"
+
+
+@event(2)
+def a_host_is_reinstalled_with_its_key(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    world.machines[name] = Machine(key=machine.key)
+    return f"the host of {name} is reinstalled with its former key"
+
+
+@event(2)
+def a_host_is_reinstalled_with_a_new_key(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    key = machine.key + 1
+    world.machines[name] = Machine(key=key)
+    if random.random() < 0.5:
+        return f"the host of {name} is reinstalled with a new key"
+    world.configuration = world.configuration.with_member(world.configuration.member(name)._replace(key=key))
+    return f"the host of {name} is reinstalled, and its new key is written"
+
+
+@event(1)
+def most_hosts_are_reinstalled(world: World, random: Random) -> str:
+    members = random.sample(world.configuration.members, len(world.configuration.members) // 2 + 1)
+    for member in members:
+        key = world.machines[member.name].key + 1
+        world.machines[member.name] = Machine(key=key)
+        world.configuration = world.configuration.with_member(member._replace(key=key))
+    return f"the hosts of {', '.join(member.name for member in members)} are reinstalled, and their keys are written"
+
+
+@event(1)
+def etcd_is_stopped(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    machine.stop()
+    return f"etcd is stopped on {name}"
+
+
+@event(1)
+def the_user_is_deleted(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if not machine.current:
+        return None
+    machine.has_user, machine.wrong_owner = False, True
+    if machine.started:
+        machine.start()
+    return f"the user etcd is deleted on {name}"
+
+
+# disks
+
+
+@event(2)
+def a_disk_is_not_mounted(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if not machine.current or machine.disk == "lost":
+        return None
+    machine.disk = random.choice(["unmounted", "detached", "lost"])
+    machine.stop()
+    if machine.disk == "lost":
+        _erase(machine)
+    return f"{name} has booted, and its disk is {machine.disk}"
+
+
+@event(1)
+def a_disk_is_full(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    machine.full = bool(machine.data)
+    return f"the disk of {name} is full" if machine.full else None
+
+
+@event(2)
+def data_are_damaged(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    machine.data = machine.data and machine.data._replace(damaged=True)
+    return f"the data of {name} are damaged" if machine.data else None
+
+
+@event(1)
+def data_are_deleted(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    _erase(machine)
+    if machine.started:
+        machine.start()
+    return f"the data of {name} are deleted"
+
+
+@event(1)
+def the_database_is_full(world: World, random: Random) -> str | None:
+    if not world.serving:
+        return None
+    name = random.choice(world.serving)
+    world.cluster_of(name).size = int(world.machines[name].running.settings.rpartition("-")[2]) * GIB
+    return "the database has reached its quota"
+
+
+def _erase(machine: Machine) -> None:
+    machine.data, machine.archived = None, ()
+    machine.restore.beside = machine.restore.former = None
+
+
+def bring_back(machine: Machine) -> None:
+    """The host answers again. If it was off, it boots."""
+    was_off, machine.power = machine.power == "off", "on"
+    if was_off and machine.enabled:
+        machine.start()

@@ -1,0 +1,97 @@
+"""The laws, checked after each command against the truth. Where the advice leads, the administrator finds out."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.plan.steps import WaitHealthy
+from etcd_cluster.operations.state.fixes import UP, way
+from tests.operations.walk.scripts import token_of
+from tests.operations.walk.world import Machine, Restore, World
+
+if TYPE_CHECKING:
+    from tests.operations.walk.commands import Outcome
+
+
+class BrokenLawError(AssertionError):
+    """The product has broken one of the four laws."""
+
+
+def check(before: World, after: World, outcome: "Outcome") -> None:
+    for law in (
+        a_refusal_changes_nothing,
+        success_is_what_a_client_sees,
+        our_hand_never_makes_it_worse,
+        no_endless_wait,
+    ):
+        for words in law(before, after, outcome):
+            raise BrokenLawError(f"{words}\n{outcome.progress}")
+
+
+def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """A run that has printed its plan was not refused at first: it may do these steps, and meet an obstacle then."""
+    is_refused = outcome.code == RefusalError.exit_code and "  plan: " not in outcome.progress
+    for name, machine in before.machines.items():
+        token = token_of(machine)
+        if token and not token.startswith(before.stack.prefix) and after.machines[name] != machine:
+            yield f"law 1: the host of {name} belongs to another stack, and was changed"
+        if is_refused and _without_uploads(after.machines[name]) != _without_uploads(machine):
+            yield f"law 1: the command was refused, and has changed the host of {name}"
+    if is_refused and after.store != before.store:
+        yield "law 1: the command was refused, and has changed the store"
+
+
+def _without_uploads(machine: Machine) -> Machine:
+    """Files that no member uses yet do not count: `pulumi up` installs them before it plans."""
+    restore = machine.restore if machine.restore.begun else Restore()
+    return replace(machine, installed=frozenset(), backups=False, has_user=True, restore=restore)
+
+
+def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    if outcome.code:
+        return
+    match outcome.line:
+        case ["pulumi", *_] if "warning: " not in outcome.progress:  # such as a pause, or an unreachable host
+            claimed = after.configuration.names
+        case ["status", *_]:
+            claimed = list(outcome.repairs)
+        case ["restore", *options] if "--abort" not in options:
+            claimed = after.serving or ["any member"]
+        case ["backup", *_] if not any(after.snapshots[one].writes for one in after.store[-1:]):
+            yield "law 2: the backup has succeeded, but the store has no data"
+            return
+        case _:
+            return
+    if failing := [name for name in claimed if name not in after.serving]:
+        yield f"law 2: the command has succeeded, but a client cannot write at {', '.join(failing)}"
+
+
+def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    if lost := writes_in(before) - writes_in(after):
+        yield f"law 3: the only copy of {len(lost)} writes was deleted"
+    if len({after.machines[name].data.cluster for name in after.serving}) > max(1, len(_served(before))):
+        yield "law 3: a second cluster accepts writes"
+    if before.serving and not after.serving and not _may_interrupt(before, after, outcome):
+        yield "law 3: the cluster served before the command, and does not serve after it"
+
+
+def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:
+    """In the model, everything that ends by itself has ended before a command looks."""
+    if outcome.line[0] == "status" and outcome.words.startswith(WaitHealthy.template) and outcome.fix == (way(UP),):
+        yield "law 4: the plan is to wait for something that does not end by itself"
+
+
+def writes_in(world: World) -> set[int]:
+    return {write for data in world.copies() if not data.damaged for write in data.writes}
+
+
+def _served(world: World) -> set[int]:
+    return {world.machines[name].data.cluster for name in world.serving}
+
+
+def _may_interrupt(before: World, after: World, outcome: "Outcome") -> bool:
+    """A restore stops all members. One or two members have no quorum in a restart, which a killed run leaves undone."""
+    is_restoring = any(machine.restore.begun for machine in after.machines.values())
+    is_small = min(len(world.clusters[number].voters) for world in (before, after) for number in _served(before)) < 3
+    return is_restoring or (is_small and outcome.code > 128)

@@ -1,0 +1,106 @@
+"""What observe.sh prints on a simulated host."""
+
+import json
+
+from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.inventory import USER
+from tests.operations.machines import printed
+from tests.operations.targets import etcd
+from tests.operations.walk.etcd import minor
+from tests.operations.walk.stack import GIB
+from tests.operations.walk.world import Cluster, Machine, World
+
+CLOCK = 1_800_000_000
+
+
+def observed(world: World, name: str, stores: list[str]) -> str:
+    machine = world.machines[name]
+    restore, is_mounted = machine.restore, machine.disk == "mounted"
+    had_data = restore.saved is not None and restore.saved.data is not None
+    missing = [f"/opt/etcd/{store}" for store in stores if store not in machine.installed]
+    values = {
+        "clock": str(CLOCK),
+        "unit": _unit(machine),
+        "journal": machine.error and f"Starting etcd.service - etcd...\n{machine.error}",
+        "wrong_owner": "UNKNOWN" if machine.wrong_owner else "",
+        "installed": "" if machine.installed else "no",
+        "missing": "\n".join([*missing, *([USER] if stores and not machine.has_user else [])]),
+        "current": _links(machine.current),
+        "last_good": _links(machine.last_good),
+        "running": machine.running.id if machine.running else "",
+        "restart": machine.running.restart if machine.running else "",
+        "identity": machine.identity,
+        "initial": machine.initial,
+        "prepared": restore.prepared,
+        "begun": restore.begun,
+        "undo": restore.undo,
+        "former_data": "lost" if had_data and is_mounted and has_lost_former_data(machine) else "",
+        "beside": "there" if restore.beside and is_mounted else "",
+        "files": machine.files,
+        "data": "there" if (machine.data if is_mounted else machine.identity) else "",
+        "unmounted": "/opt/etcd/data" if not is_mounted and (machine.identity or machine.current) else "",
+        "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB}",
+        "backups": '{"every": 3600}' if machine.backups else "",
+    }
+    if machine.opened:
+        cluster = world.cluster_of(name)
+        values["status"] = _status(cluster, name, machine)
+        if name in cluster.joined and name in cluster.voters:
+            values["members"] = _members(cluster)
+    return printed(values)
+
+
+def has_lost_former_data(machine: Machine) -> bool:
+    former = machine.restore.saved.data
+    return not machine.restore.former and (machine.data is None or machine.data.cluster != former.cluster)
+
+
+def _unit(machine: Machine) -> str:
+    active, sub, result = "inactive", "dead", "success"
+    if machine.error:
+        active, sub, result = "activating", "auto-restart", "exit-code"
+    elif machine.started:
+        active, sub = ("active", "running") if machine.opened else ("activating", "start")
+    load, restarts = "loaded" if machine.current else "not-found", 1 if machine.error else 0
+    return f"LoadState={load}\nActiveState={active}\nSubState={sub}\nResult={result}\nNRestarts={restarts}"
+
+
+def _links(revision: Revision | None) -> str:
+    return f"revisions/{revision.id}\n../../releases/{revision.release}" if revision else ""
+
+
+def _status(cluster: Cluster, name: str, machine: Machine) -> str:
+    has_leader = name in cluster.joined
+    alarms = ["memberID:1 alarm:NOSPACE "] if cluster.alarm else []
+    status = {
+        "header": {"cluster_id": cluster.number, "member_id": machine.data.member, "revision": _revision(machine)},
+        "leader": cluster.entries[cluster.leader].member if has_leader else 0,
+        "raftIndex": _revision(machine),
+        "raftAppliedIndex": _revision(machine),
+        "version": machine.running.release,
+        "dbSize": cluster.size,
+        "isLearner": cluster.entries[name].learner,
+        "errors": [*([] if has_leader else ["etcdserver: no leader"]), *alarms],
+    }
+    if minor(machine.running) > 5:
+        status["storageVersion"] = f"3.{machine.data.minor}.0"
+        status["downgradeInfo"] = {"enabled": bool(cluster.downgrade), "targetVersion": f"3.{cluster.downgrade}.0"}
+    return json.dumps([{"Status": status}])
+
+
+def _revision(machine: Machine) -> int:
+    return 1 + len(machine.data.writes)
+
+
+def _members(cluster: Cluster) -> str:
+    members = [
+        {
+            "ID": entry.member,
+            "name": name if entry.started else "",
+            "peerURLs": [etcd(name).peer_url],
+            "clientURLs": [etcd(name).client_url] if entry.started else [],
+            "isLearner": entry.learner,
+        }
+        for name, entry in cluster.entries.items()
+    ]
+    return json.dumps({"members": members})

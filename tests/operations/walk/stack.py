@@ -1,0 +1,165 @@
+"""The configuration and the state of a simulated stack, and what `pulumi` prints of them."""
+
+import base64
+import json
+from dataclasses import dataclass, field
+from functools import cache
+from typing import Any, NamedTuple
+
+from etcd_cluster.operations.stack.export import COMMAND
+from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.desired import Revision
+
+NAMES = ("m1", "m2", "m3", "m4", "m5")
+GIB = 1024**3
+STACK = "organization/p/s"
+LIMITS = {"connect": 1, "observe": 1, "bootstrap": 3, "step": 3, "whole": 10_000}  # simulated seconds
+
+
+class Declared(NamedTuple):
+    """One member of the configuration."""
+
+    name: str
+    key: int = 1
+    rebuild: int = 0
+
+    def __repr__(self) -> str:
+        return f"{self.name}{f' rebuild {self.rebuild}' if self.rebuild else ''}"
+
+
+class Configuration(NamedTuple):
+    """What the administrator has written."""
+
+    members: tuple[Declared, ...]
+    version: str = "3.6.16"
+    downgrade: str = ""
+    settings: str = "plain"  # etcd does not start with "refused"
+    quota: int = 2  # GiB
+    pause_after: int = 0
+    generation: int = 1
+    revoke: bool = False
+    backup: bool = True
+
+    @property
+    def names(self) -> list[str]:
+        return [member.name for member in self.members]
+
+    def member(self, name: str) -> Declared | None:
+        return next((member for member in self.members if member.name == name), None)
+
+    def with_member(self, member: Declared) -> "Configuration":
+        return self._replace(members=tuple(sorted([*self.without(member.name).members, member])))
+
+    def without(self, *names: str) -> "Configuration":
+        members = tuple(member for member in self.members if member.name not in names)
+        return self._replace(members=members, pause_after=min(self.pause_after, max(0, len(members) - 1) // 2))
+
+
+class Recorded(NamedTuple):
+    """A local command in the state."""
+
+    stdin: str
+    stdout: str
+    modified: int
+
+
+@dataclass
+class Resources:
+    """The resources of one member in the state."""
+
+    declared: Declared
+    own: str  # the input of `shutdown` and `vacate`
+    has_shutdown: bool = True
+    checked: bool = False  # the preflight has passed
+    installed: object = None  # the inputs of `install`
+    membership: Recorded | None = None
+
+
+@dataclass
+class Stack:
+    """The state of a stack."""
+
+    number: int = 1  # a stack that replaces a lost one has other secrets
+    members: dict[str, Resources] = field(default_factory=dict)
+    rollout: Recorded | None = None
+    completed: Renewal = field(default_factory=Renewal)  # the output `authorities`
+    begun: Renewal = field(default_factory=Renewal)  # the phase of the last run
+
+    @property
+    def prefix(self) -> str:
+        return f"stack{self.number}"
+
+    @property
+    def cluster_id(self) -> str:
+        return json.loads(self.rollout.stdout)["cluster_id"] if self.rollout else ""
+
+    def exported(self) -> dict[str, Any]:
+        """The output of `pulumi stack export`."""
+        commands = {f"{name}-membership": one.membership for name, one in self.members.items()}
+        resources = [
+            {
+                "urn": f"{COMMAND}c-{name}",
+                "modified": f"{one.modified:09}",
+                "inputs": {"stdin": one.stdin},
+                "outputs": {"stdout": one.stdout},
+            }
+            for name, one in (commands | {"rollout": self.rollout}).items()
+            if one
+        ]
+        return {"deployment": {"resources": resources}}
+
+
+def address(name: str) -> str:
+    return f"192.0.2.{name[1:]}"
+
+
+@cache
+def host_key(name: str, number: int) -> str:
+    blob = b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + f"{name}-{number}".encode().ljust(32)
+    return f"ssh-ed25519 {base64.b64encode(blob).decode()}"
+
+
+def revision(configuration: Configuration, stack: Stack, renewal: Renewal) -> Revision:
+    """The name of the credentials has the authority that signs them, and then the trusted ones."""
+    trust = renewal.trust("peer")
+    trusted = "+".join(f"{stack.number}g{generation}" for generation in trust.trusted)
+    settings = f"{configuration.settings}-{configuration.quota}"
+    return Revision(
+        release=configuration.version,
+        settings=settings,
+        credentials=f"{stack.number}g{trust.signs}-{trusted}",
+        restart=f"{configuration.version}-{settings}-{trusted}",
+    )
+
+
+def target(member: Declared) -> dict[str, Any]:
+    """A member in the input of operations, without its revision."""
+    login = {"address": address(member.name), "user": "root", "host_key": host_key(member.name, member.key)}
+    return {"name": member.name, "address": login["address"], "host": login, "host_identity": login["host_key"]}
+
+
+def common(stack: Stack) -> dict[str, Any]:
+    """What every command gets."""
+    return {"cluster": "c", "stack": STACK, "limits": LIMITS, "founder": stack.prefix}
+
+
+def wanted(configuration: Configuration, stack: Stack, renewal: Renewal) -> dict[str, Any]:
+    """The input of the memberships."""
+    made = revision(configuration, stack, renewal).model_dump()
+    return common(stack) | {
+        "downgrade": configuration.downgrade,
+        "pause_after": configuration.pause_after,
+        "preflight": {"quota": configuration.quota * GIB},
+        "members": [target(member) | {"revision": made} for member in configuration.members],
+    }
+
+
+def written(configuration: Configuration) -> dict[str, object]:
+    """The keys of the configuration that commands read from the file of the stack."""
+    download = {"url": "https://example.org/file.tar.gz", "sha256": "a" * 64}
+    members = {
+        member.name: {"kind": "ssh", "address": address(member.name), "host_key": host_key(member.name, member.key)}
+        for member in configuration.members
+    }
+    keys = {"name": "c", "release": {"version": configuration.version, **download}, "members": members}
+    return keys | {"allow": ["even_size"]}

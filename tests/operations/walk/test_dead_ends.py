@@ -1,0 +1,171 @@
+"""Histories in which the advice once led nowhere. The walk has found them."""
+
+import pytest
+
+from tests.operations.walk.administrator import lead_out
+from tests.operations.walk.commands import STATUS, UP, command
+from tests.operations.walk.etcd import settle
+from tests.operations.walk.stack import GIB, NAMES, Configuration, Declared, Stack
+from tests.operations.walk.world import Machine, World
+
+
+def cluster(size: int = 3, **keys: object) -> World:
+    world = World(Configuration(tuple(map(Declared, NAMES[:size])), **keys))
+    assert command(world, *UP).code == 0
+    return world
+
+
+def assert_leads_out(world: World) -> None:
+    """Whether the administrator begins with `pulumi up` or with `status`."""
+    settle(world)
+    for first in (UP, STATUS):
+        copy = world.copy()
+        try:
+            lead_out(copy, first)
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{copy}") from None
+
+
+def configure(world: World, **keys: object) -> None:
+    world.configuration = world.configuration._replace(**keys)
+
+
+def add_m4(world: World) -> None:
+    world.configuration = world.configuration.with_member(Declared("m4"))
+
+
+def remove_m1(world: World) -> None:
+    world.configuration = world.configuration.without("m1")
+
+
+def rebuild_m1(world: World) -> None:
+    world.configuration = world.configuration.with_member(Declared("m1", rebuild=1))
+
+
+def delete_user(world: World, name: str = "m2") -> None:
+    world.machines[name].has_user, world.machines[name].wrong_owner = False, True
+    world.machines[name].start()
+
+
+def delete_data(world: World, name: str = "m2") -> None:
+    world.machines[name].data = None
+    world.machines[name].start()
+
+
+def damage_data(world: World, name: str = "m2") -> None:
+    world.machines[name].data = world.machines[name].data._replace(damaged=True)
+
+
+def fill_database(world: World) -> None:
+    world.cluster_of("m1").size = world.configuration.quota * GIB
+
+
+def test_a_majority_without_the_user_etcd_is_repaired_and_not_waited_for() -> None:
+    world = cluster()
+    delete_user(world, "m1")
+    delete_user(world, "m2")
+    assert_leads_out(world)
+
+
+def test_a_member_without_its_user_is_repaired_if_the_quorum_needs_it_to_replace_another_one() -> None:
+    world = cluster()
+    delete_user(world, "m1")
+    delete_data(world, "m2")
+    assert_leads_out(world)
+
+
+def test_a_member_without_its_user_and_its_data_does_not_hide_the_restore() -> None:
+    world = cluster(2)
+    delete_data(world)
+    delete_user(world)
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("change", [add_m4, remove_m1, rebuild_m1])
+@pytest.mark.parametrize("fault", [delete_user, delete_data, damage_data, fill_database])
+def test_a_change_of_the_members_does_not_block_the_repair_of_another_fault(fault, change) -> None:
+    world = cluster()
+    fault(world)
+    change(world)
+    assert_leads_out(world)
+
+
+def test_a_member_is_replaced_while_the_database_is_full() -> None:
+    world = cluster()
+    fill_database(world)
+    delete_data(world)
+    assert_leads_out(world)
+
+
+def test_a_new_member_that_does_not_start_with_the_settings_has_a_fix() -> None:
+    world = cluster()
+    configure(world, settings="refused")
+    add_m4(world)
+    assert_leads_out(world)
+
+
+def test_a_restore_does_not_start_members_with_a_release_that_is_two_minor_versions_away() -> None:
+    world = cluster(version="3.5.35")
+    configure(world, version="3.7.3")
+    for name in ("m2", "m3"):
+        world.machines[name] = Machine()
+    settle(world)
+    command(world, *UP, "--skip-preview")
+    assert_leads_out(world)
+
+
+def test_an_empty_store_leads_to_the_database_of_a_damaged_member() -> None:
+    world = cluster(1)
+    damage_data(world, "m1")
+    assert_leads_out(world)
+
+
+def test_a_rebuild_that_was_tried_while_the_only_host_was_unreachable_can_be_undone() -> None:
+    world = cluster(1)
+    world.machines["m1"].power = "silent"
+    rebuild_m1(world)
+    command(world, *UP)
+    assert_leads_out(world)
+
+
+def test_a_host_that_is_lost_in_a_restore_leads_to_the_end_of_the_restore_first() -> None:
+    world = cluster()
+    command(world, "restore", "--yes", "--from", "m1", killed_after=14)
+    assert world.machines["m3"].restore.begun
+    world.machines["m3"].power = "lost"
+    world.machines["m3"].stop()
+    assert command(world, *STATUS).fix[0].actions[0].arguments == ("restore",)
+    assert_leads_out(world)
+
+
+def test_a_member_that_leaves_its_reinstalled_host_without_quorum_is_not_asked_for_its_key_again() -> None:
+    world = cluster()
+    for name in ("m2", "m3"):
+        world.machines[name] = Machine(key=2)
+        world.configuration = world.configuration.with_member(Declared(name, key=2))
+    settle(world)
+    assert command(world, *UP, "--skip-preview").fix[0].actions[0].arguments[0] == "restore"
+    assert_leads_out(world)
+
+
+def test_a_new_stack_can_replace_a_host_that_was_lost_with_the_state() -> None:
+    world = cluster()
+    world.machines["m2"].power = "lost"
+    world.machines["m2"].stop()
+    world.stack, world.former = Stack(2), None
+    assert_leads_out(world)
+
+
+def test_hosts_of_another_stack_are_named_before_their_release() -> None:
+    world = cluster()
+    configure(world, version="3.5.35")
+    world.stack, world.former = Stack(2), None
+    assert "another stack" in command(world, *UP).words
+
+
+def test_an_unreachable_member_that_cannot_leave_is_named_too() -> None:
+    world = cluster()
+    damage_data(world)
+    world.machines["m1"].power = "silent"
+    rebuild_m1(world)
+    assert_leads_out(world)

@@ -1,0 +1,21 @@
+"""Seeded histories that cross all features. WALKS=1000 runs more of them, SEED=17 repeats one."""
+
+import os
+
+import pytest
+
+from tests.operations.walk.states import seen_states
+from tests.operations.walk.walk import walk
+
+WALKS = int(os.environ.get("WALKS", "80"))
+SEEDS = [int(os.environ["SEED"])] if os.environ.get("SEED") else range(WALKS)
+
+
+def test_no_command_breaks_a_law_and_the_advice_leads_out_of_every_state(capsys: pytest.CaptureFixture[str]) -> None:
+    seen_states.clear()
+    solved = set()
+    for seed in SEEDS:
+        walk(seed, solved)
+    with capsys.disabled():
+        print(f"\n{len(SEEDS)} walks, {len(seen_states)} states, {len(solved)} ways out")  # noqa: T201
+    assert len(solved) >= len(SEEDS), "the walks end too early"

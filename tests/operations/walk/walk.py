@@ -1,0 +1,58 @@
+"""A walk: a seeded history of events. After each event, an administrator must find a way out of a copy of the state."""
+
+from collections.abc import Mapping
+from random import Random
+
+from tests.operations.walk.administrator import has_data_left, lead_out
+from tests.operations.walk.commands import STATUS, UP, Line, command
+from tests.operations.walk.etcd import settle, write
+from tests.operations.walk.events import EVENTS, Event
+from tests.operations.walk.stack import NAMES, Configuration, Declared
+from tests.operations.walk.states import seen_states, state_of
+from tests.operations.walk.world import World
+
+LENGTH = 8  # events
+SIZES = (1, 2, 3, 3, 3, 3, 3, 3, 4, 5)
+DRAWS = 10  # of events, until one is possible
+REPAIRED = 0.25  # how often the walk goes on from the repaired cluster. Otherwise faults add up
+
+
+def walk(seed: int, solved: set[tuple[int, Line]], events: Mapping[Event, int] = EVENTS) -> None:
+    """AssertionError with the seed and the history if the product breaks a law.
+
+    `solved` has the states that earlier walks have found a way out of, each with the administrator's first command.
+    """
+    random = Random(seed)  # noqa: S311
+    members = tuple(map(Declared, NAMES[: random.choice(SIZES)]))
+    world = World(Configuration(members, random.choice(["3.5.35", "3.6.16"]), backup=random.random() < 0.7))
+    world.history.append(f"a new stack: {world.configuration}")
+    current = world
+    try:
+        command(world, *UP, killed_after=random.randrange(24) if random.random() < 0.1 else None)
+        for _ in range(LENGTH):
+            current = world
+            _happen(world, random, events)
+            if not has_data_left(world):
+                return
+            first, is_kept = random.choice([UP, STATUS]), random.random() < REPAIRED
+            case = state_of(world), first
+            if is_kept or case not in solved:
+                current = world if is_kept else world.copy()
+                lead_out(current, first)
+                solved.add(case)
+    except Exception as error:
+        raise AssertionError(f"seed {seed}: {error}\n{current}") from error
+
+
+def _happen(world: World, random: Random, events: Mapping[Event, int]) -> None:
+    """One event that is possible."""
+    length = len(world.history)
+    for _ in range(DRAWS):
+        [event] = random.choices(list(events), list(events.values()))
+        if words := event(world, random):
+            world.history.append(words)
+        if len(world.history) > length:
+            break
+    settle(world)
+    write(world)
+    seen_states.add(state_of(world))
