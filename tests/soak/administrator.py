@@ -5,7 +5,7 @@ import re
 import shlex
 import time
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
@@ -45,6 +45,7 @@ class Administrator:
     def __init__(self, site: Site) -> None:
         self.site, self.hosts = site, site.hosts
         self._followed: Counter[tuple[str, Way]] = Counter()
+        self._left: Sequence[Action] = ()  # the rest of the first way that a failed command has interrupted
         self._copies: dict[str, str] = {}  # where a file is that an advice wants in the project
         self._status: Outcome | None = None  # until the next action
 
@@ -53,14 +54,21 @@ class Administrator:
         site = self.site
         if site.last and site.last.code:
             self._follow(site.last)
+        self._follow_status()
+        if site.is_moving and self._left:  # he has not forgotten the end of the way to a new stack
+            self._do_all(self._left, UP)
+            self._follow_status()
+        if site.is_moving:
+            raise FindingError("law 4: the new cluster is healthy, but no advice has restored the data")
+
+    def _follow_status(self) -> None:
+        site = self.site
         while (status := self._look()).code or not site.is_applied:
             if status.code == 0:  # he still wants the change that he has begun
                 self._count("the configuration is not applied", fixes.way(fixes.UP))
                 self._command(UP)
             elif self._follow(status) is None:
                 raise FindingError(f"law 4: a dead end. No way of this advice is possible:\n{_advice(status)}")
-        if site.is_moving:
-            raise FindingError("law 4: the new cluster is healthy, but no advice has restored the data")
 
     def _look(self) -> Outcome:
         self._status = self._status or self.site.run("status")
@@ -75,8 +83,12 @@ class Administrator:
         self.site.say(f"  advice: {' '.join(str(way).split())}", "")
         return self._do_all(way.actions, done.command)
 
-    def _do_all(self, actions: Iterable[Action], command: tuple[str, ...]) -> bool:
-        return all(self._do(action, command) for action in actions)
+    def _do_all(self, actions: Sequence[Action], command: tuple[str, ...]) -> bool:
+        for place, action in enumerate(actions):
+            if not self._do(action, command):
+                self._left = self._left or actions[place + 1 :]
+                return False
+        return True
 
     def _count(self, problem: str, way: Way) -> None:
         self._followed[problem, way] += 1
