@@ -2,11 +2,13 @@
 
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.steps import Bootstrap, Plan, RecordMembers, Refusal, Start, SwitchRevision
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import bring_back
+from etcd_cluster.operations.state.unreachable import before_new_cluster, bring_back
 
 
 def bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
@@ -58,8 +60,16 @@ def _broken_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
     [first, *_] = [initial for initial in holders.values() if initial]
     others = [host.name for host in seen.hosts if host.initial is None or host.initial.token != first.token]
     if others:
-        return refusals.bootstrap_interrupted(holders, others)
+        return refusals.bootstrap_interrupted(holders, others, _keep_data(seen, desired))
     members = initial_cluster(desired.voters)
     if first.cluster != members:
         return refusals.members_changed_during_bootstrap(holders, first.cluster, members)
     return None
+
+
+def _keep_data(seen: Observation, desired: Desired) -> Fix:
+    """A cluster accepts writes before its members are recorded."""
+    source = seen.reached.get(newest_member(seen))
+    holders = [host.name for host in seen.hosts if host.data]
+    move = (refusals.into_new_bootstrap(holders, source, desired.stack),) if source else ()
+    return before_new_cluster(seen, desired) or move

@@ -8,6 +8,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import issue_of
 from etcd_cluster.operations.state.member_list import not_restored
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import before_new_cluster
 
 
 def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
@@ -22,7 +23,16 @@ def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
         return None
     theirs = Observation(hosts=tuple(seen[name] for name in foreign))
     source = theirs.reached.get(newest_member(theirs))
-    return refusals.foreign_cluster(foreign, source, desired.stack, has_backups=theirs.backups is not None)
+    move = refusals.into_new_stack(foreign, source, desired.stack, has_backups=theirs.backups is not None)
+    return refusals.foreign_cluster(foreign, before_new_cluster(seen, desired) or (move,), _left_out(theirs, desired))
+
+
+def _left_out(theirs: Observation, desired: Desired) -> tuple[str, ...]:
+    """The members of the other cluster that are not configured. If all its hosts were found, only names differ."""
+    members = {name for host in theirs.hosts for name in host.peers}
+    if len(members) <= len(theirs.hosts):
+        return ()
+    return tuple(sorted(members - {target.name for target in desired.members}))
 
 
 def refuse_former(seen: Observation) -> Refusal | None:

@@ -18,6 +18,7 @@ from etcd_cluster.operations.state.fixes import (
     RemoveMembers,
     RevertKeys,
     SetKey,
+    SwitchOff,
     Way,
     way,
 )
@@ -34,7 +35,9 @@ RECOVERY = "docs/recovery.md"
 FOREIGN = "belongs to a cluster that another stack bootstrapped, so this host is not changed"
 FORMER_MEMBERS = RevertKeys(keys=("members",))
 # It comes before the cluster stops: with another password, the next run cannot use the store, and starts no member.
-KEEP_PASSWORD = ByHand(task="set_backup_password", words="set backup.password to the password on their recovery page")
+KEEP_PASSWORD = ByHand(
+    task="set_backup_password", words="set backup.password to the password on the recovery page of that stack"
+)
 JOINS_EMPTY = "The member joins without data."
 
 
@@ -110,28 +113,51 @@ def foreign_etcd(names: Iterable[str]) -> Refusal:
     )
 
 
-def foreign_cluster(names: Iterable[str], source: Host | None, stack: str, *, has_backups: bool) -> Refusal:
-    """Another stack bootstrapped a cluster on these hosts. `source` has its newest data."""
-    members = tuple(sorted(names))
+def foreign_cluster(names: Iterable[str], take_over: Fix, left_out: tuple[str, ...]) -> Refusal:
+    """Another stack bootstrapped a cluster on these hosts. Its members `left_out` are not in the configuration."""
     import_copy = ByHand(task="import_state", words="import the copy with 'pulumi stack import'")
     destroy = ByHand(task="destroy_other_stack", words="destroy its stack")
-    save, restore = _moved_data(source, stack) if source else ((), ())
     return refusal(
-        f"these hosts belong to a cluster that another stack bootstrapped: {listed(members)}. They are not changed.",
+        f"these hosts belong to a cluster that another stack bootstrapped: {listed(names)}. They are not changed.",
         _correct_addresses("these are the wrong hosts"),
         way(destroy, AGAIN, when="the other cluster is not needed any more", loses_data=True),
         way(import_copy, UP, when="the state of that stack is lost and you have a copy"),
-        way(
-            *([KEEP_PASSWORD] if has_backups else []),
-            *save,
-            *_set_aside(members, IDENTITY, INITIAL, DATA),
-            UP,
-            *restore,
-            when="you have no copy",
-            note="The new cluster has other certificates: give every client its new files from .clients/.",
-            loses_data=True,
-        ),
+        *(_with_all_members(left_out, take_over) if left_out else _if("you have no copy", take_over)),
     )
+
+
+def _with_all_members(left_out: tuple[str, ...], take_over: Fix) -> Fix:
+    names = listed(left_out)
+    add = ByHand(task="add_former_members", words=f"add {names} to the configuration", members=left_out)
+    note = "A member of that cluster that is left out can have newer data, and can go on as a second cluster."
+    without = tuple(
+        one.model_copy(update={"actions": (SwitchOff(members=left_out), *one.actions)}) for one in take_over
+    )
+    return way(add, UP, when="you have no copy", note=note), *_if(f"you have no copy and cannot add {names}", without)
+
+
+def _if(condition: str, fix: Fix) -> Fix:
+    return tuple(one.model_copy(update={"when": " and ".join(filter(None, (condition, one.when)))}) for one in fix)
+
+
+def into_new_stack(names: Iterable[str], source: Host | None, stack: str, *, has_backups: bool) -> Way:
+    """The way that replaces the cluster of another stack on these hosts. `source` has its newest data."""
+    save, restore = _moved_data(source, stack) if source else ((), ())
+    return way(
+        *([KEEP_PASSWORD] if has_backups else []),
+        *save,
+        *_set_aside(names, IDENTITY, INITIAL, DATA),
+        UP,
+        *restore,
+        note="The new cluster has other certificates: give every client its new files from .clients/.",
+        loses_data=True,
+    )
+
+
+def into_new_bootstrap(holders: Iterable[str], source: Host, stack: str) -> Way:
+    """The way that begins a new bootstrap, and keeps the data of `source`."""
+    save, restore = _moved_data(source, stack)
+    return way(*save, *_set_aside(holders, DATA), UP, *restore, loses_data=True)
 
 
 def _moved_data(source: Host, stack: str) -> tuple[tuple[Action, ...], tuple[Action, ...]]:
@@ -162,12 +188,13 @@ def foreign_data(names: Iterable[str]) -> Refusal:
     )
 
 
-def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str]) -> Refusal:
+def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str], keep_data: Fix) -> Refusal:
     """The hosts have settings from different bootstraps, and no member was ever recorded as healthy."""
     return refusal(
         f"the bootstrap of this cluster was interrupted: there are data from it on {listed(holders)}, but no settings "
         f"from the same bootstrap on {listed(others)} (was a host rebuilt in between?). "
         "No member was recorded as healthy yet.",
+        *_if("clients have written to this cluster", keep_data),
         _start_over(holders),
     )
 

@@ -51,6 +51,18 @@ def replace_lost(desired: Desired, away: Collection[str]) -> Fix:
     return (way(*actions, UP, when=f"{'the host is' if len(away) == 1 else 'the hosts are'} lost for good"),)
 
 
+def before_new_cluster(seen: Observation, desired: Desired) -> Fix:
+    """The fix that comes before a cluster is stopped for a new one; none if all existing hosts answer.
+
+    No cluster is bootstrapped while a host is unreachable, and this host can have the newest data.
+    """
+    away = _existing(desired, seen.why_unreachable)
+    if not away:
+        return ()
+    note = "When every host answers, the refusal has the steps that keep the data. Do not stop etcd before that."
+    return bring_back(seen, desired, away).model_copy(update={"note": note}), *replace_lost(desired, away)
+
+
 def _existing(desired: Desired, names: Collection[str]) -> tuple[str, ...]:
     """Those of the members that are on existing hosts, not on VMs of this stack."""
     return tuple(sorted(one.name for one in desired.members if one.name in names and not one.data_volume))

@@ -15,7 +15,7 @@ MEMBERS = rf"(?P<members>{NAMES})"
 PATH = r"/[\w./-]*\w"
 TASKS = {  # those that the administrator of a walk can do
     "stop the API servers": "stop_clients",
-    "set backup.password to the password on their recovery page": "set_backup_password",
+    "set backup.password to the password on the recovery page of that stack": "set_backup_password",
 }
 TEXTS = {
     "again": r"run the command again",

@@ -12,7 +12,7 @@ from etcd_cluster.operations.state import fixes
 from tests.operations.walk.commands import UP, Line
 from tests.operations.walk.events import RELEASES, bring_back
 from tests.operations.walk.scripts import save_snapshot
-from tests.operations.walk.stack import Configuration, Stack
+from tests.operations.walk.stack import Configuration, Declared, Stack
 from tests.operations.walk.world import Machine, World
 
 Work = Callable[[], object] | Line  # by hand, or a command
@@ -104,10 +104,12 @@ def _shell(world: World, name: str, command: str) -> Work | None:
             raise NotImplementedError(f"tests/operations/walk/actions.py cannot run '{command}'")
 
 
-def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
+def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:  # noqa: PLR0911
     match action.task:
         case "stop_clients" | "set_backup_password":  # the model has no passwords
             return []
+        case "add_former_members":
+            return [partial(_add_member, world, name) for name in action.members]
         case "choose_source":
             is_new = "--from" in line and "latest" not in line and any(one.backups for one in world.machines.values())
             return [_again(line, fixes.Again(add=("--from", "latest")))] if world.store and is_new else None
@@ -182,6 +184,10 @@ def _apply(world: World, before: Configuration, edited: Configuration) -> None:
 
 def _set(world: World, **keys: object) -> None:
     world.configuration = world.configuration._replace(**keys)
+
+
+def _add_member(world: World, name: str) -> None:
+    world.configuration = world.configuration.with_member(Declared(name, world.machines[name].key))
 
 
 def _write_key(world: World, name: str) -> None:
