@@ -66,7 +66,7 @@ async def wait_until(
     began, passed = hosts.clock(), None
     known: set[str] = set()
     before: dict[str, int] = {}
-    progress = _Progress(began)
+    progress = _Progress(began, numbers_count=limit_per_issue)
     while True:
         looked = hosts.clock()
         issues = await look()
@@ -90,19 +90,23 @@ async def wait_until(
 
 
 class _Progress:
-    """Prints each reason of a wait once."""
+    """Prints each reason of a wait once. With `numbers_count`, another number is progress, and so another reason."""
 
-    def __init__(self, began: float) -> None:
+    def __init__(self, began: float, *, numbers_count: bool) -> None:
+        self._numbers_count = numbers_count
         self._reported = began + QUIET - EVERY
         self._said: set[tuple[str, str]] = set()
 
     def report(self, issues: tuple[HealthIssue, ...], now: float, limit: LimitName, *, left: float) -> None:
-        reasons = {(issue.member, CHANGING.sub("", issue.words)): issue for issue in issues}
+        reasons = {(issue.member, self._reason(issue.words)): issue for issue in issues}
         new = once((issue.member, issue.words) for reason, issue in reasons.items() if reason not in self._said)
         if now - self._reported > (EVERY if new else SAME):
             say(f"waiting: {'; '.join(new)}" if new else f"still waiting, {left:.0f} s of limits.{limit} are left")
             self._reported = now
             self._said |= reasons.keys()
+
+    def _reason(self, words: str) -> str:
+        return words if self._numbers_count else CHANGING.sub("", words)
 
 
 def _hopeless(issues: tuple[HealthIssue, ...], before: dict[str, int]) -> str:

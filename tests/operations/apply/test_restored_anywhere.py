@@ -89,7 +89,7 @@ def test_a_restore_that_has_begun_stops_every_other_change_and_names_the_command
             converged(place)
             continue
         changes = place.changes
-        with pytest.raises(RefusalError, match=r"finish it, run:\n.* restore --stack s"):
+        with pytest.raises(RefusalError, match=r"not finished (?s:.*)[Rr]un:\n.* restore --stack s"):
             converged(place)
         assert place.changes == changes
 
