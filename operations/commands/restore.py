@@ -47,6 +47,7 @@ from etcd_cluster.operations.plan.restore import (
     reinstalled,
     restoring,
     skipped_revisions,
+    still_restoring,
     ways_out,
 )
 from etcd_cluster.operations.plan.restore_revisions import not_as_configured, with_healthy_revisions
@@ -65,7 +66,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.lock import signature
 from etcd_cluster.operations.state.accounts import describe_limits
 from etcd_cluster.operations.state.backups import Backup
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 from etcd_cluster.operations.state.inventory import USER
 from etcd_cluster.operations.state.names import spelled
@@ -85,10 +86,10 @@ class Prepared:
     proposal: Proposal
 
 
-def answer(asked: Arguments, desired: Desired) -> Answer:
-    """The result; OperationError if nothing was restored."""
+def answer(asked: Arguments, desired: Desired, former: tuple[DesiredMember, ...] = ()) -> Answer:
+    """The result; OperationError if nothing was restored. The `former` members have left the configuration."""
     say(f"checking the hosts of {desired.cluster}")
-    desired, prepared = _connected(desired, lambda hosts: _look(asked, desired, hosts))
+    desired, prepared = _connected(desired.with_members(former), lambda hosts: _look(asked, desired, former, hosts))
     if isinstance(prepared, Answer):
         return prepared
     try:
@@ -108,8 +109,12 @@ def _connected(desired: Desired, work: Callable[[Hosts], Coroutine[Any, Any, Res
     return asyncio.run(run())
 
 
-async def _look(asked: Arguments, desired: Desired, hosts: Hosts) -> tuple[Desired, Prepared | Answer]:
+async def _look(
+    asked: Arguments, desired: Desired, former: tuple[DesiredMember, ...], hosts: Hosts
+) -> tuple[Desired, Prepared | Answer]:
     """The desired state with the members that get the snapshot, and what needs an agreement, or else the result."""
+    if former:
+        desired = desired.with_members(still_restoring(await observe(desired.with_members(former), hosts), former))
     seen = await observe(desired, hosts)
     names = {*(target.name for target in desired.members), *(name for host in seen.hosts for name in host.peers)}
     asked = replace(asked, lost=tuple(spelled(name, names) for name in asked.lost))

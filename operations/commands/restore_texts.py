@@ -170,6 +170,7 @@ class Restored:
     lost: tuple[str, ...]
     reinstalled: tuple[str, ...] = ()
     kept: tuple[str, ...] = ()  # members with their last good revision, which is not the configured one
+    unconfigured: tuple[str, ...] = ()  # members that have left the configuration
 
     def __str__(self) -> str:
         """The text for the user."""
@@ -190,12 +191,15 @@ class Restored:
     @property
     def fix(self) -> Fix:
         """How the cluster gets the members back that were left out."""
-        if not self.lost:
-            return (way(UP, note="It installs etcd on their hosts, and they join."),) if self.reinstalled else ()
+        lost = tuple(name for name in self.lost if name not in self.unconfigured)
+        if not lost and self.reinstalled:
+            return (way(UP, note="It installs etcd on their hosts, and they join."),)
+        if not lost:
+            return (way(UP, note="It removes them from the stack."),) if self.lost else ()
         put_back = "When they have joined, put their addresses into --etcd-servers of every API server again."
         return (
-            way(ReplaceHosts(members=self.lost), UP, note=put_back),
-            way(RemoveMembers(members=self.lost), UP, when="the cluster can stay smaller"),
+            way(ReplaceHosts(members=lost), UP, note=put_back),
+            way(RemoveMembers(members=lost), UP, when="the cluster can stay smaller"),
         )
 
     @property
@@ -226,6 +230,7 @@ def finished(
         lost=tuple(sorted(lost - set(seen.reached) - set(reinstalled))),
         reinstalled=reinstalled,
         kept=kept,
+        unconfigured=desired.unconfigured,
     )
 
 

@@ -26,7 +26,7 @@ from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.former import former_members
 from etcd_cluster.operations.stack.lock import alone, signature
 from etcd_cluster.operations.stack.no_cluster import forget
-from etcd_cluster.operations.stack.refreshed import refreshed
+from etcd_cluster.operations.stack.refreshed import for_restore, refreshed
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Command, way
 
@@ -114,8 +114,8 @@ def run(asked: Arguments, wanted: str) -> Answer:
     if asked.command == RESTORE:
         from etcd_cluster.operations.commands import restore  # noqa: PLC0415  slow to import
 
-        known = refreshed(asked.command, desired, "")
-        return alone(desired.stack, asked.command, 0, lambda: restore.answer(asked, known))
+        known, former = for_restore(desired)
+        return alone(desired.stack, asked.command, 0, lambda: restore.answer(asked, known, former))
     if asked.command in CHANGES and not asked.dry_run:
         return alone(desired.stack, asked.command, _turn(asked, desired), lambda: asyncio.run(_run(asked, desired)))
     return asyncio.run(_run(asked, desired))

@@ -24,13 +24,13 @@ from etcd_cluster.operations.plan.restore_steps import (
 )
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.alarms import raised
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import AGAIN, Again, BringBack, ByHand, Command, Fix, SwitchOff, way
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import without
 from etcd_cluster.operations.state.observed import Host, Observation
 from etcd_cluster.operations.state.restores import Restore, Undo
-from etcd_cluster.operations.state.unreachable import bring_back
+from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY, bring_back
 
 BY_HAND = "docs/recovery-by-hand.md"
 LEAST_BUMP = 10**9  # revisions that etcd skips: more than a cluster writes in a week
@@ -82,6 +82,12 @@ def reinstalled(seen: Observation) -> tuple[str, ...]:
 def begun_restore(seen: Observation) -> Restore | None:
     """The record of a restore that has begun, and is neither finished nor given up."""
     return next((host.restore for host in _begun_hosts(seen)), None)
+
+
+def still_restoring(seen: Observation, former: Iterable[DesiredMember]) -> tuple[DesiredMember, ...]:
+    """Those of the former members with which an unfinished restore has begun. They cannot leave before its end."""
+    begun = begun_restore(seen)
+    return tuple(target for target in former if begun and target.name in _first_members(begun))
 
 
 def restoring(seen: Observation, desired: Desired, snapshot: Snapshot | None = None) -> Plan | Refusal:
@@ -303,6 +309,10 @@ def _no_host(seen: Observation, desired: Desired, lost: Collection[str]) -> Refu
 
 def _unreachable(seen: Observation, desired: Desired, lost: Collection[str] = ()) -> Refusal:
     """Two of three hosts with the old data are a quorum of the old cluster when they return."""
+    if keyless := [
+        name for name in desired.unconfigured if seen.why_unreachable.get(name, "").startswith(OTHER_HOST_KEY)
+    ]:
+        return _former_members(keyless, lost)  # the configuration has no place for their new keys
     named = Again(remove=("--lost",) if lost else (), add=("--lost", ",".join(sorted({*lost, *seen.why_unreachable}))))
     return refusal(
         f"a restore needs the hosts of all members, and these are unreachable: {seen.unreachable_text}. "

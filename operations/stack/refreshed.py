@@ -9,14 +9,14 @@ from pydantic import SecretStr
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.former import recorded_besides
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 if TYPE_CHECKING:
     from etcd_cluster.config.spec import ClusterSpec
 
-LOGINS = {"vacate", "last-backup", "restore"}  # commands that need only the current logins
+LOGINS = {"vacate", "last-backup"}  # commands that need only the current logins
 WHOLE = {"guard", "shutdown"}  # commands that get only their own member, but may need the others too
-WRITTEN_KEYS = {"leave", "restore"}  # commands that have to tell a reinstalled host from an unreachable one
 
 
 def refreshed(command: str, desired: Desired, name: str) -> Desired:
@@ -33,9 +33,33 @@ def refreshed(command: str, desired: Desired, name: str) -> Desired:
             desired = desired.model_copy(update={"export_error": str(error)})
         else:
             desired = caught_up(desired, name, exported, whole=command in WHOLE, current=command == "guard")
-    if spec and command in WRITTEN_KEYS:
+    if spec and command == "leave":  # it has to tell a reinstalled host from an unreachable one
         desired = _with_written_keys(desired, name, spec)
     return as_configured(desired, name, spec) if spec else desired
+
+
+def for_restore(desired: Desired) -> tuple[Desired, tuple[DesiredMember, ...]]:
+    """The updated desired state of a restore, and the members that have left the configuration, but not the stack.
+
+    A run that was refused may have recorded fewer members. Those that are in the configuration again are members.
+    """
+    from etcd_cluster.operations.stack.configured import configured  # noqa: PLC0415
+
+    names, addresses = {one.name for one in desired.members}, {one.address for one in desired.members}
+    try:
+        besides = recorded_besides(names, export.exported(desired.stack))
+    except OperationError:
+        besides = ()
+    whole = desired.with_members(one for one in besides if one.address not in addresses)  # not under a former name
+    spec = configured(desired.stack, desired.cluster)
+    unconfigured: tuple[str, ...] = ()
+    if spec:
+        whole = as_configured(_with_written_keys(whole, "", spec), "", spec)
+        unconfigured = tuple(one.name for one in whole.members if one.name not in spec.members)
+        names |= set(spec.members)
+    members = tuple(one for one in whole.members if one.name in names)
+    former = tuple(one for one in whole.members if one.name not in names)
+    return whole.model_copy(update={"members": members, "unconfigured": unconfigured}), former
 
 
 def _with_written_keys(desired: Desired, name: str, spec: "ClusterSpec") -> Desired:

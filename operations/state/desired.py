@@ -2,7 +2,7 @@
 
 import hashlib
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Literal, Self
@@ -146,6 +146,7 @@ class Desired(Strict):
     last_machine: str = ""  # the identity of the machine for which this member's `guard` was created, or last waited
     vm_deleted: bool = False  # the stack has no VM for the member of this command any more
     export_error: str = ""  # why the other members could not be read from the stack
+    unconfigured: tuple[str, ...] = ()  # members that the stack has recorded, and the configuration does not have
     returning: str = ""  # the release with which a leaving member joins again; empty: it does not join again
     clients: Mapping[str, datetime] = Field(default={})  # when the certificate of each client expires
     client_copies: Mapping[str, datetime] = Field(default={})  # the same for the first one that may be in use
@@ -168,6 +169,10 @@ class Desired(Strict):
     def target(self, name: str) -> DesiredMember:
         """The desired state of that member; KeyError if it is not in the configuration."""
         return self._targets[name]
+
+    def with_members(self, more: Iterable[DesiredMember]) -> Self:
+        """The same with these members too."""
+        return self.model_copy(update={"members": (*self.members, *more)})
 
     @cached_property
     def voters(self) -> tuple[Member, ...]:

@@ -11,7 +11,7 @@ from etcd_cluster.operations.commands.membership import leave
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.stack import configured, export
 from etcd_cluster.operations.stack.configured import login, understood
-from etcd_cluster.operations.stack.refreshed import as_configured, refreshed
+from etcd_cluster.operations.stack.refreshed import as_configured, for_restore, refreshed
 from etcd_cluster.operations.state.desired import Access, Desired, DesiredMember
 from tests.components.stacks import RELEASE, existing, host_key
 from tests.operations.apply.test_killed_anywhere import run
@@ -119,4 +119,5 @@ def test_the_written_key_of_a_reinstalled_host_is_used_before_a_run_has_recorded
     monkeypatch.setattr(configured, "configured", lambda *_: understood(printed(members=members), "c"))
     monkeypatch.setattr(export, "exported", lambda _: {})
     desired = Desired(cluster="c", stack="s", members=tuple(recorded(f"m{place}", place) for place in (1, 2, 3)))
-    assert [one.host.host_key for one in refreshed(command, desired, name).members] == [*map(host_key, keys)]
+    now = for_restore(desired)[0] if command == "restore" else refreshed(command, desired, name)
+    assert [one.host.host_key for one in now.members] == [*map(host_key, keys)]

@@ -85,10 +85,18 @@ def _advised(world: World, outcome: Outcome) -> list[Work]:
 
 def _first_possible(world: World, outcome: Outcome, fix: Fix) -> list[Work] | None:
     for way in fix:
-        if (works := _works(world, outcome, way)) is not None:
+        if _applies(world, way) and (works := _works(world, outcome, way)) is not None:
             world.history.append(f"> {way.model_copy(update={'when': '', 'note': ''})}".strip())
             return works
     return None
+
+
+def _applies(world: World, way: Way) -> bool:
+    """Whether the condition of the way is true, where its actions are possible without it."""
+    if way.when == "a former member still has its data":
+        former = world.former.names if world.former else ()
+        return any(world.machines[name].data for name in former if name not in world.configuration.names)
+    return True
 
 
 def _works(world: World, outcome: Outcome, way: Way) -> list[Work] | None:

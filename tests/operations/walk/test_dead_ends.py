@@ -169,3 +169,41 @@ def test_an_unreachable_member_that_cannot_leave_is_named_too() -> None:
     world.machines["m1"].power = "silent"
     rebuild_m1(world)
     assert_leads_out(world)
+
+
+def test_the_only_host_is_reinstalled_with_a_new_key_and_gets_the_backup() -> None:
+    world = cluster(1)
+    assert command(world, "backup").code == 0
+    world.machines["m1"] = Machine(key=2)
+    world.configuration = world.configuration.with_member(Declared("m1", key=2))
+    assert_leads_out(world)
+
+
+def test_a_restore_does_not_ask_for_the_key_of_a_member_that_has_left_the_configuration() -> None:
+    world = cluster()
+    world.machines["m2"], world.machines["m3"] = Machine(), Machine(key=2)
+    world.configuration = world.configuration.without("m3")
+    settle(world)
+    assert "host_key" not in command(world, "restore", "--yes", "--from", "m1").words
+    assert_leads_out(world)
+
+
+def test_a_restore_knows_a_member_that_is_in_the_configuration_again_after_a_refused_run() -> None:
+    world = cluster(2)
+    world.machines["m2"] = Machine()
+    remove_m1(world)
+    settle(world)
+    command(world, *UP, "--skip-preview")
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("options", [(), ("--abort",)])
+def test_a_restore_ends_also_on_a_member_that_has_left_the_configuration_since_it_began(options) -> None:
+    world = cluster()
+    command(world, "restore", "--yes", "--from", "m3", killed_after=13)
+    world.configuration = world.configuration.without("m3")
+    command(world, *UP, "--skip-preview")
+    assert world.machines["m3"].restore.begun
+    assert command(world, "restore", "--yes", *options).code == 0
+    assert not world.machines["m3"].restore.begun
+    assert_leads_out(world)
