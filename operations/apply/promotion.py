@@ -6,8 +6,8 @@ from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Repair, way
-from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
+from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down, repair
 from etcd_cluster.operations.state.member_list import narrowed
 from etcd_cluster.operations.state.observed import Entry, Host
 
@@ -54,8 +54,9 @@ async def _explained(name: str, reason: str, desired: Desired, hosts: Hosts) -> 
     """etcd reports only that the learner is not in sync. The reason is on the learner's host."""
     now = await observe(desired, hosts)
     why = [issue for issue in health_issues(now, narrowed(now, desired, name)) if issue.member == name]
+    why = [issue.model_copy(update={"fix": issue.fix or (way(repair([issue])),)}) for issue in why]
     crashes = name in now.reached and is_down(now[name])
     since = "etcd does not run" if crashes else f"This did not change within {desired.limits.described('step')}"
     heading = f"{name} cannot be promoted to a voter: {reason}. {since}"
     problem = "".join(f"{line}\n" for line in (f"{heading}.", *why))
-    return NotHealthyError(problem, way(Repair(members=(name,)), AGAIN), issues=why)
+    return NotHealthyError(problem, way(repair(why), AGAIN) if why else way(AGAIN), issues=why)

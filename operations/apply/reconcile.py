@@ -36,7 +36,10 @@ Planner = Callable[[Observation, Desired], Plan | Refusal]
 async def converge(desired: Desired, hosts: Hosts, warn: Callable[[str], None] = say) -> str:
     """The IDs of the changed cluster as JSON; an OperationError has the reason if the cluster cannot be changed."""
     done: list[Step] = []
-    seen = await follow(plan, desired, hosts, done)
+    try:
+        seen = await follow(plan, desired, hosts, done)
+    except NotHealthyError as error:
+        raise await _with_way_out(error, desired, hosts) from None
     for warning in (*warnings(seen, desired), *reminders(done, seen, desired)):
         warn(warning)
     paused = tuple(name for step in plan(seen, desired) if isinstance(step, Pause) for name in step.members)
@@ -45,6 +48,17 @@ async def converge(desired: Desired, hosts: Hosts, warn: Callable[[str], None] =
     healthy = f"{desired.cluster}: {members} the configuration"
     say(waiting(desired, paused) if paused else healthy)
     return outcome(seen, desired, paused)
+
+
+async def _with_way_out(error: NotHealthyError, desired: Desired, hosts: Hosts) -> NotHealthyError:
+    """If no member has a fix, the cause may be in the whole cluster. Then the next run is refused, and has the fix."""
+    if not error.issues or any(issue.fix for issue in error.issues):
+        return error
+    refusal = plan(await observe(desired, hosts), desired)
+    if not isinstance(refusal, Refusal):
+        return error
+    now = refusal.error()
+    return NotHealthyError(f"{error.problem.rstrip()}\n{now.problem}", *now.fix, issues=now.issues)
 
 
 async def follow(planner: Planner, desired: Desired, hosts: Hosts, done: list[Step] | None = None) -> Observation:

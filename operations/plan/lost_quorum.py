@@ -3,12 +3,24 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.refusals import RECOVERY, listed
+from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS, RECOVERY, listed
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import damage
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Command, Fix, Mount, Pulumi, ReplaceHosts, Way, way
-from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    BringBack,
+    ByHand,
+    Command,
+    Fix,
+    Mount,
+    Pulumi,
+    ReplaceHosts,
+    Way,
+    way,
+)
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down, repair
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import reach
 
@@ -23,7 +35,10 @@ def advice(seen: Observation, desired: Desired) -> Fix:
         return ()
     if not seen.hosts:
         create = ByHand(task="create_from_backup", words=f"create the cluster again from a backup ({RECOVERY})")
-        return (way(create, when="all hosts are lost for good", loses_data=True),)
+        return (
+            way(FORMER_MEMBERS, UP, when="you have just removed members that still have their data"),
+            way(create, when="all hosts are lost for good", loses_data=True),
+        )
     if all(host.is_bare for host in seen.hosts):
         return (install(seen, when="all data of the members are lost for good"),)
     newest = newest_member(seen)
@@ -91,6 +106,25 @@ def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
     fix = despite_unreachable(seen, desired, seen.why_unreachable)
     issues = repairable_majority(seen, desired)
     return refusals.unreachable_host(seen.unreachable_text, fix, issues, quorum=seen.entries is not None)
+
+
+def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the cluster has no quorum, and cannot get it without members that are not configured any more.
+
+    Without quorum, only the firewalls tell who the members are. They can be outdated, so other causes come first.
+    """
+    if seen.entries is not None or any(map(is_down, seen.hosts)):
+        return None
+    members = {name for host in seen.hosts if host.identity for name in host.peers}
+    removed = members - {target.name for target in desired.members}
+    if not removed or 2 * len(removed) < len(members):
+        return None
+    return refusals.refusal(
+        f"the cluster has no quorum without {listed(removed)}, which the configuration does not have any more. "
+        "Without quorum it cannot remove a member.",
+        way(BringBack(members=tuple(sorted(removed))), FORMER_MEMBERS, UP),
+        *advice(seen, desired),
+    )
 
 
 def despite_unreachable(seen: Observation, desired: Desired, names: Collection[str]) -> Fix:

@@ -4,7 +4,7 @@ from statistics import mode
 
 from etcd_cluster.operations.plan import downgrade, refusals
 from etcd_cluster.operations.plan.join import moved, renamed
-from etcd_cluster.operations.plan.lost_quorum import advice, refuse_unreachable
+from etcd_cluster.operations.plan.lost_quorum import advice, refuse_minority, refuse_unreachable
 from etcd_cluster.operations.plan.membership import membership
 from etcd_cluster.operations.plan.pausing import split_restarts
 from etcd_cluster.operations.plan.recovery import (
@@ -99,7 +99,7 @@ def _restored(seen: Observation, desired: Desired) -> Plan:
 
 def _unfit(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if no step can repair the cluster, after all members that can start were started."""
-    if refusal := refuse_unreachable(seen, desired) or refuse_alarms(seen, desired):
+    if refusal := refuse_unreachable(seen, desired) or refuse_minority(seen, desired) or refuse_alarms(seen, desired):
         return refusal
     changed = [target.name for target in desired.members if is_outdated(seen[target.name], target)]
     size = len(desired.members)

@@ -6,7 +6,7 @@ from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.alarms import complaints
 from etcd_cluster.operations.state.causes import Cause, cause, damage, silence
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Strict
-from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE, Fix, Repair
+from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE, ByHand, Fix, Repair
 from etcd_cluster.operations.state.member_list import former_clusters, listed, lost, not_restored
 from etcd_cluster.operations.state.observed import Host, Observation, Status
 from etcd_cluster.operations.state.unreachable import reach
@@ -34,11 +34,14 @@ class HealthIssue(Strict):
         return "\n".join([*heading, *(["  the last lines of its journal:", *lines] if lines else [])])
 
 
-def repair(issues: Iterable[HealthIssue]) -> Repair:
-    """Names the members that have a fix. If none has one, all of them: then only their journals can help."""
+def repair(issues: Iterable[HealthIssue]) -> Repair | ByHand:
+    """Names the members that have a fix. If none has one, only their journals can help."""
     issues = tuple(issues)
-    members = {issue.member for issue in issues if issue.fix} or {issue.member for issue in issues}
-    return Repair(members=tuple(sorted(members)))
+    if repairable := {issue.member for issue in issues if issue.fix}:
+        return Repair(members=tuple(sorted(repairable)))
+    members = tuple(sorted({issue.member for issue in issues}))
+    words = f"remove the cause that 'journalctl -u etcd' shows on {', '.join(members)}"
+    return ByHand(task="read_journal", words=words, members=members)
 
 
 def restarted(host: Host, target: DesiredMember) -> bool:

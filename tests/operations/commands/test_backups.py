@@ -198,7 +198,7 @@ def test_without_backups_the_key_of_the_configuration_is_named(monkeypatch: pyte
 def test_without_quorum_no_member_makes_a_backup_and_the_fix_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     lonely = [one.model_copy(update={"entries": None, "backups": HostBackups(every=1)}) for one in confirmed()[0].hosts]
     observed(monkeypatch, Observation(hosts=tuple(lonely)))
-    with pytest.raises(RefusalError, match=r"(?s)no member has quorum.*Repair .* restore --from m1"):
+    with pytest.raises(RefusalError, match=r"(?s)no member has quorum.*journalctl -u etcd.* restore --from m1"):
         answered("backup")
 
 

@@ -103,7 +103,8 @@ def _create_data(world: World, name: str, machine: Machine) -> str:
         cluster = cluster_with(world, initial.token, initial.names, minor(machine.current))
     else:
         cluster = next(cluster for cluster in world.clusters.values() if cluster.token == initial.token)
-        if not cluster.leader or set(cluster.entries) != initial.names:
+        answers = any(_admits(world.machines[other], name) for other in cluster.joined)
+        if not answers or set(cluster.entries) != initial.names:
             return "fatal: discovery failed: cannot fetch cluster info from peer urls"
     entry = cluster.entries.get(name)
     if entry is None or entry.started:
@@ -112,12 +113,22 @@ def _create_data(world: World, name: str, machine: Machine) -> str:
     return ""
 
 
-def _accepts(one: Machine, name: str, other: Machine) -> bool:
+def _admits(one: Machine, name: str) -> bool:
+    return not one.files or address(name) in one.files
+
+
+def _connected(world: World, first: str, second: str) -> bool:
+    """One open firewall is enough: without a stream, etcd posts its messages (`pick` in rafthttp/peer.go)."""
+    one, other = world.machines[first], world.machines[second]
+    return _trusts(one, other) and _trusts(other, one) and (_admits(one, second) or _admits(other, first))
+
+
+def _trusts(one: Machine, other: Machine) -> bool:
     """A certificate is read at each handshake, the trusted authorities when the process starts."""
     trusted = one.running.credentials.split("-")[1].split("+")
     if one.running.credentials.endswith("-new"):
         trusted = trusted[-1:]
-    return other.current.credentials.partition("-")[0] in trusted and (not one.files or address(name) in one.files)
+    return other.current.credentials.partition("-")[0] in trusted
 
 
 def _elect(world: World, cluster: Cluster) -> None:
@@ -130,12 +141,7 @@ def _elect(world: World, cluster: Cluster) -> None:
     )
     cluster.leader, cluster.joined = "", ()
     for leader in candidates:
-        own = machines[leader]
-        joined = [
-            name
-            for name in running
-            if name == leader or (_accepts(own, name, machines[name]) and _accepts(machines[name], leader, own))
-        ]
+        joined = [name for name in running if name == leader or _connected(world, leader, name)]
         if 2 * len({*joined} & {*voters}) > len(voters):
             cluster.leader, cluster.joined = leader, tuple(joined)
             _govern(world, cluster)
