@@ -4,7 +4,7 @@ import pytest
 
 from tests.operations.walk.administrator import lead_out
 from tests.operations.walk.commands import STATUS, UP, command
-from tests.operations.walk.etcd import settle
+from tests.operations.walk.etcd import settle, write
 from tests.operations.walk.stack import GIB, NAMES, Configuration, Declared, Stack
 from tests.operations.walk.world import Machine, World
 
@@ -206,4 +206,35 @@ def test_a_restore_ends_also_on_a_member_that_has_left_the_configuration_since_i
     assert world.machines["m3"].restore.begun
     assert command(world, "restore", "--yes", *options).code == 0
     assert not world.machines["m3"].restore.begun
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("power", ["off", "silent", "lost"])
+def test_the_cluster_of_a_lost_stack_is_not_stopped_while_a_host_is_unreachable(power: str) -> None:
+    world = cluster()
+    world.machines["m3"].power = power
+    if power != "silent":
+        world.machines["m3"].stop()
+    settle(world)
+    write(world)
+    world.stack, world.former = Stack(2), None
+    assert "systemctl" not in command(world, *UP, "--skip-preview").words
+    assert_leads_out(world)
+
+
+def test_members_of_a_lost_stack_that_are_not_configured_do_not_go_on_as_a_second_cluster() -> None:
+    world = cluster()
+    damage_data(world)
+    world.stack, world.former = Stack(2), None
+    configure(world, members=(Declared("m2"),))
+    assert_leads_out(world)
+
+
+def test_writes_to_a_cluster_whose_bootstrap_was_interrupted_are_kept() -> None:
+    world = World(Configuration(tuple(map(Declared, NAMES[:2])), backup=False))
+    command(world, *UP, killed_after=9)
+    assert world.in_use
+    world.machines["m1"] = Machine()
+    settle(world)
+    assert "the bootstrap of this cluster was interrupted" in command(world, *UP).words
     assert_leads_out(world)
