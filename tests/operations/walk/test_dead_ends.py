@@ -238,3 +238,51 @@ def test_writes_to_a_cluster_whose_bootstrap_was_interrupted_are_kept() -> None:
     settle(world)
     assert "the bootstrap of this cluster was interrupted" in command(world, *UP).words
     assert_leads_out(world)
+
+
+def test_a_leader_is_replaced_although_its_firewall_does_not_know_the_new_member() -> None:
+    world = cluster()
+    remove_m1(world)
+    add_m4(world)
+    assert world.cluster_of("m1").leader == "m1"
+    assert command(world, *UP).code == 0
+
+
+@pytest.mark.parametrize("power", ["off", "lost"])
+def test_a_quorum_that_needs_a_removed_member_is_not_waited_for(power: str) -> None:
+    world = cluster(2)
+    world.machines["m1"].power = power
+    world.machines["m1"].stop()
+    remove_m1(world)
+    settle(world)
+    assert "no quorum without m1" in command(world, *UP, "--skip-preview").words
+    assert_leads_out(world)
+
+
+def test_removed_members_are_not_forgotten_if_all_configured_hosts_are_lost() -> None:
+    world = cluster(backup=False)
+    world.machines["m1"].power = "lost"
+    world.machines["m1"].stop()
+    world.configuration = world.configuration.without("m2", "m3")
+    assert_leads_out(world)
+
+
+def test_a_rollback_that_fails_because_of_an_alarm_has_the_fix_of_the_alarm() -> None:
+    world = cluster(1)
+    fill_database(world)
+    settle(world)
+    world.machines["m1"].stop()
+    configure(world, generation=2)
+    failed = command(world.copy(), *UP)
+    assert "rolled back" in failed.words
+    assert str(failed.fix[0]) == "Raise `settings.quota`, then run 'pulumi up'."
+    assert_leads_out(world)
+
+
+def test_a_rotation_that_waits_in_vain_for_a_lost_quorum_leads_to_the_restore() -> None:
+    world = cluster(4)
+    configure(world, generation=2)
+    command(world, *UP)
+    delete_data(world, "m4")
+    damage_data(world)
+    assert_leads_out(world)
