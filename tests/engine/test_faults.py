@@ -52,7 +52,7 @@ def expect_rollback(cluster: Breakable, bad: DesiredState, *, restarted: bool = 
     former = revisions[name].removeprefix("revisions/")
     assert f"{name} was not healthy with its new revision:\n" in output, output
     assert f"{name} was rolled back to revision {former} and is healthy again." in output, output
-    assert output.strip().endswith("The remaining members were not changed."), output
+    assert "The remaining members were not changed.\nRemove the cause in the configuration" in output, output
     assert "Traceback" not in output
     assert cluster.current() == revisions
     restarted_members = {one for one, start in cluster.starts().items() if start != before[one]}

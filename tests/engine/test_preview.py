@@ -58,7 +58,7 @@ def test_a_larger_quota_repairs_a_full_database(cluster: Stack, machines: Machin
     set_heartbeat(cluster, "180ms")
     failed = cluster.run("preview")
     assert failed.code != 0
-    assert "Raise settings.quota" in failed.text
+    assert "Raise `settings.quota`" in failed.text
     cluster.pulumi("config", "set", "--path", "etcd-cluster:settings.quota", "200MiB")
     planned = plan(cluster.pulumi("preview"))
     assert planned.count("restart m") == 3
