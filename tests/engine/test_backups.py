@@ -192,7 +192,8 @@ def test_a_required_last_backup_stops_the_end_of_the_cluster(stack: Stack, machi
     for member in MEMBERS:
         machines.run(member, "systemctl start --no-block etcd")
     assert refused.code != 0
-    assert "test has no last backup: no member answers. Repair this" in refused.text
+    assert "test has no last backup: no member answers." in refused.text
+    assert "Repair this, then run the command again." in refused.text
     assert "test-rollout deleting" not in refused.text
     machines.run("m1", "timeout 60 sh -c 'until etcdctl endpoint health; do sleep 1; done' 2>&1")
 
