@@ -53,8 +53,7 @@ def joining(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
         return membership_refusals.unreachable_newcomer(name, reason, reach(seen, desired, [name]))
     host, entries = seen[name], seen.entries
     if entries is None:
-        refused = membership_refusals.joining_without_quorum(name, health_issues(seen, desired), advice(seen, desired))
-        return () if host.touched else owners_repaired(seen, desired) or refused
+        return () if host.touched else owners_repaired(seen, desired) or _without_quorum(seen, desired, name)
     entry = listed(seen, desired, name)
     if (
         entry is not None
@@ -80,6 +79,10 @@ def joining(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
         or weak(seen, desired, name)
         or _steps(host, entry, failed, outdated=outdated, lost=gone, entered=entered(seen, host))
     )
+
+
+def _without_quorum(seen: Observation, desired: Desired, name: str) -> Refusal:
+    return membership_refusals.joining_without_quorum(name, health_issues(seen, desired), advice(seen, desired))
 
 
 def moved(seen: Observation, desired: Desired) -> Refusal | None:

@@ -141,4 +141,4 @@ def repairable_majority(seen: Observation, desired: Desired) -> list[HealthIssue
     if seen.entries is not None or 2 * len(holders) <= len(desired.members):
         return []
     issues = [issue for issue in health_issues(seen, desired) if issue.member in holders and issue.fix]
-    return [issue.model_copy(update={"journal": ""}) for issue in issues]
+    return [issue.without_journal() for issue in issues]

@@ -32,7 +32,7 @@ def _without_quorum(problem: str, issues: Iterable[HealthIssue], *restore: Way, 
 
 
 def _short(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
-    return tuple(dict.fromkeys(issue.model_copy(update={"journal": ""}) for issue in issues))
+    return tuple(dict.fromkeys(issue.without_journal() for issue in issues))
 
 
 def _without_up(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:

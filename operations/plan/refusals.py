@@ -300,7 +300,7 @@ def release(wanted: str, problem: str, *fix: Way) -> Refusal:
 
 def needs_repair(issues: Iterable[HealthIssue], restore: Fix = ()) -> Refusal:
     """Members that cannot start. To wait for them would not help."""
-    issues = tuple(issue.model_copy(update={"journal": ""}) for issue in issues)  # the cause is known
+    issues = tuple(issue.without_journal() for issue in issues)  # the cause is known
     if not any(issue.fix for issue in issues) and restore:
         return refusal("; ".join(issue.headline for issue in issues), *restore)
     if len(issues) == 1:

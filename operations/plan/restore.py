@@ -313,22 +313,24 @@ def _unreachable(seen: Observation, desired: Desired, lost: Collection[str] = ()
         name for name in desired.unconfigured if seen.why_unreachable.get(name, "").startswith(OTHER_HOST_KEY)
     ]:
         return _former_members(keyless, lost)  # the configuration has no place for their new keys
-    named = Again(remove=("--lost",) if lost else (), add=("--lost", ",".join(sorted({*lost, *seen.why_unreachable}))))
     return refusal(
         f"a restore needs the hosts of all members, and these are unreachable: {seen.unreachable_text}. "
         "If they return later with their old data, they can become a second cluster that accepts writes.",
         bring_back(seen, desired),
-        way(named, when="they are lost for good"),
+        way(_also_lost(seen.why_unreachable, lost), when="they are lost for good"),
     )
+
+
+def _also_lost(names: Iterable[str], lost: Collection[str]) -> Again:
+    return Again(remove=("--lost",) if lost else (), add=("--lost", ",".join(sorted({*lost, *names}))))
 
 
 def _former_members(names: Iterable[str], lost: Collection[str]) -> Refusal:
     members = tuple(sorted(names))
-    named = Again(remove=("--lost",) if lost else (), add=("--lost", ",".join(sorted({*lost, *members}))))
     return refusal(
         f"the cluster has members that are unreachable, or not in the configuration any more: {listed(members)}. "
         "With their data, they can become a second cluster that accepts writes.",
-        way(SwitchOff(members=members), named),
+        way(SwitchOff(members=members), _also_lost(members, lost)),
     )
 
 

@@ -27,6 +27,10 @@ class HealthIssue(Strict):
         """The member and the reason in one line."""
         return f"{self.member}: {self.words}"
 
+    def without_journal(self) -> "HealthIssue":
+        """The same issue, for a text that needs only its cause and its fix."""
+        return self.model_copy(update={"journal": ""})
+
     def __str__(self) -> str:
         """The headline with the fix, and below it the last lines of the journal."""
         lines = [f"    {line}" for line in self.journal.splitlines()]
