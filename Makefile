@@ -87,8 +87,9 @@ soak: venv ## walk random histories on container machines, and follow the advice
 soak-scenarios: venv ## run the tests on container machines that are too long for CI (root)
 	$(BIN)/pytest -m soak
 
-bench: venv ## measure the dev stack, existing hosts, rollouts, a restore, and changes of members and VMs during writes
-	code=0; for name in '' .hosts .roll .large .restore .members .machines; do $(BIN)/python -m bench$$name || code=1; done; exit $$code
+ONLY ?= dev hosts roll large restore members machines
+bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks
+	code=0; for name in $(ONLY); do $(BIN)/python -m bench.$$name || code=1; done; exit $$code
 
 lock: venv ## write requirements*.txt from pyproject.toml
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml -o requirements.txt

@@ -1,0 +1,83 @@
+"""python -m bench.dev [--warm-only] [--output FILE]: measures each phase of `make up` on this machine.
+
+The benchmark uses a clone of the last commit. The cold run starts with empty caches. This checkout, its lab and its
+caches are not changed. If a phase fails, the exit code is 1, and the end of its log is printed.
+"""
+
+import argparse
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from rich.console import Console
+from rich.table import Table
+
+from bench.keep import keep
+from bench.phase import Checkout, Figures, PhaseFailedError
+
+PROJECT = Path(__file__).parents[1]
+UP = (
+    ("python environment", ["make", "venv"]),
+    ("toolchain", ["./toolchain/ensure"]),
+    ("etcd release", ["./lab/release"]),
+    ("image", ["./lab/image"]),
+    ("lab", ["./lab/up"]),
+    ("pulumi up", ["./lab/stack", "up"]),
+)
+PULUMI = ["./lab/run", "pulumi", "--non-interactive"]
+WITHOUT_CHANGES = (
+    ("no-op up", [*PULUMI, "up", "--yes", "--skip-preview", "--expect-no-changes"]),
+    ("preview", [*PULUMI, "preview", "--expect-no-changes"]),
+)
+REPEATED = 5
+
+
+def measure(checkout: Checkout, temperature: str) -> list[Figures]:
+    """Measures one `make up`, and runs without changes after it. Removes the lab at the end."""
+    try:
+        figures = [checkout.run(f"{temperature}: {name}", argv) for name, argv in UP]
+        figures += [checkout.run(name, argv, times=REPEATED) for name, argv in WITHOUT_CHANGES]
+    finally:
+        checkout.run("down", ["make", "down"])
+    return figures
+
+
+def print_table(figures: list[Figures]) -> None:
+    """Prints the figures as a table."""
+    table = Table("phase", "seconds", "min to max", "SSH connections", "peak memory of Pulumi and plugins, MiB")
+    for one in figures:
+        spread = f"{min(one.seconds):.1f} to {max(one.seconds):.1f}" if len(one.seconds) > 1 else ""
+        table.add_row(one.phase, f"{one.median:.1f}", spread, str(one.connections or ""), str(one.peak_mib or ""))
+    Console().print(table)
+
+
+def main() -> int:
+    """Runs the benchmark and returns the exit code."""
+    parser = argparse.ArgumentParser(prog="python -m bench.dev", description=__doc__)
+    parser.add_argument(
+        "--warm-only", action="store_true", help="skip the cold run, and copy the caches of this checkout"
+    )
+    parser.add_argument(
+        "--output", type=Path, default=PROJECT / ".cache" / "bench.json", help="file for the figures, as JSON"
+    )
+    arguments = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="etcd-cluster-bench-") as folder:
+        clone = Path(folder) / "checkout"
+        subprocess.run(["git", "clone", "--quiet", PROJECT, clone], check=True)
+        if arguments.warm_only:
+            shutil.copytree(PROJECT / ".cache", clone / ".cache", symlinks=True)
+        try:
+            cold = [] if arguments.warm_only else measure(Checkout(clone, caches=Path(folder)), "cold")
+            figures = cold + measure(Checkout(clone, caches=None if arguments.warm_only else Path(folder)), "warm")
+        except PhaseFailedError as error:
+            sys.stderr.write(f"{error}\n")
+            return 1
+    print_table(figures)
+    keep(figures, arguments.output)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
