@@ -16,12 +16,13 @@ SHELL_SOURCES = $(shell git ls-files --cached --others --exclude-standard | xarg
 help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
 
-.venv/.stamp: requirements-dev.txt
+.venv/.stamp: requirements-dev.txt pyproject.toml
 	test -x $(BIN)/pip || $(PYTHON) -m venv .venv
 	$(BIN)/pip install --quiet --require-hashes --requirement requirements-dev.txt
+	$(BIN)/pip install --quiet --no-deps --no-build-isolation --editable .
 	touch $@
 
-venv: .venv/.stamp ## create the Python environment
+venv: .venv/.stamp ## create the Python environment, with the command etcd-cluster
 
 up: venv ## create a cluster on three VMs of this machine: lab, toolchain, `pulumi up`
 	./lab/up
@@ -31,7 +32,7 @@ preview: venv ## show what `make up` would change
 	./lab/run pulumi preview
 
 status: venv ## show the health of every member, and what does not match the configuration
-	./lab/run python -m operations status --stack $(STACK)
+	./lab/run etcd-cluster status --stack $(STACK)
 
 down: ## destroy the cluster, and remove the lab with all its processes, mounts and interfaces
 	./lab/stack destroy || echo 'the stack could not be destroyed: its machines are deleted with the lab' >&2

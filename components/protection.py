@@ -5,7 +5,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster import VERSION
+from etcd_cluster.version import VERSION
 from etcd_cluster.components import long_output
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.operations.stack import version

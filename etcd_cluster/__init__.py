@@ -2,11 +2,12 @@
 
 from typing import TYPE_CHECKING, Any
 
+from etcd_cluster.version import VERSION
+
 if TYPE_CHECKING:
     from etcd_cluster.components.program import EtcdCluster
 
 __all__ = ["VERSION", "EtcdCluster"]
-VERSION = "0.3.0"
 
 
 def __getattr__(name: str) -> Any:  # noqa: ANN401  what a module can have

@@ -8,7 +8,9 @@ from pathlib import Path
 import pytest
 
 PROJECT = Path(__file__).parents[1]
-PACKAGE = "etcd_cluster"  # links to the folders of the layers, which are imported by its name alone
+PACKAGE = "etcd_cluster"
+LINKED = {"components", "config"}  # folders of the top level, which are imported by their links in the package
+OPERATIONS_FOLDER = PROJECT / PACKAGE / "operations"
 LAYERS = {"components", "config", "etcd", "operations", "remote"}
 OURS = LAYERS | {"lab", "toolchain", "tests", "bench"}
 MAY_IMPORT = {
@@ -43,8 +45,8 @@ OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that
 PURE = ("state", "plan", "environments")
 EFFECTS = {"asyncio", "os", "pathlib", "socket", "subprocess", "time"}
 WATCHED = OURS | {"pulumi", "pulumi_command", "pulumi_tls", "pulumi_libvirt"}
-CONNECTIONS = {"remote/commands.py"}
-ENGINE = "operations/commands/diagnostics.py"  # reports to Pulumi's engine, with the SDK
+CONNECTIONS = {"etcd_cluster/remote/commands.py"}
+ENGINE = "etcd_cluster/operations/commands/diagnostics.py"  # reports to Pulumi's engine, with the SDK
 
 
 def tracked(suffix: str) -> list[Path]:
@@ -74,7 +76,7 @@ def imported(path: Path) -> Iterator[str]:
 
 @pytest.mark.parametrize("layer", sorted(MAY_IMPORT))
 def test_a_layer_imports_only_what_it_may(layer: str) -> None:
-    sources = [path for path in tracked(".py") if path.relative_to(PROJECT).parts[0] == layer]
+    sources = [path for path in tracked(".py") if path.is_relative_to((PROJECT / PACKAGE / layer).resolve())]
     assert sources
     for path in sources:
         roots = {name.split(".")[0] for name in imported(path)} & WATCHED
@@ -84,10 +86,10 @@ def test_a_layer_imports_only_what_it_may(layer: str) -> None:
 
 @pytest.mark.parametrize("folder", sorted(OPERATIONS))
 def test_a_folder_of_operations_imports_only_what_it_may(folder: str) -> None:
-    assert {path.name for path in (PROJECT / "operations").iterdir() if path.is_dir()} - {"__pycache__"} == {
+    assert {path.name for path in OPERATIONS_FOLDER.iterdir() if path.is_dir()} - {"__pycache__"} == {
         *OPERATIONS
     }
-    for path in (PROJECT / "operations" / folder).glob("*.py"):
+    for path in (OPERATIONS_FOLDER / folder).rglob("*.py"):
         names = {name.removeprefix("operations.").split(".")[0] for name in imported(path) if "operations." in name}
         strange = names - OPERATIONS[folder] - EVERYBODYS - {folder}
         assert not strange, f"{path.relative_to(PROJECT)} imports {strange}"
@@ -95,7 +97,7 @@ def test_a_folder_of_operations_imports_only_what_it_may(folder: str) -> None:
 
 @pytest.mark.parametrize("folder", PURE)
 def test_what_decides_has_no_effects(folder: str) -> None:
-    for path in (PROJECT / "operations" / folder).glob("*.py"):
+    for path in (OPERATIONS_FOLDER / folder).rglob("*.py"):
         effects = {name.split(".")[0] for name in imported(path)} & EFFECTS
         assert not effects, f"{path.relative_to(PROJECT)} imports {effects}"
 
@@ -105,7 +107,7 @@ def test_a_layer_is_imported_by_the_name_of_the_package_alone() -> None:
     for path in tracked(".py"):
         short = {name for name in modules(path) if name.split(".")[0] in LAYERS}
         assert not short, f"{path.relative_to(PROJECT)} imports {short}: begin with {PACKAGE}."
-    assert {link.name for link in (PROJECT / PACKAGE).iterdir() if link.is_symlink()} == LAYERS
+    assert {link.name for link in (PROJECT / PACKAGE).iterdir() if link.is_symlink()} == LINKED
 
 
 def test_only_one_module_reads_the_configuration() -> None:

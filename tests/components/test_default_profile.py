@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster import VERSION
+from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, existing
 from tests.program import run
 

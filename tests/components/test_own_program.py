@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster import VERSION
+from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, existing
 from tests.components.test_recorded import released
 from tests.program import run

@@ -9,7 +9,7 @@ from typing import Any
 from etcd_cluster.operations.state import store_causes
 from tests.snapshots import snapshot_file
 
-SCRIPTS = Path(__file__).parents[2] / "etcd/backup"
+SCRIPTS = Path(__file__).parents[2] / "etcd_cluster/etcd/backup"
 INTERVAL = timedelta(hours=10)
 ID = 0xBE6B9BAEE98E4A21  # needs all 64 bits
 RESTIC = """#!/bin/bash

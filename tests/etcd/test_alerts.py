@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 PROJECT = Path(__file__).parents[2]
-RULES = PROJECT / "etcd/monitoring/alerts.yaml"
+RULES = PROJECT / "etcd_cluster/etcd/monitoring/alerts.yaml"
 NAMES = [rule["alert"] for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]]
 DAY = 86400
 NOW = 60 * 60  # Prometheus' clock at the end of each test, in seconds: the tests begin at 0

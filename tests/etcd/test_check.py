@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-CHECK = Path(__file__).parents[2] / "etcd/check"
+CHECK = Path(__file__).parents[2] / "etcd_cluster/etcd/check"
 TABLE = """\
 +------------------------+------+---------+-----------------+--------+-----------+
 |        ENDPOINT        |  ID  | VERSION | STORAGE VERSION | ERRORS | IS LEADER |

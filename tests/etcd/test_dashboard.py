@@ -15,9 +15,9 @@ from tests.etcd.cases import RELEASES
 from tests.operations.ssh.real_member import running
 
 PROJECT = Path(__file__).parents[2]
-DASHBOARD = json.loads((PROJECT / "etcd/monitoring/dashboard.json").read_text())
-RULES = yaml.safe_load((PROJECT / "etcd/monitoring/alerts.yaml").read_text())["groups"][0]["rules"]
-TEXTFILE = (PROJECT / "etcd/textfile/write").read_text()
+DASHBOARD = json.loads((PROJECT / "etcd_cluster/etcd/monitoring/dashboard.json").read_text())
+RULES = yaml.safe_load((PROJECT / "etcd_cluster/etcd/monitoring/alerts.yaml").read_text())["groups"][0]["rules"]
+TEXTFILE = (PROJECT / "etcd_cluster/etcd/textfile/write").read_text()
 OF_ETCD = re.compile(r"\b(?:etcd|grpc_server|process)_\w+")
 ONLY_WITH_PEERS = "etcd_network_peer_round_trip_time_seconds"
 VALUES = {"$__rate_interval": "5m", "$cluster": "c"}

@@ -10,7 +10,7 @@ from tests.etcd.cases import RELEASES
 from tests.operations.directory import Place
 from tests.operations.ssh.real_member import running
 
-RULE = Path(__file__).parents[2] / "etcd/defrag/members.awk"
+RULE = Path(__file__).parents[2] / "etcd_cluster/etcd/defrag/members.awk"
 MB = 10**6
 
 

@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.desired import Desired
 from tests.operations.directory import CLUSTER_FILES, Place
 from tests.operations.targets import desired
 
-WRITE = Path(__file__).parents[3] / "etcd/textfile/write"
+WRITE = Path(__file__).parents[3] / "etcd_cluster/etcd/textfile/write"
 OURS = "# Put here by etcd-cluster; and so on\n[Service]\n"
 
 

@@ -5,7 +5,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from etcd_cluster import VERSION
+from etcd_cluster.version import VERSION
 from etcd_cluster.operations.invocation import IN_CHECKOUT, PROGRAM
 
 DESCRIPTION = """\

@@ -6,7 +6,7 @@ import platform
 import subprocess
 from collections.abc import Iterator
 
-from etcd_cluster import VERSION
+from etcd_cluster.version import VERSION
 from etcd_cluster.config.schema import NAMESPACE
 from etcd_cluster.operations.commands.anonymous import anonymous
 from etcd_cluster.operations.commands.status import status

@@ -5,7 +5,7 @@ from html import escape
 from pathlib import Path
 from string import Template
 
-from etcd_cluster import VERSION
+from etcd_cluster.version import VERSION
 from etcd_cluster.operations.commands.status import Status
 from etcd_cluster.operations.commands.table import COLUMNS, notes, row
 from etcd_cluster.operations.errors import OperationError

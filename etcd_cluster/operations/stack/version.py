@@ -3,7 +3,7 @@
 import re
 from collections.abc import Mapping
 
-from etcd_cluster import VERSION
+from etcd_cluster.version import VERSION
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 

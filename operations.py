@@ -1,0 +1,7 @@
+"""`python -m operations`: stacks have recorded this command for a checkout. People run `etcd-cluster`."""
+
+import sys
+
+from etcd_cluster.operations.__main__ import main
+
+sys.exit(main())
