@@ -15,10 +15,10 @@ Result = TypeVar("Result")
 
 
 class Component(pulumi.ComponentResource):
-    """A component whose type token names its folder: `etcd:<folder>:<Class>`."""
+    """A component. Stacks have recorded its type token: another one replaces all its resources."""
 
-    def __init__(self, folder: str, name: str, opts: pulumi.ResourceOptions | None = None) -> None:
-        super().__init__(f"etcd:{folder}:{type(self).__name__}", name, None, opts)
+    def __init__(self, token: str, name: str, opts: pulumi.ResourceOptions | None = None) -> None:
+        super().__init__(token, name, None, opts)
 
     def child(self, **options: Any) -> pulumi.ResourceOptions:  # noqa: ANN401  what ResourceOptions takes
         """Resource options for a child of this component."""

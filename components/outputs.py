@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.operations.invocation import manual_page
 
 KUBERNETES_PKI = "/etc/kubernetes/pki"
 CA_FILE = f"{KUBERNETES_PKI}/etcd/ca.crt"
@@ -13,7 +14,7 @@ KEY_FILE = f"{KUBERNETES_PKI}/apiserver-etcd-client.key"
 MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
 CONFIG_MAP = "kubeadm-config"
 EDIT_CONFIG_MAP = f"kubectl --namespace kube-system edit configmap {CONFIG_MAP}"
-RENEWAL = "docs/certificates.md"
+RENEWAL = manual_page("certificates")
 
 
 def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:

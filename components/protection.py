@@ -5,10 +5,10 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.version import VERSION
 from etcd_cluster.components import long_output
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.operations.stack import version
+from etcd_cluster.version import VERSION
 
 Resources = list[pulumi.Input[pulumi.Resource]]
 

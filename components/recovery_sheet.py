@@ -12,7 +12,7 @@ from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.invocation import COMMAND
+from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.operations.stack import recovery_files
 
 PAGE = "recovery.md"
@@ -52,7 +52,7 @@ def page(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> st
     """The text of the page."""
     return TEMPLATE.read_text().format(
         cluster=spec.name,
-        command=COMMAND,
+        command=PROGRAM,
         stack=stack,
         version=spec.version,
         minor=spec.version.minor,

@@ -86,9 +86,7 @@ def test_a_layer_imports_only_what_it_may(layer: str) -> None:
 
 @pytest.mark.parametrize("folder", sorted(OPERATIONS))
 def test_a_folder_of_operations_imports_only_what_it_may(folder: str) -> None:
-    assert {path.name for path in OPERATIONS_FOLDER.iterdir() if path.is_dir()} - {"__pycache__"} == {
-        *OPERATIONS
-    }
+    assert {path.name for path in OPERATIONS_FOLDER.iterdir() if path.is_dir()} - {"__pycache__"} == {*OPERATIONS}
     for path in (OPERATIONS_FOLDER / folder).rglob("*.py"):
         names = {name.removeprefix("operations.").split(".")[0] for name in imported(path) if "operations." in name}
         strange = names - OPERATIONS[folder] - EVERYBODYS - {folder}

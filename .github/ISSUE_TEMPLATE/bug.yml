@@ -17,7 +17,7 @@ body:
     attributes:
       label: Report
       description: |
-        The output of `etcd-cluster report --stack NAME`, or in a checkout `.venv/bin/python -m operations report --stack NAME`. It has no
+        The output of `etcd-cluster report --stack NAME`. It has no
         secrets, and other text stands for your names, addresses and keys of etcd. If the stack has no cluster yet: the output of
         `pulumi about`, and the version (`etcd-cluster --version`).
       render: text

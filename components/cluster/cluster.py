@@ -43,7 +43,7 @@ class Cluster(Component):
         probe: bool,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("cluster", name, opts)
+        super().__init__("etcd:cluster:Cluster", name, opts)
         targets = [members[member].target for member in sorted(members)]
         self._look = Look(cluster, targets, probe=probe)
         # CRITICAL: no identities of machines here. The next machine is created after the guard of this member, and this

@@ -35,7 +35,7 @@ class Hosts(Component):
         sentinel: pulumi.Resource,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("hosts", f"{spec.name}-hosts", opts)
+        super().__init__("etcd:hosts:Hosts", f"{spec.name}-hosts", opts)
         self.spec, self.sentinel = spec, sentinel
         self.hosts, self.lifecycles = {}, {}
         self._before: list[pulumi.Resource] = []  # the guards that the next machine waits for

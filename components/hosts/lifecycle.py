@@ -29,7 +29,7 @@ class Lifecycle(Component):
         sentinel: pulumi.Resource,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("hosts", name, opts)
+        super().__init__("etcd:hosts:Lifecycle", name, opts)
         stdin = operation.targets(cluster, [operation.target(host)])
         self.shutdown = operation.run(
             f"{name}-shutdown",

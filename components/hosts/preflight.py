@@ -28,7 +28,7 @@ class Preflight(Component):
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("hosts", f"{spec.name}-preflight", opts)
+        super().__init__("etcd:hosts:Preflight", f"{spec.name}-preflight", opts)
         self.spec, self._installed = spec, installed
         # CRITICAL: no identities of machines here, as for memberships: the next machine waits for this one's guard.
         targets = [operation.target(hosts[name]) | {"host_identity": ""} for name in sorted(hosts)]

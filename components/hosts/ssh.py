@@ -25,7 +25,7 @@ class Existing(Component):
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("hosts", f"{spec.name}-{member}", opts)
+        super().__init__("etcd:hosts:Existing", f"{spec.name}-{member}", opts)
         described = existing(member, declared, spec)
         uninstall = operation.run(
             f"{spec.name}-{member}-vacate",

@@ -46,7 +46,7 @@ class Credentials(Component):
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("members", name, opts)
+        super().__init__("etcd:members:Credentials", name, opts)
         pairs = self._pairs(name, member, issuers, lifetime)
         self.not_after = {f"{member.name}-{which}": pair.not_after for which, pair in pairs.items()}
         self.trust = _named(

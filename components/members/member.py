@@ -53,7 +53,7 @@ class MemberFiles(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         name, issuers, local = f"{spec.name}-{member.name}", shared.issuers, shared.local
-        super().__init__("members", f"{name}-files", opts)
+        super().__init__("etcd:members:MemberFiles", f"{name}-files", opts)
         plain = files.files(spec.etcd_settings, member, spec.version)
         digest = files.digest(plain)
         credentials = Credentials(f"{name}-credentials", member, issuers, spec.certificates.leaf, opts=self.child())

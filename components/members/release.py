@@ -37,7 +37,7 @@ class Software(Component):
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("members", name, opts)
+        super().__init__("etcd:members:Software", name, opts)
         self.uploaded, self.resources = "", list(host.resources)
         if file := files.get(store):
             name_there = f".etcd-cluster-{store}.archive"

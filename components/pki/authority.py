@@ -35,7 +35,7 @@ class Authority(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         """`signed` returns the certificate from a company's authority for this request. Otherwise it is self-signed."""
-        super().__init__("pki", name, opts)
+        super().__init__("etcd:pki:Authority", name, opts)
         self._name, self._common_name = name, common_name
         self._key = private_key(key_name(name), self.child())
         if signed:

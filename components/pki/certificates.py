@@ -99,7 +99,7 @@ class Leaf(Component):
         lifetime: LeafLifetime,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("pki", name, opts)
+        super().__init__("etcd:pki:Leaf", name, opts)
         # CRITICAL: only another name is sure to give another key. Pulumi ignores a trigger that it has not recorded
         # before, and version 0.1.0 recorded none. Version 0.2.0 used the first name for the keys of all generations.
         keeps_key = issuer.has_signed and issuer.generation > 1

@@ -33,7 +33,7 @@ class Pki(Component):
     not_after: dict[str, pulumi.Output[str]]  # of authorities and clients; during a renewal also its `phase`
 
     def __init__(self, spec: ClusterSpec, phases: Phases, *, opts: pulumi.ResourceOptions | None = None) -> None:
-        super().__init__("pki", f"{spec.name}-pki", opts)
+        super().__init__("etcd:pki:Pki", f"{spec.name}-pki", opts)
         renewal = self.renewal = phases.now
         self._spec = spec
         self._completed = phases.completed

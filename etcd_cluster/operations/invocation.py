@@ -1,14 +1,15 @@
-"""How a person starts this program. Messages use it to name a command."""
-
-from pathlib import Path
+"""How a person starts this program. Messages use it to name a command, or a page of the manual."""
 
 from etcd_cluster.config.stack_names import typed_name
 
 PROGRAM = "etcd-cluster"
-IN_CHECKOUT = ".venv/bin/python -m operations"
-COMMAND = IN_CHECKOUT if Path.cwd() == Path(__file__).resolve().parents[1] else PROGRAM
 
 
 def command_line(words: str, stack: str) -> str:
     """A command with its options, as a person types it. `stack` may begin with the organisation and the project."""
-    return f"{COMMAND} {words.strip()} --stack {typed_name(stack)}"
+    return f"{PROGRAM} {words.strip()} --stack {typed_name(stack)}"
+
+
+def manual_page(topic: str) -> str:
+    """The command that prints docs/TOPIC.md, in quotes."""
+    return f"'{PROGRAM} help {topic}'"

@@ -19,7 +19,7 @@ from tests.engine.test_status import run_operations
 
 MEMBERS, STORE = ("m1", "m2", "m3"), "m4"
 RESTIC = {"archive": ".cache/restic/restic.deb"}
-COMMAND = re.compile(r"^ *(\S+ -m operations restore .+?) *$", re.MULTILINE)
+COMMAND = re.compile(r"^ *(etcd-cluster restore .+?) *$", re.MULTILINE)
 LOSE_DATA = "systemctl kill --signal=KILL etcd; rm -r /opt/etcd/data/*"
 COPY_DATA = "systemctl kill -s STOP etcd; cp -a /opt/etcd/data/member /root/older; systemctl kill -s CONT etcd"
 SERVE = """
@@ -145,7 +145,7 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     crashes = "test -e /opt/etcd/restore/begun.json && systemctl show -p SubState etcd | grep auto-restart"
 
     kill_restore(stack, machines, crashes, *spread)
-    assert f"-m operations restore --abort --stack {stack.name}" in run_operations(stack, "status").stdout
+    assert f"etcd-cluster restore --abort --stack {stack.name}" in run_operations(stack, "status").stdout
     assert json.loads(restore(stack, "--abort", "--json").stdout)["healthy"]
     assert [machines.run(name, FILES) for name in MEMBERS] == before
     assert value(machines, "later") == "written"
@@ -232,7 +232,7 @@ def test_a_killed_restore_blocks_other_changes(
     refused = stack.run("up", "--yes", "--skip-preview")
     assert refused.code != 0
     assert "the restore of test is not finished on m" in refused.text
-    assert f"-m operations restore --stack {stack.name}" in refused.text
+    assert f"etcd-cluster restore --stack {stack.name}" in refused.text
 
 
 def test_the_same_command_finishes_the_restore(stack: Stack, machines: Machines) -> None:
@@ -279,7 +279,7 @@ def test_the_printed_commands_bring_back_a_cluster_with_two_reinstalled_hosts(st
     lab("machines", "wipe", "m4", "--set", machines.name)
     set_members(stack, fresh(machines), example("replace-lost-host"))
     [command] = set(COMMAND.findall(stack.run("preview").text))
-    assert command.endswith(f"operations restore --from m1 --stack {stack.name}")
+    assert command.endswith(f"etcd-cluster restore --from m1 --stack {stack.name}")
     done = stack.operation("restore", "--from", "m1", "--yes")  # with the configuration file: it has the new key
     assert "The cluster does not have m2, m4 now. Run 'pulumi up'." in done.stdout
     stack.up()

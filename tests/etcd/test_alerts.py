@@ -175,7 +175,7 @@ def test_every_alert_has_a_section_in_the_documentation_and_a_test() -> None:
     headings = re.findall("^## (Etcd.*)", (PROJECT / "docs/alerts.md").read_text(), re.MULTILINE)
     assert sorted(headings) == sorted(NAMES) == sorted(CASES)
     for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]:
-        assert rule["annotations"]["runbook"] == f"docs/alerts.md#{rule['alert'].lower()}"
+        assert rule["annotations"]["runbook"] == f"etcd-cluster help alerts#{rule['alert'].lower()}"
 
 
 @pytest.mark.engine

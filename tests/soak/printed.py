@@ -38,7 +38,7 @@ TEXTS = {
     "wait": r"wait until (?P<until>[^,]+)",
 }
 LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
-COMMAND_LINE = re.compile(r"([Rr]un):\n *\S+ -m operations (.+?) *\n\s*(?=(then |run\b|move |repair |copy |stop )?)")
+COMMAND_LINE = re.compile(r"([Rr]un):\n *etcd-cluster (.+?) *\n\s*(?=(then |run\b|move |repair |copy |stop )?)")
 OF_MEMBER = re.compile(r" *m\d: ")
 CONDITION = re.compile(rf"If (?:{NAMES}|[^,])+, ")
 

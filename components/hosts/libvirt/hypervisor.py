@@ -38,7 +38,7 @@ class Hypervisor(Component):
         prefix: pulumi.Input[str],
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("hosts", name, opts)
+        super().__init__("etcd:hosts:Hypervisor", name, opts)
         self.name, self.spec = name, spec
         self.prefix = prefix
         self.provider = libvirt.Provider(name, uri=spec.uri, opts=self.child())

@@ -35,7 +35,7 @@ class Machine(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         name = f"{spec.name}-{member}"
-        super().__init__("hosts", name, opts)
+        super().__init__("etcd:hosts:Machine", name, opts)
         self.name, self.member, self.declared = name, member, declared
         self.spec, self.hypervisor, self.operator = spec, hypervisor, operator
         host_key = tls.PrivateKey(f"{name}-host-key", algorithm="ED25519", opts=self.child())

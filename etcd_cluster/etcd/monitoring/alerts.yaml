@@ -1,4 +1,4 @@
-# Alerts for clusters of etcd-cluster. docs/alerts.md shows how to load them, and what to do when one fires.
+# Alerts for clusters of etcd-cluster. 'etcd-cluster help alerts' shows how to load them, and what to do when one fires.
 groups:
   - name: etcd-cluster
     rules:
@@ -13,7 +13,7 @@ groups:
           description: >-
             Prometheus knows no target in a job with etcd in its name, so no other alert about etcd can fire. Check
             the list of targets.
-          runbook: docs/alerts.md#etcdnotargets
+          runbook: etcd-cluster help alerts#etcdnotargets
       - alert: EtcdNoQuorum
         expr: >-
           sum by (cluster) (up{job=~".*etcd.*"}) < (count by (cluster) (up{job=~".*etcd.*"}) + 1) / 2
@@ -25,7 +25,7 @@ groups:
           description: >-
             Only {{ $value }} members of {{ $labels.cluster }} answer, which is less than a majority. The cluster
             accepts no writes. Start the other members.
-          runbook: docs/alerts.md#etcdnoquorum
+          runbook: etcd-cluster help alerts#etcdnoquorum
       - alert: EtcdNoLeader
         expr: >-
           etcd_server_has_leader{job=~".*etcd.*"} == 0
@@ -37,7 +37,7 @@ groups:
           description: >-
             {{ $labels.instance }} runs, but cannot reach a majority of the members. Its clients cannot write. Check
             the network between the members.
-          runbook: docs/alerts.md#etcdnoleader
+          runbook: etcd-cluster help alerts#etcdnoleader
       - alert: EtcdAlarm
         expr: >-
           max by (cluster, type) (etcdcluster_alarm) > 0
@@ -49,7 +49,7 @@ groups:
           description: >-
             NOSPACE: the database has reached its quota, and the cluster accepts no writes. Run 'etcd-cluster
             free-space'. CORRUPT: the data of the members differ.
-          runbook: docs/alerts.md#etcdalarm
+          runbook: etcd-cluster help alerts#etcdalarm
       - alert: EtcdDatabaseAlmostFull
         expr: >-
           etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"} / etcd_server_quota_backend_bytes > 0.95
@@ -61,7 +61,7 @@ groups:
           description: >-
             The database uses {{ $value | humanizePercentage }} of its quota. At 100 %, the cluster accepts no
             writes. Run 'etcd-cluster free-space'.
-          runbook: docs/alerts.md#etcddatabasealmostfull
+          runbook: etcd-cluster help alerts#etcddatabasealmostfull
       - alert: EtcdMemberDown
         expr: >-
           up{job=~".*etcd.*"} == 0
@@ -73,7 +73,7 @@ groups:
           description: >-
             Prometheus has not reached this member for 5 minutes. The cluster has fewer spare members until it is
             back.
-          runbook: docs/alerts.md#etcdmemberdown
+          runbook: etcd-cluster help alerts#etcdmemberdown
       - alert: EtcdLeaderChanges
         expr: >-
           max by (cluster) (increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m])) > 3.5
@@ -85,7 +85,7 @@ groups:
           description: >-
             The leader has changed {{ $value | humanize }} times in 15 minutes. Each change interrupts all writes.
             Slow disks and a slow network are the usual reasons.
-          runbook: docs/alerts.md#etcdleaderchanges
+          runbook: etcd-cluster help alerts#etcdleaderchanges
       - alert: EtcdDatabaseLarge
         expr: >-
           etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"} / etcd_server_quota_backend_bytes > 0.8
@@ -97,7 +97,7 @@ groups:
           description: >-
             The database uses {{ $value | humanizePercentage }} of its quota. At 100 %, the cluster accepts no
             writes. Run 'etcd-cluster free-space'.
-          runbook: docs/alerts.md#etcddatabaselarge
+          runbook: etcd-cluster help alerts#etcddatabaselarge
       - alert: EtcdSlowDisk
         expr: >-
           histogram_quantile(0.99, sum by (cluster, instance, le)
@@ -110,7 +110,7 @@ groups:
           description: >-
             One of 100 writes to the log of etcd takes {{ $value | humanizeDuration }} or longer. It should take
             less than 10 ms.
-          runbook: docs/alerts.md#etcdslowdisk
+          runbook: etcd-cluster help alerts#etcdslowdisk
       - alert: EtcdSlowNetwork
         expr: >-
           histogram_quantile(0.99, sum by (cluster, instance, To, le)
@@ -123,7 +123,7 @@ groups:
           description: >-
             One of 100 messages from {{ $labels.instance }} to the member with the ID {{ $labels.To }} takes {{
             $value | humanizeDuration }} or longer.
-          runbook: docs/alerts.md#etcdslownetwork
+          runbook: etcd-cluster help alerts#etcdslownetwork
       - alert: EtcdRequestsFail
         expr: >-
           sum by (cluster) (rate(grpc_server_handled_total{job=~".*etcd.*", grpc_type="unary",
@@ -137,7 +137,7 @@ groups:
           description: >-
             {{ $value | humanizePercentage }} of all requests fail because of the cluster, not because of the
             client.
-          runbook: docs/alerts.md#etcdrequestsfail
+          runbook: etcd-cluster help alerts#etcdrequestsfail
       - alert: EtcdBackupLate
         expr: >-
           time() - max by (cluster) (etcdcluster_backup_timestamp_seconds) > 2 * max by (cluster)
@@ -149,7 +149,7 @@ groups:
           summary: "The newest backup of {{ $labels.cluster }} is old"
           description: >-
             The newest backup is {{ $value | humanizeDuration }} old, which is more than twice the interval.
-          runbook: docs/alerts.md#etcdbackuplate
+          runbook: etcd-cluster help alerts#etcdbackuplate
       - alert: EtcdBackupStoreProblem
         expr: >-
           max by (cluster) (etcdcluster_backup_problem) > 0
@@ -161,7 +161,7 @@ groups:
           description: >-
             The last backup is in the store, but the store is damaged, or old backups were not removed. 'status' prints
             the reason.
-          runbook: docs/alerts.md#etcdbackupstoreproblem
+          runbook: etcd-cluster help alerts#etcdbackupstoreproblem
       - alert: EtcdDrillFailed
         expr: >-
           max by (cluster) (etcdcluster_drill_timestamp_seconds{result="failed"}) > max by (cluster)
@@ -174,7 +174,7 @@ groups:
           summary: "No new backup of {{ $labels.cluster }} is known to be good"
           description: >-
             The last drill could not restore a backup, or it was more than three weeks ago.
-          runbook: docs/alerts.md#etcddrillfailed
+          runbook: etcd-cluster help alerts#etcddrillfailed
       - alert: EtcdDrillNeverRan
         expr: >-
           time() - min by (cluster) (etcdcluster_backup_configured_timestamp_seconds) > 3 * 86400 unless on (cluster)
@@ -186,7 +186,7 @@ groups:
           summary: "No backup of {{ $labels.cluster }} was ever tested"
           description: >-
             Backups have been configured for {{ $value | humanizeDuration }}, but no host reports a drill.
-          runbook: docs/alerts.md#etcddrillneverran
+          runbook: etcd-cluster help alerts#etcddrillneverran
       - alert: EtcdCertificateExpiresVerySoon
         expr: >-
           min by (cluster, member, certificate) (etcdcluster_certificate_not_after_timestamp_seconds) - time() < 7 *
@@ -199,8 +199,8 @@ groups:
           description: >-
             The certificate {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}. After that, other
             members or clients cannot connect to this member. If the name of the certificate ends in -ca, replace the
-            authorities (docs/certificates.md). Otherwise run 'pulumi up': it renews the certificate without a restart.
-          runbook: docs/alerts.md#etcdcertificateexpiresverysoon
+            authorities ('etcd-cluster help certificates'). Otherwise run 'pulumi up': it renews the certificate without a restart.
+          runbook: etcd-cluster help alerts#etcdcertificateexpiresverysoon
       - alert: EtcdCertificateExpiresSoon
         expr: >-
           min by (cluster, member, certificate) (etcdcluster_certificate_not_after_timestamp_seconds) - time() < 30 *
@@ -212,9 +212,9 @@ groups:
           summary: "{{ $labels.cluster }}: a certificate of {{ $labels.member }} expires soon"
           description: >-
             The certificate {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}. If the name of
-            the certificate ends in -ca, replace the authorities (docs/certificates.md). Otherwise run 'pulumi up': it
+            the certificate ends in -ca, replace the authorities ('etcd-cluster help certificates'). Otherwise run 'pulumi up': it
             renews the certificate without a restart.
-          runbook: docs/alerts.md#etcdcertificateexpiressoon
+          runbook: etcd-cluster help alerts#etcdcertificateexpiressoon
       - alert: EtcdClientCertificateExpiresVerySoon
         expr: >-
           max by (cluster, client) (etcdcluster_client_not_after_timestamp_seconds) - time() < 7 * 86400
@@ -226,7 +226,7 @@ groups:
           description: >-
             This certificate, or a copy of a former one, expires in {{ $value | humanizeDuration }}. After that, the
             client cannot connect. Run 'pulumi up': it prints which copies to replace, and how to confirm that.
-          runbook: docs/alerts.md#etcdclientcertificateexpiresverysoon
+          runbook: etcd-cluster help alerts#etcdclientcertificateexpiresverysoon
       - alert: EtcdClientCertificateExpiresSoon
         expr: >-
           max by (cluster, client) (etcdcluster_client_not_after_timestamp_seconds) - time() < 30 * 86400
@@ -238,7 +238,7 @@ groups:
           description: >-
             This certificate, or a copy of a former one, expires in {{ $value | humanizeDuration }}. After that, the
             client cannot connect. Run 'pulumi up': it prints which copies to replace, and how to confirm that.
-          runbook: docs/alerts.md#etcdclientcertificateexpiressoon
+          runbook: etcd-cluster help alerts#etcdclientcertificateexpiressoon
       - alert: EtcdFilesChanged
         expr: >-
           etcdcluster_changed_files > 0
@@ -250,7 +250,7 @@ groups:
           description: >-
             {{ $value }} files of the release, the settings or the certificates differ from what 'pulumi up' has
             installed. The next restart may use them.
-          runbook: docs/alerts.md#etcdfileschanged
+          runbook: etcd-cluster help alerts#etcdfileschanged
       - alert: EtcdMetricsOld
         expr: >-
           time() - node_textfile_mtime_seconds{file=~".*etcd-cluster[.]prom"} > 600
@@ -262,4 +262,4 @@ groups:
           description: >-
             The host has written no new metrics for {{ $value | humanizeDuration }}, so alerts about backups,
             certificates and alarms may be wrong.
-          runbook: docs/alerts.md#etcdmetricsold
+          runbook: etcd-cluster help alerts#etcdmetricsold

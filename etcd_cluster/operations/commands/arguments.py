@@ -3,10 +3,9 @@
 import argparse
 import sys
 from dataclasses import dataclass
-from pathlib import Path
 
+from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.version import VERSION
-from etcd_cluster.operations.invocation import IN_CHECKOUT, PROGRAM
 
 DESCRIPTION = """\
 Shows and changes a running etcd cluster. Progress goes to standard error, results to standard output.
@@ -106,7 +105,7 @@ class Answer:
 
 def read(argv: list[str] | None = None) -> Arguments:
     """The arguments; the process ends with code 2 if they are not valid."""
-    parser = _parser(PROGRAM if Path(sys.argv[0]).name == PROGRAM else IN_CHECKOUT)
+    parser = _parser(PROGRAM)
     given = parser.parse_args(argv)
     if given.stack is None and sys.stdin.isatty():
         parser.error("name the stack: --stack NAME")

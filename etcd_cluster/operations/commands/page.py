@@ -5,11 +5,11 @@ from html import escape
 from pathlib import Path
 from string import Template
 
-from etcd_cluster.version import VERSION
 from etcd_cluster.operations.commands.status import Status
 from etcd_cluster.operations.commands.table import COLUMNS, notes, row
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.invocation import PROGRAM
+from etcd_cluster.version import VERSION
 
 TEMPLATE = Path(__file__).with_name("page.html")
 GOOD = "Every member is healthy and matches the configuration."

@@ -6,7 +6,6 @@ import platform
 import subprocess
 from collections.abc import Iterator
 
-from etcd_cluster.version import VERSION
 from etcd_cluster.config.schema import NAMESPACE
 from etcd_cluster.operations.commands.anonymous import anonymous
 from etcd_cluster.operations.commands.status import status
@@ -15,6 +14,7 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.version import VERSION
 
 NAMED = ("hypervisors", "members")  # keys of the configuration with maps whose keys are names
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 
+from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
@@ -30,7 +31,7 @@ IDENTITY = "/opt/etcd/identity.json"
 INITIAL = "/opt/etcd/initial.yml"
 SAVED, HERE = "/root/etcd.db", "./etcd.db"  # a snapshot on a host, and on this machine
 
-RECOVERY = "docs/recovery.md"
+RECOVERY = manual_page("recovery")
 
 FOREIGN = "belongs to a cluster that another stack bootstrapped, so this host is not changed"
 FORMER_MEMBERS = RevertKeys(keys=("members",))

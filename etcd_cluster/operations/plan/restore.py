@@ -6,6 +6,7 @@ refuses to change a cluster whose restore has begun. Until the first client port
 
 from collections.abc import Collection, Iterable
 
+from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.firewall import restored
 from etcd_cluster.operations.plan.lost_quorum import advice, install
 from etcd_cluster.operations.plan.refusals import listed, refusal
@@ -32,7 +33,7 @@ from etcd_cluster.operations.state.observed import Host, Observation
 from etcd_cluster.operations.state.restores import Restore, Undo
 from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY, bring_back
 
-BY_HAND = "docs/recovery-by-hand.md"
+BY_HAND = manual_page("recovery-by-hand")
 LEAST_BUMP = 10**9  # revisions that etcd skips: more than a cluster writes in a week
 
 

@@ -3,9 +3,9 @@
 import re
 from collections.abc import Mapping
 
-from etcd_cluster.version import VERSION
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.version import VERSION
 
 OUTPUT = "etcd_cluster_version"
 

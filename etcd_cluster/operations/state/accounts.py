@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 
 from pydantic import Field
 
+from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.sentences import advised
 from etcd_cluster.operations.state.desired import Desired, Strict
 from etcd_cluster.operations.state.fixes import ByHand, way
@@ -19,7 +20,10 @@ UNLOCK = (
         ByHand(task="disable_auth", words="run 'etcdctl --user root auth disable' on the host of a member"),
         when="you have the password of etcd's user root",
     ),
-    way(ByHand(task="disable_auth_by_restore", words="follow 'Authentication' in docs/recovery.md"), when="you do not"),
+    way(
+        ByHand(task="disable_auth_by_restore", words=f"follow 'Authentication' in {manual_page('recovery')}"),
+        when="you do not",
+    ),
 )
 
 

@@ -11,7 +11,7 @@ from tests.operations.model.comings import Change, Doing, confirmed, empty, list
 from tests.operations.model.judged import is_outdated, needed, whole
 
 
-def doing(step: Step, one: Cluster) -> Doing:  # noqa: C901, PLR0911
+def doing(step: Step, one: Cluster) -> Doing:  # noqa: C901
     """The states after this step. Add new steps here."""
     numbers = tuple(int(name[1:]) for name in step.members if re.fullmatch(r"m\d", name))
     match step:

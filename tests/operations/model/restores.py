@@ -79,7 +79,7 @@ def _revision(one: Cluster, number: int) -> str:
     return next(name for name, revision in REVISIONS.items() if revision == target.revision)
 
 
-def doing(step: Step, one: Cluster) -> Doing:  # noqa: PLR0911
+def doing(step: Step, one: Cluster) -> Doing:
     """The states after this step."""
     numbers = tuple(int(name[1:]) for name in step.members)
     match step:

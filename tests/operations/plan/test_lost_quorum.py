@@ -30,7 +30,7 @@ def alone(applied: int = 9) -> Observation:
 def test_the_command_names_the_member_that_is_left_and_the_lost_ones() -> None:
     _, desired = confirmed()
     text = printed(alone(), desired)
-    assert "\n  .venv/bin/python -m operations restore --from m1 --lost m2,m3 --stack s\n" in text
+    assert "\n  etcd-cluster restore --from m1 --lost m2,m3 --stack s\n" in text
     assert text.startswith("If it is impossible to bring a majority of the members (2 of 3) back, run:")
     assert "Do not restart etcd on m1 before that." in text
     assert words(alone(), desired).endswith(text)

@@ -20,7 +20,7 @@ RESTORE = ("restore", "--yes", "--json")  # the administrator agrees to what the
 VALUED = ("--from", "--lost")
 
 
-def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:  # noqa: PLR0911
+def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
     """`line` is the command that has printed the action."""
     match action:
         case fixes.Again():
@@ -66,7 +66,7 @@ def _command(arguments: Line) -> list[Work] | None:
             return [arguments]
 
 
-def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:  # noqa: PLR0911
+def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:
     machine = world.machines[name]
     match action:
         case fixes.SwitchOff():
@@ -104,7 +104,7 @@ def _shell(world: World, name: str, command: str) -> Work | None:
             raise NotImplementedError(f"tests/operations/walk/actions.py cannot run '{command}'")
 
 
-def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:  # noqa: PLR0911
+def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
     match action.task:
         case "stop_clients" | "set_backup_password":  # the model has no passwords
             return []
@@ -133,9 +133,7 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
     return None if edited is None or not edited.members else partial(_apply, world, now, edited)
 
 
-def _edited(  # noqa: PLR0911
-    now: Configuration, former: Configuration | None, action: fixes.Action
-) -> Configuration | None:
+def _edited(now: Configuration, former: Configuration | None, action: fixes.Action) -> Configuration | None:
     match action, getattr(action, "key", "").split("."):
         case fixes.RaiseKey(), ["members", name, "rebuild"]:
             member = now.member(name)
