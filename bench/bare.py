@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from bench.command import timed
+from bench.command import time_work
 from etcd_cluster.remote import artifacts
 from tests.engine.conftest import VERSION, Machines
 from tests.engine.stack import PROJECT
@@ -18,7 +18,7 @@ from tests.engine.stack import PROJECT
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 
 
-def bootstrap(machines: Machines) -> float:
+def time_bare_bootstrap(machines: Machines) -> float:
     """Starts a cluster on these machines, and returns the seconds until every member is healthy."""
     archive = _archive()
     cluster = ",".join(f"{one['name']}=http://{one['address']}:2380" for one in machines.machines)
@@ -43,10 +43,10 @@ def bootstrap(machines: Machines) -> float:
     return time.monotonic() - began
 
 
-def restart(machines: Machines, names: Collection[str] = ()) -> float:
+def time_bare_restarts(machines: Machines, names: Collection[str] = ()) -> float:
     """The seconds of a loop that restarts one member of a running cluster at a time. No names: all."""
     names = names or [one["name"] for one in machines.machines]
-    return timed(lambda: [machines.run(name, "systemctl restart etcd") for name in names])
+    return time_work(lambda: [machines.run(name, "systemctl restart etcd") for name in names])
 
 
 def _everywhere(act: Callable[[dict[str, Any]], None], machines: Machines) -> None:
@@ -57,8 +57,10 @@ def _everywhere(act: Callable[[dict[str, Any]], None], machines: Machines) -> No
 def _archive() -> Path:
     """The release as one compressed file, the same as `pulumi up` uploads."""
     release = PROJECT / ".cache" / "release" / VERSION
-    checksums = {name: artifacts.digest(release / name) for name in BINARIES}
-    return artifacts.packed(release, checksums, PROJECT / ".cache" / f"bench-{VERSION}.tar.gz")
+    checksums = {name: artifacts.file_sha256(release / name) for name in BINARIES}
+    return artifacts.pack_directory(
+        release, checksums, PROJECT / ".cache" / f"bench-{VERSION}.tar.gz"
+    )
 
 
 def _push(machines: Machines, name: str, archive: Path) -> None:

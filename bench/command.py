@@ -11,7 +11,7 @@ from pathlib import Path
 from statistics import median
 from typing import TYPE_CHECKING, TypeVar
 
-from bench.keep import keep
+from bench.keep import store_figures
 from tests.engine.conftest import PULUMI_LOGS, VERSION, Machines, lab
 from tests.engine.stack import PROJECT, Stack
 
@@ -23,7 +23,7 @@ ROUNDS = 3
 Figures = TypeVar("Figures", bound="DataclassInstance")
 
 
-def command(
+def run_benchmark(
     name: str,
     about: str | None,
     measure: Callable[[], Sequence[Figures]],
@@ -45,13 +45,13 @@ def command(
         sys.stderr.write(f"{error}\n")
         return 1
     print_table(figures)
-    keep(figures, arguments.output)
+    store_figures(figures, arguments.output)
     lines = worse(figures)
     sys.stderr.writelines(f"worse than bare restarts: {line}\n" for line in lines)
     return 1 if lines else 0
 
 
-def timed(work: Callable[[], object]) -> float:
+def time_work(work: Callable[[], object]) -> float:
     """The seconds that the work takes."""
     began = time.monotonic()
     work()
@@ -63,14 +63,17 @@ def spread(values: Sequence[float], shown: Callable[[float], str]) -> str:
     return f"{shown(median(values))} ({shown(min(values))} to {shown(max(values))})"
 
 
-def sized(machines: Machines, name: str) -> dict[str, object]:
+def config_for_all(machines: Machines, name: str) -> dict[str, object]:
     """The configuration of a cluster on all these machines, however many they are."""
     return machines.config(name, allow=["many_members"] if len(machines.machines) > 7 else [])
 
 
 @contextmanager
 def stack_on(
-    machines: Machines, name: str, config: dict[str, object], end: Callable[[Stack], None] = Stack.remove
+    machines: Machines,
+    name: str,
+    config: dict[str, object],
+    end: Callable[[Stack], None] = Stack.remove,
 ) -> Iterator[Stack]:
     """A stack with SSH access to these machines. `end` removes it."""
     with tempfile.TemporaryDirectory(prefix="etcd-cluster-bench-") as folder:

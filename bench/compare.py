@@ -12,7 +12,7 @@ WRITES = 1
 
 
 @dataclass(frozen=True)
-class Figures:
+class ChangeFigures:
     """The figures of one change."""
 
     what: str
@@ -32,11 +32,16 @@ COMPARED = (
 )
 
 
-def worse(ours: Sequence[Figures], bare: Sequence[Figures]) -> list[str]:
+def worse_figures(ours: Sequence[ChangeFigures], bare: Sequence[ChangeFigures]) -> list[str]:
     """A line for each figure whose median is above the worst run of the bare restarts, by more than the tolerance."""
     lines = []
     for figure, words, tolerance in COMPARED:
-        own, limit = median(getattr(one, figure) for one in ours), max(getattr(one, figure) for one in bare)
+        own, limit = (
+            median(getattr(one, figure) for one in ours),
+            max(getattr(one, figure) for one in bare),
+        )
         if own > limit + tolerance:
-            lines.append(f"{ours[0].what}: {own:g} {words}, but at most {limit:g} with bare restarts")
+            lines.append(
+                f"{ours[0].what}: {own:g} {words}, but at most {limit:g} with bare restarts"
+            )
     return lines

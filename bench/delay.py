@@ -23,7 +23,9 @@ async def _forward(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -
     writer.close()
 
 
-async def _connect(address: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def _connect(
+    address: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+) -> None:
     await asyncio.sleep(2 * ONE_WAY)  # the handshake of TCP
     marked = socket.socket(proto=socket.IPPROTO_TCP)
     marked.setsockopt(socket.SOL_SOCKET, socket.SO_MARK, MARK)
@@ -38,7 +40,9 @@ async def main(addresses: list[str]) -> None:
     for address in addresses:
         server = await asyncio.start_server(partial(_connect, address), "127.0.0.1")
         port = server.sockets[0].getsockname()[1]
-        rules.append(f"ip daddr {address} tcp dport 22 meta mark != {MARK} dnat to 127.0.0.1:{port}")
+        rules.append(
+            f"ip daddr {address} tcp dport 22 meta mark != {MARK} dnat to 127.0.0.1:{port}"
+        )
     _nft(f"table {TABLE} {{ chain output {{ {'; '.join(rules)}; }}; }}")
     try:
         sys.stdout.write("delayed\n")

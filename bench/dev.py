@@ -14,8 +14,8 @@ from pathlib import Path
 from rich.console import Console
 from rich.table import Table
 
-from bench.keep import keep
-from bench.phase import Checkout, Figures, PhaseFailedError
+from bench.keep import store_figures
+from bench.phase import Checkout, PhaseFailedError, PhaseFigures
 
 PROJECT = Path(__file__).parents[1]
 UP = (
@@ -34,7 +34,7 @@ WITHOUT_CHANGES = (
 REPEATED = 5
 
 
-def measure(checkout: Checkout, temperature: str) -> list[Figures]:
+def measure(checkout: Checkout, temperature: str) -> list[PhaseFigures]:
     """Measures one `make up`, and runs without changes after it. Removes the lab at the end."""
     try:
         figures = [checkout.run(f"{temperature}: {name}", argv) for name, argv in UP]
@@ -44,12 +44,24 @@ def measure(checkout: Checkout, temperature: str) -> list[Figures]:
     return figures
 
 
-def print_table(figures: list[Figures]) -> None:
+def print_table(figures: list[PhaseFigures]) -> None:
     """Prints the figures as a table."""
-    table = Table("phase", "seconds", "min to max", "SSH connections", "peak memory of Pulumi and plugins, MiB")
+    table = Table(
+        "phase",
+        "seconds",
+        "min to max",
+        "SSH connections",
+        "peak memory of Pulumi and plugins, MiB",
+    )
     for one in figures:
         spread = f"{min(one.seconds):.1f} to {max(one.seconds):.1f}" if len(one.seconds) > 1 else ""
-        table.add_row(one.phase, f"{one.median:.1f}", spread, str(one.connections or ""), str(one.peak_mib or ""))
+        table.add_row(
+            one.phase,
+            f"{one.median:.1f}",
+            spread,
+            str(one.connections or ""),
+            str(one.peak_mib or ""),
+        )
     Console().print(table)
 
 
@@ -57,10 +69,15 @@ def main() -> int:
     """Runs the benchmark and returns the exit code."""
     parser = argparse.ArgumentParser(prog="python -m bench.dev", description=__doc__)
     parser.add_argument(
-        "--warm-only", action="store_true", help="skip the cold run, and copy the caches of this checkout"
+        "--warm-only",
+        action="store_true",
+        help="skip the cold run, and copy the caches of this checkout",
     )
     parser.add_argument(
-        "--output", type=Path, default=PROJECT / ".cache" / "bench.json", help="file for the figures, as JSON"
+        "--output",
+        type=Path,
+        default=PROJECT / ".cache" / "bench.json",
+        help="file for the figures, as JSON",
     )
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="etcd-cluster-bench-") as folder:
@@ -69,13 +86,17 @@ def main() -> int:
         if arguments.warm_only:
             shutil.copytree(PROJECT / ".cache", clone / ".cache", symlinks=True)
         try:
-            cold = [] if arguments.warm_only else measure(Checkout(clone, caches=Path(folder)), "cold")
-            figures = cold + measure(Checkout(clone, caches=None if arguments.warm_only else Path(folder)), "warm")
+            cold = (
+                [] if arguments.warm_only else measure(Checkout(clone, caches=Path(folder)), "cold")
+            )
+            figures = cold + measure(
+                Checkout(clone, caches=None if arguments.warm_only else Path(folder)), "warm"
+            )
         except PhaseFailedError as error:
             sys.stderr.write(f"{error}\n")
             return 1
     print_table(figures)
-    keep(figures, arguments.output)
+    store_figures(figures, arguments.output)
     return 0
 
 

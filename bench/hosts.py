@@ -14,18 +14,20 @@ from dataclasses import dataclass
 from rich.console import Console
 from rich.table import Table
 
-from bench.bare import bootstrap
-from bench.command import ROUNDS, SIZES, command, sized, spread, stack_on, timed
+from bench.bare import time_bare_bootstrap
+from bench.command import ROUNDS, SIZES, config_for_all, run_benchmark, spread, stack_on, time_work
 from tests.engine.conftest import Machines, made
 from tests.engine.stack import Stack
 
 GOALS = "goals for the medians: at most 2.5 times the shell script, 4 commands per member before the rollout"
-COMMANDS = "Starting session"  # sshd logs this at LogLevel VERBOSE for each command and each use of SFTP
+COMMANDS = (
+    "Starting session"  # sshd logs this at LogLevel VERBOSE for each command and each use of SFTP
+)
 CONNECTIONS = "Accepted publickey"
 
 
 @dataclass(frozen=True)
-class Figures:
+class CreateFigures:
     """The figures of one run. Connections and commands are those of the member with the most."""
 
     members: int
@@ -58,31 +60,37 @@ def count_logged(machines: Machines, what: str, until: float | None = None) -> i
     return max(int(machines.run(machine["name"], command)) for machine in machines.machines)
 
 
-def measure(size: int) -> Figures:
+def measure(size: int) -> CreateFigures:
     """Measures a new cluster of this size, and removes it."""
     with made("bare", size) as machines:
-        bare = bootstrap(machines)
-    with made("bench", size) as machines, stack_on(machines, "hosts", sized(machines, "bench"), Stack.forget) as stack:
+        bare = time_bare_bootstrap(machines)
+    with (
+        made("bench", size) as machines,
+        stack_on(machines, "hosts", config_for_all(machines, "bench"), Stack.forget) as stack,
+    ):
         # Lines from before the run, and lines from counting, do not count.
-        connections, commands = count_logged(machines, CONNECTIONS), count_logged(machines, COMMANDS)
+        connections, commands = (
+            count_logged(machines, CONNECTIONS),
+            count_logged(machines, COMMANDS),
+        )
         seconds, rollout = time_up(stack)
-        return Figures(
+        return CreateFigures(
             members=size,
             seconds=round(seconds, 1),
             bare=round(bare, 1),
-            no_op=round(no_op(stack), 1),
+            no_op=round(time_no_op(stack), 1),
             commands_before_rollout=count_logged(machines, COMMANDS, rollout) - commands,
             connections=count_logged(machines, CONNECTIONS) - connections - 3,
             commands=count_logged(machines, COMMANDS) - commands - 3,
         )
 
 
-def no_op(stack: Stack) -> float:
+def time_no_op(stack: Stack) -> float:
     """The seconds of a `pulumi up` without changes."""
-    return timed(lambda: stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes"))
+    return time_work(lambda: stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes"))
 
 
-def print_table(figures: Sequence[Figures]) -> None:
+def print_table(figures: Sequence[CreateFigures]) -> None:
     """Prints the figures as a table."""
     table = Table(
         "members",
@@ -108,7 +116,12 @@ def print_table(figures: Sequence[Figures]) -> None:
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("hosts", __doc__, lambda: [measure(size) for size in SIZES for _ in range(ROUNDS)], print_table)
+    return run_benchmark(
+        "hosts",
+        __doc__,
+        lambda: [measure(size) for size in SIZES for _ in range(ROUNDS)],
+        print_table,
+    )
 
 
 if __name__ == "__main__":

@@ -14,10 +14,10 @@ from typing import Any
 from rich.console import Console
 from rich.table import Table
 
-from bench.bare import restart
-from bench.command import command, stack_on, timed
+from bench.bare import time_bare_restarts
+from bench.command import run_benchmark, stack_on, time_work
 from bench.restore import write_values
-from bench.roll import roll
+from bench.roll import time_roll
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.stack import PROJECT, Stack
 from tests.engine.test_ladder import LAST, release
@@ -29,7 +29,7 @@ GOAL = "goal: at most 2 times the loop"
 
 
 @dataclass(frozen=True)
-class Figures:
+class LargeFigures:
     """One change."""
 
     what: str
@@ -40,48 +40,61 @@ class Figures:
 @contextmanager
 def far_away(machines: Machines) -> Iterator[None]:
     """In this context, SSH to the machines has a round trip of 20 ms."""
-    argv = ["./lab/run", "python", "-m", "bench.delay", *(one["address"] for one in machines.machines)]
-    with subprocess.Popen(argv, cwd=PROJECT, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as delay:
+    argv = [
+        "./lab/run",
+        "python",
+        "-m",
+        "bench.delay",
+        *(one["address"] for one in machines.machines),
+    ]
+    with subprocess.Popen(
+        argv, cwd=PROJECT, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as delay:
         began = delay.stdout and delay.stdout.readline()
         assert began, "nftables cannot redirect connections on this machine"  # noqa: S101  then there are no figures
         yield
 
 
-def changes(stack: Stack, three: Machines, four: Machines) -> Iterator[Figures]:
+def changes(stack: Stack, three: Machines, four: Machines) -> Iterator[LargeFigures]:
     """Measures one change after the other."""
 
     def up(config: dict[str, Any]) -> float:
         stack.configure(config)
-        return timed(stack.up)
+        return time_work(stack.up)
 
-    def compared(what: str, change: Callable[[], float]) -> Figures:
-        return Figures(what, loop=round(restart(three), 1), up=round(change(), 1))
+    def compared(what: str, change: Callable[[], float]) -> LargeFigures:
+        return LargeFigures(what, loop=round(time_bare_restarts(three), 1), up=round(change(), 1))
 
-    yield compared("a setting", lambda: roll(stack))
+    yield compared("a setting", lambda: time_roll(stack))
     with far_away(three):
-        yield compared("a setting, 20 ms to the hosts", lambda: roll(stack))
+        yield compared("a setting, 20 ms to the hosts", lambda: time_roll(stack))
     clients = [f"client-{number}" for number in range(CLIENTS)]
     yield compared(f"add {CLIENTS} clients", lambda: up({"certificates": {"clients": clients}}))
-    yield compared(f"a setting, {CLIENTS} clients", lambda: roll(stack))
+    yield compared(f"a setting, {CLIENTS} clients", lambda: time_roll(stack))
     up({"certificates": {}})
     write_values(three, MEGABYTES)
-    restart(three)  # the first restarts wait until the disk has written the data
-    yield compared("a setting, 2 GB", lambda: roll(stack))
+    time_bare_restarts(three)  # the first restarts wait until the disk has written the data
+    yield compared("a setting, 2 GB", lambda: time_roll(stack))
     yield compared("the next minor version, 2 GB", lambda: up({"release": release(LAST)}))
-    yield compared("add a member, 2 GB", lambda: up({"members": four.config("")["members"], "allow": ["even_size"]}))
+    yield compared(
+        "add a member, 2 GB",
+        lambda: up({"members": four.config("")["members"], "allow": ["even_size"]}),
+    )
 
 
-def figures() -> list[Figures]:
+def figures() -> list[LargeFigures]:
     """Creates the machines and the stack, and measures all changes."""
     lab("release", LAST)
     with made("large", 4) as four:
         three = replace(four, machines=four.machines[:3])
-        with stack_on(three, "large", three.config("large", settings=SETTINGS), Stack.forget) as stack:
+        with stack_on(
+            three, "large", three.config("large", settings=SETTINGS), Stack.forget
+        ) as stack:
             stack.up()
             return list(changes(stack, three, four))
 
 
-def print_table(measured: Sequence[Figures]) -> None:
+def print_table(measured: Sequence[LargeFigures]) -> None:
     """Prints the figures as a table."""
     table = Table("change", "pulumi up", "the loop", "times the loop")
     for one in measured:
@@ -90,4 +103,4 @@ def print_table(measured: Sequence[Figures]) -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(command("large", __doc__, figures, print_table))
+    sys.exit(run_benchmark("large", __doc__, figures, print_table))

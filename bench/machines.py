@@ -15,11 +15,11 @@ from typing import Any
 
 import yaml
 
-from bench.command import ROUNDS, command, timed
-from bench.compare import Figures
+from bench.command import ROUNDS, run_benchmark, time_work
+from bench.compare import ChangeFigures
 from bench.members import BARE, print_table, worse
-from bench.writes import measure
-from etcd_cluster.remote.artifacts import digest
+from bench.writes import measure_change
+from etcd_cluster.remote.artifacts import file_sha256
 from tests.engine.stack import PROJECT, Stack
 
 PREFIX = "etcd-cluster:"
@@ -55,7 +55,7 @@ def other_machines(folder: Path) -> dict[str, Any]:
     convert = ["qemu-img", "convert", "-O", "qcow2", "-o", "cluster_size=128k"]
     subprocess.run([*convert, PROJECT / image["source"], made], check=True)
     larger = config()["machine"] | {"data_disk": "3GiB"}
-    return {"image": image | {"source": str(made), "sha256": digest(made)}, "machine": larger}
+    return {"image": image | {"source": str(made), "sha256": file_sha256(made)}, "machine": larger}
 
 
 def up(stack: Stack, members: dict[str, dict[str, Any]], **more: object) -> float:
@@ -70,10 +70,10 @@ def restart(stack: Stack, names: Collection[str]) -> float:
     """The seconds of a loop that restarts etcd on one VM at a time."""
     enter = ["./lab/run", ".venv/bin/python", "-m", "tests.vm.enter"]
     commands = [[*enter, name, "sudo -n systemctl restart etcd", stack.name] for name in names]
-    return timed(lambda: [subprocess.run(argv, cwd=PROJECT, check=True) for argv in commands])
+    return time_work(lambda: [subprocess.run(argv, cwd=PROJECT, check=True) for argv in commands])
 
 
-def figures() -> list[Figures]:
+def figures() -> list[ChangeFigures]:
     """Measures one change after the other."""
     three, four = virtual("m1", "m2", "m3"), virtual("m1", "m2", "m3", "m4")
     rebuilt = three | {"m3": three["m3"] | {"rebuild": 1}}
@@ -84,11 +84,18 @@ def figures() -> list[Figures]:
         try:
             stack.up()
             return [
-                *(measure(BARE, stack, lambda: restart(stack, three), rate=RATE) for _ in range(ROUNDS)),
-                measure("add a VM", stack, lambda: up(stack, four), rate=RATE),
-                measure("remove a VM", stack, lambda: up(stack, three), removed={"m4"}, rate=RATE),
-                measure("replace a VM", stack, lambda: up(stack, rebuilt), removed={"m3"}, rate=RATE),
-                measure(
+                *(
+                    measure_change(BARE, stack, lambda: restart(stack, three), rate=RATE)
+                    for _ in range(ROUNDS)
+                ),
+                measure_change("add a VM", stack, lambda: up(stack, four), rate=RATE),
+                measure_change(
+                    "remove a VM", stack, lambda: up(stack, three), removed={"m4"}, rate=RATE
+                ),
+                measure_change(
+                    "replace a VM", stack, lambda: up(stack, rebuilt), removed={"m3"}, rate=RATE
+                ),
+                measure_change(
                     "rebuild all VMs with larger disks",
                     stack,
                     lambda: up(stack, rebuilt, **others),
@@ -102,7 +109,7 @@ def figures() -> list[Figures]:
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("machines", __doc__, figures, print_table, worse)
+    return run_benchmark("machines", __doc__, figures, print_table, worse)
 
 
 if __name__ == "__main__":

@@ -15,9 +15,9 @@ from rich.console import Console
 from rich.table import Table
 
 from bench import compare, writes
-from bench.bare import restart
-from bench.command import ROUNDS, command, stack_on, timed
-from bench.compare import Figures
+from bench.bare import time_bare_restarts
+from bench.command import ROUNDS, run_benchmark, stack_on, time_work
+from bench.compare import ChangeFigures
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, fresh, listed, named, set_members
 from tests.engine.stack import Stack
@@ -30,7 +30,7 @@ POWER_CUT = "lose the host of the leader"  # no change of this program, so it is
 def up(stack: Stack, machines: Machines, members: dict[str, dict[str, Any]]) -> float:
     """Sets the members in the configuration, and returns the seconds of `pulumi up`."""
     set_members(stack, machines, members)
-    return timed(stack.up)
+    return time_work(stack.up)
 
 
 def lose_leader(machines: Machines) -> float:
@@ -46,50 +46,74 @@ def lose_leader(machines: Machines) -> float:
     return AWAY
 
 
-def changes(stack: Stack, machines: Machines) -> list[Figures]:
+def changes(stack: Stack, machines: Machines) -> list[ChangeFigures]:
     """Measures one change after the other."""
     three, four = named("m1", "m2", "m3"), named("m1", "m2", "m3", "m4")
     up(stack, machines, three)
-    measure = partial(writes.measure, kubernetes=True)
+    measure = partial(writes.measure_change, kubernetes=True)
     figures = [
-        *(measure(BARE, stack, lambda: restart(machines, three)) for _ in range(ROUNDS)),
+        *(measure(BARE, stack, lambda: time_bare_restarts(machines, three)) for _ in range(ROUNDS)),
         measure("add a member", stack, lambda: up(stack, machines, four)),
         measure("remove a member", stack, lambda: up(stack, machines, three), removed={"m4"}),
-        measure("rebuild a member", stack, lambda: up(stack, machines, three | {"m3": {"rebuild": 1}}), removed={"m3"}),
+        measure(
+            "rebuild a member",
+            stack,
+            lambda: up(stack, machines, three | {"m3": {"rebuild": 1}}),
+            removed={"m3"},
+        ),
         measure(POWER_CUT, stack, lambda: lose_leader(machines), removed={"m3"}),
     ]
     lab("machines", "kill", "--set", machines.name, "m3")
     # If m3 was the leader, requests wait for some seconds. Continue when a request is answered.
     etcdctl(machines, "m1", "--command-timeout=30s put led who")
     successor = named("m1", "m2", "m4")
-    figures.append(measure("replace a lost host", stack, lambda: up(stack, machines, successor), removed={"m3"}))
+    figures.append(
+        measure(
+            "replace a lost host", stack, lambda: up(stack, machines, successor), removed={"m3"}
+        )
+    )
     lab("machines", "wipe", "--set", machines.name, "m2", "--new-host-key")
     reinstalled = fresh(machines)
     figures.append(
-        measure("replace a reinstalled host", stack, lambda: up(stack, reinstalled, successor), removed={"m2"})
+        measure(
+            "replace a reinstalled host",
+            stack,
+            lambda: up(stack, reinstalled, successor),
+            removed={"m2"},
+        )
     )
     return figures
 
 
-def print_table(figures: Sequence[Figures]) -> None:
+def print_table(figures: Sequence[ChangeFigures]) -> None:
     """Prints the figures as a table."""
     columns = ("longest gap", "gap with one remaining member", "writes", "failed", "longest wait")
     table = Table("change", "seconds", *columns)
     for one in figures:
         gaps = (f"{one.gap * 1000:.0f} ms", f"{one.pinned_gap * 1000:.0f} ms")
         table.add_row(
-            one.what, f"{one.seconds:.1f}", *gaps, str(one.acknowledged), str(one.failed), f"{one.wait:.1f} s"
+            one.what,
+            f"{one.seconds:.1f}",
+            *gaps,
+            str(one.acknowledged),
+            str(one.failed),
+            f"{one.wait:.1f} s",
         )
     Console().print(table)
 
 
-def worse(figures: Sequence[Figures]) -> list[str]:
+def worse(figures: Sequence[ChangeFigures]) -> list[str]:
     """Compares each change with the bare restarts."""
     bare = [one for one in figures if one.what == BARE]
-    return [line for one in figures if one.what not in {BARE, POWER_CUT} for line in compare.worse([one], bare)]
+    return [
+        line
+        for one in figures
+        if one.what not in {BARE, POWER_CUT}
+        for line in compare.worse_figures([one], bare)
+    ]
 
 
-def figures() -> list[Figures]:
+def figures() -> list[ChangeFigures]:
     """Creates the machines and the stack, and measures all changes."""
     with made("bmembers", 4) as machines:
         config = machines.config("members", allow=["even_size"], limits={"connect": "5s"})
@@ -99,7 +123,7 @@ def figures() -> list[Figures]:
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("members", __doc__, figures, print_table, worse)
+    return run_benchmark("members", __doc__, figures, print_table, worse)
 
 
 if __name__ == "__main__":

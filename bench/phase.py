@@ -19,7 +19,7 @@ class PhaseFailedError(Exception):
 
 
 @dataclass(frozen=True)
-class Figures:
+class PhaseFigures:
     """The seconds of each run of a phase, the connections of the last run, and the highest memory of all runs."""
 
     phase: str
@@ -47,7 +47,7 @@ class Checkout:
                 "PIP_CACHE_DIR": str(caches / "pip"),
             }
 
-    def run(self, phase: str, argv: list[str], *, times: int = 1) -> Figures:
+    def run(self, phase: str, argv: list[str], *, times: int = 1) -> PhaseFigures:
         """Runs a command `times` times and measures it. Raises PhaseFailedError if the command fails."""
         sys.stderr.write(f"{phase} ...\n")
         counter = Counter(self.path)
@@ -57,7 +57,7 @@ class Checkout:
             peak = max(peak, self._once(phase, argv))
             seconds.append(round(time.monotonic() - start, 2))
             connections = counter.read() - before
-        return Figures(phase, seconds, connections, peak)
+        return PhaseFigures(phase, seconds, connections, peak)
 
     def _once(self, phase: str, argv: list[str]) -> int:
         process = subprocess.Popen(

@@ -18,7 +18,7 @@ from dataclasses import dataclass, replace
 from rich.console import Console
 from rich.table import Table
 
-from bench.command import ROUNDS, command, spread, stack_on
+from bench.command import ROUNDS, run_benchmark, spread, stack_on
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.stack import PROJECT, Stack
 from tests.engine.test_backups import STORE, USER
@@ -47,7 +47,7 @@ until etcdctl endpoint health; do sleep 0.1; done
 
 
 @dataclass(frozen=True)
-class Figures:
+class RestoreFigures:
     """One restore."""
 
     what: str
@@ -69,7 +69,12 @@ def script(members: Machines, backup: str) -> float:
     known = {"members": listed, "backup": backup}
     everywhere(members, lambda one: BARE.format(name=one["name"], peer=peers[one["name"]], **known))
     seconds = time.monotonic() - began
-    everywhere(members, lambda _: "systemctl stop bare; rm -r /opt/etcd/data/bare*; systemctl start --no-block etcd")
+    everywhere(
+        members,
+        lambda _: (
+            "systemctl stop bare; rm -r /opt/etcd/data/bare*; systemctl start --no-block etcd"
+        ),
+    )
     everywhere(members, lambda _: "until etcdctl endpoint health; do sleep 0.1; done")
     return seconds
 
@@ -106,7 +111,7 @@ def forget(stack: Stack) -> None:
     shutil.rmtree(PROJECT / ".recovery" / stack.name, ignore_errors=True)
 
 
-def print_table(figures: Sequence[Figures]) -> None:
+def print_table(figures: Sequence[RestoreFigures]) -> None:
     """Prints the figures as a table."""
     table = Table("restore of 500 MB", "seconds", "times the script")
     scripts = [one.seconds for one in figures if one.what == SCRIPT]
@@ -119,7 +124,7 @@ def print_table(figures: Sequence[Figures]) -> None:
     console.print(GOAL)
 
 
-def figures() -> list[Figures]:
+def figures() -> list[RestoreFigures]:
     """Measures both in turns."""
     lab("restic")
     results = []
@@ -131,19 +136,21 @@ def figures() -> list[Figures]:
             "host_key": store["host_key"],
             "restic": {"archive": ".cache/restic/restic.deb"},
         }
-        with stack_on(members, "restore", members.config("restore", backup=backups), forget) as stack:
+        with stack_on(
+            members, "restore", members.config("restore", backup=backups), forget
+        ) as stack:
             stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
             stack.up()
             backup = fill(members)
             for _ in range(ROUNDS):
-                results.append(Figures(SCRIPT, script(members, backup)))
-                results.append(Figures(RESTORE, restore(stack, members, backup)))
+                results.append(RestoreFigures(SCRIPT, script(members, backup)))
+                results.append(RestoreFigures(RESTORE, restore(stack, members, backup)))
     return results
 
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("restore", __doc__, figures, print_table)
+    return run_benchmark("restore", __doc__, figures, print_table)
 
 
 if __name__ == "__main__":

@@ -15,11 +15,11 @@ from rich.console import Console
 from rich.table import Table
 
 from bench import compare
-from bench.bare import restart
-from bench.command import ROUNDS, SIZES, command, sized, spread, stack_on, timed
-from bench.compare import Figures
-from bench.hosts import no_op
-from bench.writes import measure
+from bench.bare import time_bare_restarts
+from bench.command import ROUNDS, SIZES, config_for_all, run_benchmark, spread, stack_on, time_work
+from bench.compare import ChangeFigures
+from bench.hosts import time_no_op
+from bench.writes import measure_change
 from tests.engine.conftest import made
 from tests.engine.stack import Stack
 
@@ -33,25 +33,39 @@ class Round:
     """Both ways, one after the other."""
 
     members: int
-    loop: Figures
-    up: Figures
+    loop: ChangeFigures
+    up: ChangeFigures
     no_op: float  # seconds of a `pulumi up` without changes
 
 
-def roll(stack: Stack) -> float:
+def time_roll(stack: Stack) -> float:
     """The seconds of a `pulumi up` that restarts all members. The setting has no effect on the speed of etcd."""
-    stack.pulumi("config", "set", "--path", "etcd-cluster:settings.warning_apply_duration", f"{next(_VALUES)}ms")
-    return timed(stack.up)
+    stack.pulumi(
+        "config",
+        "set",
+        "--path",
+        "etcd-cluster:settings.warning_apply_duration",
+        f"{next(_VALUES)}ms",
+    )
+    return time_work(stack.up)
 
 
 def rounds(size: int) -> list[Round]:
     """Measures a new cluster of this size, and removes it."""
-    with made("roll", size) as machines, stack_on(machines, "roll", sized(machines, "roll"), Stack.forget) as stack:
+    with (
+        made("roll", size) as machines,
+        stack_on(machines, "roll", config_for_all(machines, "roll"), Stack.forget) as stack,
+    ):
         stack.up()
-        measured = partial(measure, stack=stack, rate=WRITES // (size + 1))
-        loop, up = partial(restart, machines), partial(roll, stack)
+        measured = partial(measure_change, stack=stack, rate=WRITES // (size + 1))
+        loop, up = partial(time_bare_restarts, machines), partial(time_roll, stack)
         return [
-            Round(size, measured("the loop", change=loop), measured(f"{size} members", change=up), no_op(stack))
+            Round(
+                size,
+                measured("the loop", change=loop),
+                measured(f"{size} members", change=up),
+                time_no_op(stack),
+            )
             for _ in range(ROUNDS)
         ]
 
@@ -60,7 +74,14 @@ def print_table(figures: Sequence[Round]) -> None:
     """Prints the figures as a table."""
     table = Table(
         *("members", "pulumi up", "the loop", "times the loop", "without changes"),
-        *("longest gap", "in the loop", "gap with one endpoint", "in the loop", "failed writes", "in the loop"),
+        *(
+            "longest gap",
+            "in the loop",
+            "gap with one endpoint",
+            "in the loop",
+            "failed writes",
+            "in the loop",
+        ),
     )
     for size in sorted({one.members for one in figures}):
         runs = [one for one in figures if one.members == size]
@@ -82,13 +103,22 @@ def print_table(figures: Sequence[Round]) -> None:
 
 def worse(figures: Sequence[Round]) -> list[str]:
     """Compares the rounds of each size."""
-    sizes = [[one for one in figures if one.members == size] for size in sorted({one.members for one in figures})]
-    return [line for runs in sizes for line in compare.worse([one.up for one in runs], [one.loop for one in runs])]
+    sizes = [
+        [one for one in figures if one.members == size]
+        for size in sorted({one.members for one in figures})
+    ]
+    return [
+        line
+        for runs in sizes
+        for line in compare.worse_figures([one.up for one in runs], [one.loop for one in runs])
+    ]
 
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return command("roll", __doc__, lambda: [one for size in SIZES for one in rounds(size)], print_table, worse)
+    return run_benchmark(
+        "roll", __doc__, lambda: [one for size in SIZES for one in rounds(size)], print_table, worse
+    )
 
 
 if __name__ == "__main__":

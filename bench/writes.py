@@ -2,12 +2,12 @@
 
 from collections.abc import Callable, Collection
 
-from bench.compare import Figures
+from bench.compare import ChangeFigures
 from tests.engine.stack import Stack
 from tests.engine.writes import writing
 
 
-def measure(
+def measure_change(
     what: str,
     stack: Stack,
     change: Callable[[], float],
@@ -15,7 +15,7 @@ def measure(
     removed: Collection[str] = (),
     rate: int = 50,
     kubernetes: bool = False,
-) -> Figures:
+) -> ChangeFigures:
     """Measures a change while clients write. `change` returns its seconds, `removed` names members that leave.
 
     With `kubernetes`, the clients connect and wait like an API server.
@@ -25,7 +25,7 @@ def measure(
         report = writer.finish()
     clients = (report.everyone, *report.pinned.values())
     stay = [client for name, client in report.pinned.items() if name not in removed]
-    return Figures(
+    return ChangeFigures(
         what=what,
         seconds=round(seconds, 1),
         gap=round(report.everyone.longest_gap, 3),

@@ -11,7 +11,7 @@ import pulumi
 
 from etcd_cluster.components import operation, private_files
 from etcd_cluster.components.pki.certificates import KeyPair
-from etcd_cluster.components.private_files import Gate
+from etcd_cluster.components.private_files import WriteGate
 from etcd_cluster.operations.stack import recovery_files
 
 ROOT = Path(".clients")
@@ -19,7 +19,7 @@ CA, CERTIFICATE, KEY = FILES = ("ca.crt", "client.crt", "client.key")
 PEM = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 
 
-def remove_others(folder: Path, clients: Collection[str]) -> None:
+def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
     """Removes the files of all clients but these. Other files stay."""
     for directory in folder.glob("*/"):
         if directory.name not in clients:
@@ -36,7 +36,7 @@ def remove_with_stack(cluster: str, stack: str, *, after: pulumi.Resource) -> pu
     """
     place, names = shlex.quote(str(ROOT / stack)), " -o ".join(f"-name {name}" for name in FILES)
     found = f"find {place} -type f \\( {names} \\) -delete && find {place} -type d -empty -delete"
-    return operation.run(
+    return operation.local_command(
         f"{cluster}-client-files",
         stdin="",
         delete=f"[ ! -d {place} ] || {{ {found}; }}",
@@ -44,13 +44,18 @@ def remove_with_stack(cluster: str, stack: str, *, after: pulumi.Resource) -> pu
     )
 
 
-def directory(stack: str, client: str) -> Path:
+def client_directory(stack: str, client: str) -> Path:
     """The directory with the files of this client."""
     return ROOT / stack / client
 
 
-def keep(
-    stack: str, ca_certificate: pulumi.Output[str], clients: Mapping[str, KeyPair], gate: Gate, *, former_ca: str = ""
+def write_after_gate(
+    stack: str,
+    ca_certificate: pulumi.Output[str],
+    clients: Mapping[str, KeyPair],
+    gate: WriteGate,
+    *,
+    former_ca: str = "",
 ) -> dict[str, Path]:
     """The directory of each client. Every `pulumi up` writes the files, so that another checkout gets them too.
 
@@ -59,31 +64,38 @@ def keep(
 
     def replace(files: Mapping[str, Mapping[str, str]]) -> None:
         own_authorities = files["admin"][CA] + former_ca
-        foreign = of_other_clusters(ROOT / stack, own_authorities)
+        foreign = foreign_directories(ROOT / stack, own_authorities)
         gate.run(partial(_write, stack, files, foreign), replaces_other_secrets=bool(foreign))
 
     if not pulumi.runtime.is_dry_run():
         texts = {
-            name: {CA: ca_certificate, CERTIFICATE: one.certificate, KEY: one.key} for name, one in clients.items()
+            name: {CA: ca_certificate, CERTIFICATE: one.certificate, KEY: one.key}
+            for name, one in clients.items()
         }
         pulumi.Output.all(**texts).apply(replace)
-    return {name: directory(stack, name) for name in clients}
+    return {name: client_directory(stack, name) for name in clients}
 
 
-def of_other_clusters(folder: Path, own_authorities: str) -> list[Path]:
+def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
     """The directories of clients that have a key, and trust none of these certificates."""
     own = set(PEM.findall(own_authorities))
     with_keys = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
-    return [client for client in with_keys if own.isdisjoint(PEM.findall(private_files.read(client / CA)))]
+    return [
+        client
+        for client in with_keys
+        if own.isdisjoint(PEM.findall(private_files.read_file(client / CA)))
+    ]
 
 
 def _write(stack: str, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]) -> None:
     if foreign:  # with a lost state, they are the only copy
-        archive = recovery_files.dated(stack, "clients")
+        archive = recovery_files.dated_path(stack, "clients")
         recovery_files.create_private_folder(archive)
         for client in foreign:
             shutil.move(client, archive)
-        pulumi.log.warn(f"{ROOT / stack} had keys for another certificate authority. They are now in {archive}")
-    remove_others(ROOT / stack, files)
+        pulumi.log.warn(
+            f"{ROOT / stack} had keys for another certificate authority. They are now in {archive}"
+        )
+    remove_other_clients(ROOT / stack, files)
     for name, texts in files.items():
-        private_files.write(directory(stack, name), texts)
+        private_files.write_files(client_directory(stack, name), texts)

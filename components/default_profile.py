@@ -10,7 +10,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack.default_profile import OUTPUT, default_profile
 
 
-def applied(spec: ClusterSpec, last: Mapping[str, Any]) -> ClusterSpec:
+def with_default_profile(spec: ClusterSpec, last: Mapping[str, Any]) -> ClusterSpec:
     """The cluster with the default profile of this stack, which a new stack records. `last` has its last outputs."""
     default = default_profile(last)
     if default is None:

@@ -13,7 +13,7 @@ COMMAND = "command:local:Command"
 LIMIT = 120_000  # bytes
 
 
-def leave_out() -> None:
+def omit_long_outputs() -> None:
     """Gives such a command only its former standard output, which is short. Then it records a short output."""
     long = {}
     for urn, resource in stack_state.recorded_resources().items():
@@ -22,7 +22,11 @@ def leave_out() -> None:
             long[urn.rpartition("::")[2]] = {PREVIOUS: recorded["stdout"]}
 
     def short(given: pulumi.ResourceTransformArgs) -> pulumi.ResourceTransformResult | None:
-        if given.type_ != COMMAND or given.name not in long or not given.props.get("addPreviousOutputInEnv"):
+        if (
+            given.type_ != COMMAND
+            or given.name not in long
+            or not given.props.get("addPreviousOutputInEnv")
+        ):
             return None
         change = {"addPreviousOutputInEnv": False, "environment": long[given.name]}
         return pulumi.ResourceTransformResult({**given.props, **change}, given.opts)

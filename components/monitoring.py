@@ -24,7 +24,7 @@ defaultRules:
 """
 
 
-def for_prometheus(spec: ClusterSpec) -> dict[str, Any]:
+def prometheus_outputs(spec: ClusterSpec) -> dict[str, Any]:
     """Name to value."""
     if spec.settings.metrics_listen != "member":
         return {}

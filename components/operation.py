@@ -13,15 +13,15 @@ import pulumi_command as command
 from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.remote.host import Host, Jump
+from etcd_cluster.remote.host import JumpTarget, SshTarget
 
 CHECKOUT = Path(__file__).resolve().parents[1]
 NOTHING = "true"
 
 
-def operation(verb: str, *arguments: str) -> str:
+def command_line(verb: str, *arguments: str) -> str:
     """The command line of an operation. It replaces the shell, because an interrupted Pulumi kills only the shell."""
     return " ".join(["exec", *_python(), verb, *arguments])
 
@@ -36,7 +36,7 @@ def _python() -> tuple[str, str, str]:
     return shlex.quote(str(known)), "-m", "etcd_cluster.operations"
 
 
-def access(host: Host) -> dict[str, Any]:
+def access(host: SshTarget) -> dict[str, Any]:
     """The SSH access of operations to a host: the same address, user, keys and jump host as for uploads."""
     login = _login(host) | {"private_key": host.private_key}
     if host.jump is None:
@@ -44,11 +44,16 @@ def access(host: Host) -> dict[str, Any]:
     return login | {"jump": _login(host.jump) | {"private_key": host.private_key}}
 
 
-def _login(host: Host | Jump) -> dict[str, Any]:
-    return {"address": host.address, "port": host.port, "user": host.user, "host_key": host.host_key}
+def _login(host: SshTarget | JumpTarget) -> dict[str, Any]:
+    return {
+        "address": host.address,
+        "port": host.port,
+        "user": host.user,
+        "host_key": host.host_key,
+    }
 
 
-def target(host: Host) -> dict[str, Any]:
+def target(host: SshTarget) -> dict[str, Any]:
     """A member in the input of operations, without its revision."""
     return {
         "name": host.name,
@@ -59,7 +64,7 @@ def target(host: Host) -> dict[str, Any]:
     }
 
 
-async def known_target(host: Host) -> DesiredMember | None:
+async def known_target(host: SshTarget) -> DesiredMember | None:
     """The member, for a connection from within the program; None in a preview that does not know its login yet."""
     known = await pulumi.Output.from_input(target(host) | {"host_identity": ""}).future()
     return DesiredMember.model_validate(known) if known else None
@@ -72,10 +77,12 @@ def targets(cluster: dict[str, Any], members: Sequence[dict[str, Any]]) -> pulum
         Desired.model_validate(known)
         return json.dumps(known, sort_keys=True)
 
-    return pulumi.Output.secret(pulumi.Output.from_input({**cluster, "members": list(members)}).apply(checked))
+    return pulumi.Output.secret(
+        pulumi.Output.from_input({**cluster, "members": list(members)}).apply(checked)
+    )
 
 
-def run(
+def local_command(
     name: str,
     *,
     stdin: pulumi.Input[str],
@@ -125,12 +132,17 @@ def cluster_input(spec: ClusterSpec) -> dict[str, Any]:
 
 def network_input(spec: ClusterSpec) -> dict[str, Any]:
     """Networks that the firewall allows: only for the running cluster, so that a change does not run the guards."""
-    return {"client_networks": list(spec.networks.client), "metrics_networks": list(spec.networks.metrics)}
+    return {
+        "client_networks": list(spec.networks.client),
+        "metrics_networks": list(spec.networks.metrics),
+    }
 
 
-def rollout_input(spec: ClusterSpec, renewal: Renewal) -> dict[str, Any]:
+def rollout_input(spec: ClusterSpec, renewal: Rotation) -> dict[str, Any]:
     """Options for changes of running members: also only for the running cluster."""
-    rare: dict[str, Any] = {"restored_cluster": spec.restored_cluster} if spec.restored_cluster else {}
+    rare: dict[str, Any] = (
+        {"restored_cluster": spec.restored_cluster} if spec.restored_cluster else {}
+    )
     if renewal.phase != "done":
         rare["renewal"] = renewal.model_dump(mode="json") | {"quiet": spec.limits.quiet}
     return {"downgrade": spec.release.downgrade, "pause_after": spec.pause_after, **rare}
@@ -140,13 +152,17 @@ def preflight_input(spec: ClusterSpec) -> dict[str, Any]:
     """What the preflight requires of hosts."""
     # Without a release that is uploaded: another release is no reason to check the hosts again.
     download = (
-        {} if spec.release.pushed else {"url": spec.release.url, "release": str(paths.RELEASES / spec.release.store)}
+        {}
+        if spec.release.pushed
+        else {"url": spec.release.url, "release": str(paths.RELEASES / spec.release.store)}
     )
     return {
         "preflight": {
             "quota": spec.settings.quota,
             "max_wals": spec.settings.max_wals,
-            "existing": sorted(name for name, one in spec.members.items() if isinstance(one, SshMember)),
+            "existing": sorted(
+                name for name, one in spec.members.items() if isinstance(one, SshMember)
+            ),
             **download,
             "timed": bool(spec.time_servers),
             "skip": sorted(spec.preflight.skip),

@@ -14,13 +14,17 @@ KEY_FILE = f"{KUBERNETES_PKI}/apiserver-etcd-client.key"
 MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
 CONFIG_MAP = "kubeadm-config"
 EDIT_CONFIG_MAP = f"kubectl --namespace kube-system edit configmap {CONFIG_MAP}"
-RENEWAL = manual_page("certificates")
+ROTATION_PAGE = manual_page("certificates")
 
 
 def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
     """Name to address, peer URL and client URL."""
     return {
-        member.name: {"address": member.address, "peer_url": member.peer_url, "client_url": member.client_url}
+        member.name: {
+            "address": member.address,
+            "peer_url": member.peer_url,
+            "client_url": member.client_url,
+        }
         for member in members
     }
 
@@ -71,7 +75,7 @@ def control_plane(
     }
 
 
-def new_files(folder: Path, kubernetes: str, generation: int) -> str:
+def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
     """The warning while the authorities are renewed: which files clients need, and how to check them."""
     files = folder / kubernetes
     return (
@@ -85,16 +89,18 @@ def new_files(folder: Path, kubernetes: str, generation: int) -> str:
         f"in g{generation}. The second one prints all trusted authorities: one subject must end in g{generation}:\n"
         f"  openssl x509 -noout -issuer -in {CERT_FILE}\n"
         f"  openssl crl2pkcs7 -nocrl -certfile {CA_FILE} | openssl pkcs7 -print_certs -noout\n"
-        f"{RENEWAL} has the details"
+        f"{ROTATION_PAGE} has the details"
     )
 
 
 def backup_password(operator_key: str) -> str:
     """The password of the backups. It lasts as long as the stack, also if `backup` is removed and written again."""
-    return hashlib.sha256(f"etcd-cluster backup password\n{operator_key.strip()}".encode()).hexdigest()
+    return hashlib.sha256(
+        f"etcd-cluster backup password\n{operator_key.strip()}".encode()
+    ).hexdigest()
 
 
-def etcdctl(binary: str, members: Sequence[Member], credentials: Path) -> str:
+def etcdctl_command(binary: str, members: Sequence[Member], credentials: Path) -> str:
     """An etcdctl command for all members, with the files that `client_files.keep` writes into `credentials`.
 
     etcdctl would connect to the members through a proxy that is set in the environment.

@@ -13,7 +13,7 @@ from etcd_cluster.operations.stack.recovery_files import create_private_folder
 
 
 @dataclass(frozen=True, kw_only=True)
-class Gate:
+class WriteGate:
     """Decides when a run may write the files of its stack. A stack whose state is lost can have the same name."""
 
     has_cluster: bool  # since an earlier run
@@ -47,13 +47,13 @@ def explained_errors() -> Iterator[None]:
         ) from None
 
 
-def read(path: Path) -> str:
+def read_file(path: Path) -> str:
     """The text of the file; empty if it does not exist."""
     with explained_errors():
         return path.read_text(errors="replace") if path.exists() else ""
 
 
-def write(target: Path, files: Mapping[str, str]) -> None:
+def write_files(target: Path, files: Mapping[str, str]) -> None:
     """Writes the files with mode 0600, into a directory with mode 0700. Correct files are not changed."""
     create_private_folder(target)
     for name, content in files.items():
@@ -61,7 +61,7 @@ def write(target: Path, files: Mapping[str, str]) -> None:
 
 
 def _write(path: Path, content: str) -> None:
-    if read(path) == content and path.stat().st_mode & 0o777 == 0o600:
+    if read_file(path) == content and path.stat().st_mode & 0o777 == 0o600:
         return
     descriptor, temporary = tempfile.mkstemp(dir=path.parent)  # mode 0600 from the start
     with os.fdopen(descriptor, "w") as file:

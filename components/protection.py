@@ -18,19 +18,21 @@ def record_version(outputs: Mapping[str, Any]) -> None:
 
     `outputs` are those of the last run.
     """
-    if refusal := version.refusal(pulumi.get_stack(), outputs):
+    if refusal := version.version_refusal(pulumi.get_stack(), outputs):
         raise pulumi.RunError(str(refusal))
     if outputs and outputs.get(version.OUTPUT) != VERSION:
-        long_output.leave_out()
+        long_output.omit_long_outputs()
     pulumi.export(version.OUTPUT, VERSION)
 
 
-def sentinel(spec: ClusterSpec) -> pulumi.Stash:
+def create_sentinel(spec: ClusterSpec) -> pulumi.Stash:
     """A resource that is deleted only with the stack. It stores the name of the cluster."""
-    return pulumi.Stash("sentinel", input=spec.name, opts=pulumi.ResourceOptions(ignore_changes=["input"]))
+    return pulumi.Stash(
+        "sentinel", input=spec.name, opts=pulumi.ResourceOptions(ignore_changes=["input"])
+    )
 
 
-def same_name(spec: ClusterSpec, sentinel: pulumi.Stash) -> pulumi.Output[str]:
+def checked_name(spec: ClusterSpec, sentinel: pulumi.Stash) -> pulumi.Output[str]:
     """The name of the cluster; RunError if the configuration has another name than the stack.
 
     All resources have the name of the cluster in their names, so with another name, Pulumi would create a second
@@ -49,7 +51,7 @@ def same_name(spec: ClusterSpec, sentinel: pulumi.Stash) -> pulumi.Output[str]:
     return name
 
 
-def protect(spec: ClusterSpec, *everything: pulumi.Input[pulumi.Resource]) -> None:
+def protect_data(spec: ClusterSpec, *everything: pulumi.Input[pulumi.Resource]) -> None:
     """Makes `pulumi destroy` fail before anything is deleted, if data volumes are protected.
 
     The protected resource depends on all others, so Pulumi deletes it first, and fails.
@@ -61,5 +63,7 @@ def protect(spec: ClusterSpec, *everything: pulumi.Input[pulumi.Resource]) -> No
     pulumi.Stash(
         f"{spec.name}-machine.protect_data",
         input=spec.machine.protect_data,
-        opts=pulumi.ResourceOptions(protect=volumes and spec.machine.protect_data, depends_on=list(everything)),
+        opts=pulumi.ResourceOptions(
+            protect=volumes and spec.machine.protect_data, depends_on=list(everything)
+        ),
     )

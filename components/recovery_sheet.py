@@ -20,35 +20,42 @@ TEMPLATE = Path(__file__).with_suffix(".md")
 SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
 
 
-def keep(spec: ClusterSpec, password: pulumi.Output[str], gate: private_files.Gate) -> None:
+def write_after_gate(
+    spec: ClusterSpec, password: pulumi.Output[str], gate: private_files.WriteGate
+) -> None:
     """Every `pulumi up` writes the page. `pulumi destroy` keeps it, because the backups stay too."""
     backup, stack = spec.backup, typed_name(own_name())
     if backup is None or pulumi.runtime.is_dry_run():
         return
 
     def replace(known: str) -> None:
-        text = page(spec, backup, stack, known)
-        gate.run(partial(write, stack, text, known), replaces_other_secrets=_has_another_password(stack, known))
+        text = page_text(spec, backup, stack, known)
+        gate.run(
+            partial(write_page, stack, text, known),
+            replaces_other_secrets=_has_another_password(stack, known),
+        )
 
     password.apply(replace)
 
 
-def write(stack: str, text: str, password: str) -> None:
+def write_page(stack: str, text: str, password: str) -> None:
     """Writes the page. A page with another password gets a dated name: it may be the only copy of that password."""
-    own = recovery_files.folder(stack)
+    own = recovery_files.recovery_folder(stack)
     if _has_another_password(stack, password):
-        archive = (own / PAGE).rename(recovery_files.dated(stack, PAGE))
-        pulumi.log.warn(f"{own / PAGE} had another password for backups. That page is now {archive}")
-    private_files.write(own, {PAGE: text})
+        archive = (own / PAGE).rename(recovery_files.dated_path(stack, PAGE))
+        pulumi.log.warn(
+            f"{own / PAGE} had another password for backups. That page is now {archive}"
+        )
+    private_files.write_files(own, {PAGE: text})
 
 
 def _has_another_password(stack: str, password: str) -> bool:
-    former = private_files.read(recovery_files.folder(stack) / PAGE)
+    former = private_files.read_file(recovery_files.recovery_folder(stack) / PAGE)
     # The pages of 0.2.0 have the password between backticks.
     return bool(former) and f"`{password}`" not in former and f"\n{password}\n" not in former
 
 
-def page(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> str:
+def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> str:
     """The text of the page."""
     return TEMPLATE.read_text().format(
         cluster=spec.name,
@@ -73,9 +80,7 @@ def _options(backup: BackupSpec) -> str:
 
 def _former_place(backup: BackupSpec) -> str:
     if former := former_repository(backup.store):
-        return (
-            f"\nIf restic finds no repository, the backups are still at their former place: `-r {shlex.quote(former)}`."
-        )
+        return f"\nIf restic finds no repository, the backups are still at their former place: `-r {shlex.quote(former)}`."
     return ""
 
 
@@ -87,9 +92,11 @@ def _login(backup: BackupSpec) -> str:
         if backup.proxy:
             proxy = shlex.quote(backup.proxy)
             text += f"\nIf this machine needs the proxy too:\n```\nexport HTTPS_PROXY={proxy} HTTP_PROXY={proxy}\n```"
-        return f"{text}\nSave this certificate as `ca.crt`:\n```\n{backup.ca.strip()}\n```" if backup.ca else text
-    if secret:
         return (
-            f"Save this key as `store-key`, then run `chmod 600 store-key` and `ssh-add store-key`:\n```\n{secret}\n```"
+            f"{text}\nSave this certificate as `ca.crt`:\n```\n{backup.ca.strip()}\n```"
+            if backup.ca
+            else text
         )
+    if secret:
+        return f"Save this key as `store-key`, then run `chmod 600 store-key` and `ssh-add store-key`:\n```\n{secret}\n```"
     return f"Mount the file system with {backup.store} at this path."

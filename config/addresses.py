@@ -18,13 +18,26 @@ def parse_address(text: object) -> Address:
     """An IP address that other hosts can reach, without its prefix length; Malformed for anything else."""
     written = text if isinstance(text, str) else ""
     try:
-        address, subnet = ipaddress.ip_address(written.partition("/")[0]), ipaddress.ip_interface(written).network
+        address, subnet = (
+            ipaddress.ip_address(written.partition("/")[0]),
+            ipaddress.ip_interface(written).network,
+        )
     except ValueError:
-        raise Malformed("is not an IP address", "write an IP address such as 192.0.2.11, not a host name") from None
+        raise Malformed(
+            "is not an IP address", "write an IP address such as 192.0.2.11, not a host name"
+        ) from None
     if subnet.num_addresses > 2 and address == subnet.network_address:
         raise Malformed("is a subnet", "write the address of the host in this subnet")
-    if address.is_loopback or address.is_multicast or address.is_unspecified or address.is_link_local:
-        raise Malformed("is an address that other members cannot reach", "write the address of the host in its network")
+    if (
+        address.is_loopback
+        or address.is_multicast
+        or address.is_unspecified
+        or address.is_link_local
+    ):
+        raise Malformed(
+            "is an address that other members cannot reach",
+            "write the address of the host in its network",
+        )
     return address
 
 
@@ -37,10 +50,15 @@ def parse_subnet(text: object) -> Subnet:
         raise Malformed("is not a subnet", "write a subnet such as 192.0.2.0/24") from None
     if "/" not in written:
         alone = f"write {interface} for this address alone"
-        raise Malformed("is an address without a prefix length", f"{alone}, or a subnet such as 192.0.2.0/24")
+        raise Malformed(
+            "is an address without a prefix length", f"{alone}, or a subnet such as 192.0.2.0/24"
+        )
     if interface.ip != interface.network.network_address:
         alone = f"{interface.ip}/{interface.max_prefixlen} for this address alone"
-        raise Malformed("is an address inside a subnet", f"write the subnet itself: {interface.network}, or {alone}")
+        raise Malformed(
+            "is an address inside a subnet",
+            f"write the subnet itself: {interface.network}, or {alone}",
+        )
     return interface.network
 
 
@@ -49,8 +67,11 @@ def parse_mac(text: str) -> str:
     digits = re.sub("[.:-]", "", text.lower())
     if re.fullmatch(MAC, text) is None or re.fullmatch("[0-9a-f]{12}", digits) is None:
         raise Malformed(
-            "is not a MAC address", 'write six bytes in hexadecimal, in quotes, such as "52:54:00:77:00:11"'
+            "is not a MAC address",
+            'write six bytes in hexadecimal, in quotes, such as "52:54:00:77:00:11"',
         )
     if int(digits[:2], 16) & 1:
-        raise Malformed("is a multicast MAC address", "use an even first byte, for example 52:54:00:77:00:11")
+        raise Malformed(
+            "is a multicast MAC address", "use an even first byte, for example 52:54:00:77:00:11"
+        )
     return ":".join(digits[start : start + 2] for start in range(0, 12, 2))

@@ -6,7 +6,14 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field, SecretStr
 
-from etcd_cluster.config.types import HostKey, Sha256, Text, WebUrl, ending_in_newline, matching
+from etcd_cluster.config.types import (
+    HostKey,
+    Sha256,
+    Text,
+    WebUrl,
+    pattern_check,
+    with_last_newline,
+)
 from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Duration
 
@@ -32,7 +39,8 @@ def parse_store(text: str) -> str:
         raise Malformed("is not a store for backups", f"write {FORMS}")
     if f"{store}/".startswith(f"{OWN}/"):
         raise Malformed(
-            "is on the disk of the member itself, so it is lost with the member", "write a directory on another machine"
+            "is on the disk of the member itself, so it is lost with the member",
+            "write a directory on another machine",
         )
     return store
 
@@ -84,14 +92,20 @@ def parse_proxy(url: str) -> str:
             "login, and write its URL",
         )
     if not PROXY.fullmatch(url):
-        raise Malformed("is not the URL of a proxy", "write http://HOST:PORT, or the same with https or socks5")
+        raise Malformed(
+            "is not the URL of a proxy", "write http://HOST:PORT, or the same with https or socks5"
+        )
     return url
 
 
 Region = Annotated[
     str,
     AfterValidator(
-        matching("[A-Za-z0-9][A-Za-z0-9._:-]{0,62}", "is not the name of a region", "write for example eu-central-1")
+        pattern_check(
+            "[A-Za-z0-9][A-Za-z0-9._:-]{0,62}",
+            "is not the name of a region",
+            "write for example eu-central-1",
+        )
     ),
     Kind("region"),
 ]
@@ -117,7 +131,8 @@ class Restic(Strict):
         "enough.",
     )
     delivery: Literal["pull", "push"] | None = Field(
-        default=None, description="As `release.delivery`: with `push`, this machine downloads `url` for the hosts."
+        default=None,
+        description="As `release.delivery`: with `push`, this machine downloads `url` for the hosts.",
     )
 
     @property
@@ -135,23 +150,28 @@ class Keep(Strict):
     )
 
 
-class Backup(Strict):
+class BackupConfig(Strict):
     """Regular backups of the cluster."""
 
     store: Annotated[str, AfterValidator(parse_store), Kind("store")] = Field(
-        description=f"The place of the backups: {FORMS}.", examples=["s3:https://s3.example.org:9000/etcd-backups"]
+        description=f"The place of the backups: {FORMS}.",
+        examples=["s3:https://s3.example.org:9000/etcd-backups"],
     )
-    credentials: Annotated[SecretStr, AfterValidator(ending_in_newline), Kind("secret text")] | None = Field(
+    credentials: (
+        Annotated[SecretStr, AfterValidator(with_last_newline), Kind("secret text")] | None
+    ) = Field(
         default=None,
         description="The login to the store. S3: `ACCESS_KEY_ID:SECRET_ACCESS_KEY`. SFTP: a private key in OpenSSH "
         "format, without a passphrase. A directory needs none. Set it as a secret: `pulumi config set --secret --path "
         "'etcd-cluster:backup.credentials' < FILE`.",
     )
-    password: Annotated[SecretStr, AfterValidator(parse_password), Kind("secret text")] | None = Field(
-        default=None,
-        description="The password of the backups. If not set, the stack creates one. Set it to go on with the backups "
-        "of a lost stack that had the same `name`. Set it as a secret: `pulumi config set --secret --path "
-        "'etcd-cluster:backup.password'`.",
+    password: Annotated[SecretStr, AfterValidator(parse_password), Kind("secret text")] | None = (
+        Field(
+            default=None,
+            description="The password of the backups. If not set, the stack creates one. Set it to go on with the backups "
+            "of a lost stack that had the same `name`. Set it as a secret: `pulumi config set --secret --path "
+            "'etcd-cluster:backup.password'`.",
+        )
     )
     host_key: HostKey | None = Field(
         default=None,

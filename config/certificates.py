@@ -16,7 +16,9 @@ ADMIN = "admin"
 def parse_day(text: str) -> str:
     """A date; Malformed for anything else. Pulumi adds a time to a date that is written without quotes."""
     if not re.fullmatch(r"\d{4}-\d\d-\d\d( 00:00:00 \+0000 UTC)?", text):
-        raise Malformed("is not a date", "write the date that 'pulumi up' prints, for example \"2027-12-23\"")
+        raise Malformed(
+            "is not a date", "write the date that 'pulumi up' prints, for example \"2027-12-23\""
+        )
     return text[:10]
 
 
@@ -40,7 +42,9 @@ class Lifetime(Strict):
 class LeafLifetime(Lifetime):
     """Certificates of members and clients."""
 
-    validity: Days = Field(default=timedelta(days=365), description="How long a new certificate is valid.")
+    validity: Days = Field(
+        default=timedelta(days=365), description="How long a new certificate is valid."
+    )
     renew: Days = Field(
         default=timedelta(days=60),
         description="The time before expiry in which any `pulumi up` renews the certificate.",
@@ -50,7 +54,9 @@ class LeafLifetime(Lifetime):
 class AuthorityLifetime(Lifetime):
     """The two certificate authorities, one for peers and one for clients."""
 
-    validity: Days = Field(default=timedelta(days=3650), description="How long an authority is valid.")
+    validity: Days = Field(
+        default=timedelta(days=3650), description="How long an authority is valid."
+    )
     renew: Days = Field(
         default=timedelta(days=365),
         description="The time before expiry in which every `pulumi up` prints a warning. Authorities are not renewed "
@@ -79,12 +85,19 @@ class AuthorityLifetime(Lifetime):
 class Certificates(Strict):
     """Certificates and their lifetimes."""
 
-    authority: AuthorityLifetime = Field(default=AuthorityLifetime(), description="The certificate authorities.")
-    leaf: LeafLifetime = Field(default=LeafLifetime(), description="The certificates of members and clients.")
-    clients: tuple[Label, ...] = Field(
-        default=("apiserver",), description="The clients that get their own certificate. `admin` always gets one."
+    authority: AuthorityLifetime = Field(
+        default=AuthorityLifetime(), description="The certificate authorities."
     )
-    copied: Annotated[dict[Label, Annotated[str, AfterValidator(parse_day)]], Kind("mapping of dates")] = Field(
+    leaf: LeafLifetime = Field(
+        default=LeafLifetime(), description="The certificates of members and clients."
+    )
+    clients: tuple[Label, ...] = Field(
+        default=("apiserver",),
+        description="The clients that get their own certificate. `admin` always gets one.",
+    )
+    copied: Annotated[
+        dict[Label, Annotated[str, AfterValidator(parse_day)]], Kind("mapping of dates")
+    ] = Field(
         default={},
         description="For each client, the last day of its current certificate. This confirms that you have replaced "
         "all copies of the former one, which ends the warning and the alert "

@@ -9,7 +9,7 @@ LONGEST_VALUE = 80
 
 
 @dataclass(frozen=True, kw_only=True)
-class Refusal:
+class Violation:
     """One error: the key, its value, the problem and the fix."""
 
     key: str
@@ -23,17 +23,19 @@ class Refusal:
         return f"{subject}\n    {self.problem}; {self.fix}"
 
 
-class Refused(Exception):  # noqa: N818
+class InvalidConfigError(Exception):
     """A configuration that is not valid, with all its errors."""
 
-    def __init__(self, stack: str, refusals: Sequence[Refusal]) -> None:
+    def __init__(self, stack: str, refusals: Sequence[Violation]) -> None:
         self.stack = stack
         self.refusals = tuple(sorted(set(refusals), key=lambda one: (one.key, str(one))))
         many = "1 error" if len(self.refusals) == 1 else f"{len(self.refusals)} errors"
-        super().__init__("\n".join([f"Pulumi.{stack}.yaml has {many}:", *(f"  {one}" for one in self.refusals)]))
+        super().__init__(
+            "\n".join([f"Pulumi.{stack}.yaml has {many}:", *(f"  {one}" for one in self.refusals)])
+        )
 
 
-def shown(value: object) -> str | None:
+def format_value(value: object) -> str | None:
     """The value as an error prints it: short, on one line, as JSON. None if there is no value."""
     if value is None:
         return None

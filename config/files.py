@@ -15,7 +15,10 @@ from etcd_cluster.config.types import SHA256_DIGITS
 CHECKSUMS = "SHA256SUMS"
 PUBLISHED = re.compile(r"(.+[.-])?(sha(256|512)(sums?)?|checksums?)(\.txt)?", re.IGNORECASE)
 DIGITS = r"(?P<digits>[0-9A-Fa-f]{64}|[0-9A-Fa-f]{128})"
-LINES = (rf"{DIGITS}[ \t]+\*?(\./)?(?P<name>.+)", rf"SHA(2-)?(256|512) ?\((\./)?(?P<name>.+)\) ?= ?{DIGITS}")
+LINES = (
+    rf"{DIGITS}[ \t]+\*?(\./)?(?P<name>.+)",
+    rf"SHA(2-)?(256|512) ?\((\./)?(?P<name>.+)\) ?= ?{DIGITS}",
+)
 DAMAGED = ""  # instead of the SHA-256 of a file that has another SHA-512 than the published one
 ANOTHER_SHA512 = (
     "does not match the SHA-512 checksum in the same directory",
@@ -44,7 +47,9 @@ class LocalFiles:
 
     def exists(self, path: str) -> bool:
         """Whether this file or directory exists."""
-        return os.path.exists(path)  # Path.exists raises if the name is too long, or its folder cannot be entered
+        return os.path.exists(
+            path
+        )  # Path.exists raises if the name is too long, or its folder cannot be entered
 
     def text(self, path: str) -> str:
         """The text of a file; empty if it cannot be read."""
@@ -56,9 +61,19 @@ class LocalFiles:
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
         """Name to SHA-256, or DAMAGED, of files with a published checksum; None if there is no checksum file."""
         texts = list(_texts(Path(directory)))
-        published = {name: digits for text in texts for name, digits in parse_checksums(text).items()}
-        found = {name: _sha256(Path(directory) / name, published[name]) for name in names if name in published}
-        return {name: sha256 for name, sha256 in found.items() if sha256 is not None} if texts else None
+        published = {
+            name: digits for text in texts for name, digits in parse_checksums(text).items()
+        }
+        found = {
+            name: _sha256(Path(directory) / name, published[name])
+            for name in names
+            if name in published
+        }
+        return (
+            {name: sha256 for name, sha256 in found.items() if sha256 is not None}
+            if texts
+            else None
+        )
 
 
 def parse_checksums(text: str) -> dict[str, str]:
@@ -79,10 +94,14 @@ def _texts(directory: Path) -> Iterator[str]:
         paths = [path for path in directory.iterdir() if PUBLISHED.fullmatch(path.name)]
     except OSError:
         return
-    for path in sorted(paths, key=lambda path: (path.name == CHECKSUMS, "512" not in path.name, path.name)):
+    for path in sorted(
+        paths, key=lambda path: (path.name == CHECKSUMS, "512" not in path.name, path.name)
+    ):
         with suppress(OSError, UnicodeDecodeError):
             data = path.read_bytes()
-            yield data.decode(json.detect_encoding(data))  # PowerShell writes UTF-16, and a byte order mark
+            yield data.decode(
+                json.detect_encoding(data)
+            )  # PowerShell writes UTF-16, and a byte order mark
 
 
 def _sha256(path: Path, published: str) -> str | None:
@@ -100,4 +119,6 @@ def _sha256(path: Path, published: str) -> str | None:
 @cache  # several rules ask for the same image
 def _digests(path: Path, *_: int) -> tuple[str, str]:
     with path.open("rb") as one, path.open("rb") as other:
-        return hashlib.file_digest(one, "sha512").hexdigest(), hashlib.file_digest(other, "sha256").hexdigest()
+        return hashlib.file_digest(one, "sha512").hexdigest(), hashlib.file_digest(
+            other, "sha256"
+        ).hexdigest()

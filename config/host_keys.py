@@ -26,14 +26,19 @@ def parse_host_key(text: str) -> str:
             "later refuse a pinned RSA key",
         )
     if kind not in LENGTHS or not _is_whole(key, kind):
-        raise Malformed("is not an SSH host key", 'write the key as ssh-keyscan prints it: "ssh-ed25519 AAAA..."')
+        raise Malformed(
+            "is not an SSH host key",
+            'write the key as ssh-keyscan prints it: "ssh-ed25519 AAAA..."',
+        )
     return f"{kind} {key}"
 
 
 def _is_whole(key: str, kind: str) -> bool:
     """Whether the key has all its parts, each behind its length: its type, the curve of an ecdsa key, and the key."""
     names = [kind, *([kind.removeprefix("ecdsa-sha2-")] if kind.startswith("ecdsa-") else [])]
-    start = b"".join(len(name).to_bytes(4, "big") + name.encode() for name in names) + LENGTHS[kind].to_bytes(4, "big")
+    start = b"".join(len(name).to_bytes(4, "big") + name.encode() for name in names) + LENGTHS[
+        kind
+    ].to_bytes(4, "big")
     try:
         blob = base64.b64decode(key, validate=True)
     except ValueError:

@@ -4,7 +4,17 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
-from etcd_cluster.config.types import HostAddress, HostKey, HostSubnet, Label, Mac, Sha256, Text, Uri, User
+from etcd_cluster.config.types import (
+    HostAddress,
+    HostKey,
+    HostSubnet,
+    Label,
+    Mac,
+    Sha256,
+    Text,
+    Uri,
+    User,
+)
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import Gibibytes, Mebibytes
 
@@ -29,7 +39,9 @@ class HypervisorSpec(Strict):
         default="kvm",
         description="`kvm`: hardware virtualisation. `qemu`: emulation, which is many times slower.",
     )
-    pool: Text = Field(default="default", description="The storage pool for the volumes of the VMs.")
+    pool: Text = Field(
+        default="default", description="The storage pool for the volumes of the VMs."
+    )
     network: Text | None = Field(
         default=None,
         description="The libvirt network of the VMs. Set either `network` or `bridge`. If the libvirt network only "
@@ -41,7 +53,9 @@ class HypervisorSpec(Strict):
         description="The bridge of the hypervisor for the VMs. Set either `network` or `bridge`.",
         examples=["br0"],
     )
-    subnet: HostSubnet = Field(description="The subnet of the addresses of the VMs.", examples=["192.0.2.0/24"])
+    subnet: HostSubnet = Field(
+        description="The subnet of the addresses of the VMs.", examples=["192.0.2.0/24"]
+    )
     gateway: HostAddress | None = Field(
         default=None,
         description="The default gateway of the VMs. If not set, the VMs reach only their own subnet.",
@@ -75,11 +89,19 @@ class Image(Strict):
         description="The kernel that libvirt boots, for an image without a boot loader.",
         examples=["vmlinuz"],
     )
-    kernel_sha256: Sha256 | None = Field(default=None, description=f"The SHA-256 checksum of `kernel`. {SUMS}")
-    initrd: Text | None = Field(default=None, description="The initial RAM disk for `kernel`.", examples=["initrd.img"])
-    initrd_sha256: Sha256 | None = Field(default=None, description=f"The SHA-256 checksum of `initrd`. {SUMS}")
+    kernel_sha256: Sha256 | None = Field(
+        default=None, description=f"The SHA-256 checksum of `kernel`. {SUMS}"
+    )
+    initrd: Text | None = Field(
+        default=None, description="The initial RAM disk for `kernel`.", examples=["initrd.img"]
+    )
+    initrd_sha256: Sha256 | None = Field(
+        default=None, description=f"The SHA-256 checksum of `initrd`. {SUMS}"
+    )
     cmdline: Text | None = Field(
-        default=None, description="The command line for `kernel`.", examples=["root=/dev/vda rw console=ttyS0"]
+        default=None,
+        description="The command line for `kernel`.",
+        examples=["root=/dev/vda rw console=ttyS0"],
     )
 
 
@@ -89,13 +111,15 @@ class MachineSpec(Strict):
     vcpus: int = Field(default=2, ge=1, description="The number of virtual CPUs.")
     memory: Mebibytes = Field(default=4096, description="The memory of each VM.")
     root_disk: Gibibytes = Field(
-        default=10, description="The size of the root volume, which is replaced together with the VM."
+        default=10,
+        description="The size of the root volume, which is replaced together with the VM.",
     )
     data_disk: Gibibytes = Field(
         default=10, description="The size of the data volume, which stays when the VM is replaced."
     )
     protect_data: bool = Field(
-        default=True, description="If `true`, Pulumi refuses to delete data volumes, even in `pulumi destroy`."
+        default=True,
+        description="If `true`, Pulumi refuses to delete data volumes, even in `pulumi destroy`.",
     )
     user: User = Field(
         default="etcd-admin",
@@ -107,9 +131,12 @@ class LibvirtMember(Strict):
     """A member on a VM that Pulumi creates."""
 
     kind: Literal["libvirt"] = Field(description="Pulumi creates a VM.")
-    hypervisor: Text = Field(description="The hypervisor of the VM: a name from `hypervisors`.", examples=["lab"])
+    hypervisor: Text = Field(
+        description="The hypervisor of the VM: a name from `hypervisors`.", examples=["lab"]
+    )
     address: HostAddress = Field(
-        description="The static address of the VM, in the subnet of the hypervisor.", examples=["192.0.2.11"]
+        description="The static address of the VM, in the subnet of the hypervisor.",
+        examples=["192.0.2.11"],
     )
     mac: Mac = Field(description="The MAC address of the VM.", examples=["52:54:00:77:00:11"])
     rebuild: int = Field(
@@ -119,20 +146,30 @@ class LibvirtMember(Strict):
         "the member joins again. It gets its data from the other members.",
     )
     vcpus: int | None = Field(
-        default=None, ge=1, description="The number of virtual CPUs of this VM. If not set, `machine.vcpus` applies."
+        default=None,
+        ge=1,
+        description="The number of virtual CPUs of this VM. If not set, `machine.vcpus` applies.",
     )
     memory: Mebibytes | None = Field(
-        default=None, description="The memory of this VM. If not set, `machine.memory` applies.", examples=["8GiB"]
+        default=None,
+        description="The memory of this VM. If not set, `machine.memory` applies.",
+        examples=["8GiB"],
     )
 
 
 class Jump(Strict):
     """A jump host: SSH connections to other hosts go through it. It accepts the same key or SSH agent."""
 
-    address: HostAddress = Field(description="The address of the jump host.", examples=["198.51.100.9"])
+    address: HostAddress = Field(
+        description="The address of the jump host.", examples=["198.51.100.9"]
+    )
     port: int = Field(default=22, ge=1, le=65535, description="The port of sshd on the jump host.")
-    user: User = Field(default="root", description="The user for the login. No program is run on the jump host.")
-    host_key: HostKey = Field(description=f"The ed25519 host key of the jump host. {PRINTED}", examples=[EXAMPLE_KEY])
+    user: User = Field(
+        default="root", description="The user for the login. No program is run on the jump host."
+    )
+    host_key: HostKey = Field(
+        description=f"The ed25519 host key of the jump host. {PRINTED}", examples=[EXAMPLE_KEY]
+    )
 
 
 class SshMember(Strict):
@@ -158,16 +195,21 @@ class SshMember(Strict):
     )
     port: int = Field(default=22, ge=1, le=65535, description="The port of sshd.")
     user: User = Field(
-        default="root", description="The user for the login: root, or a user that can run sudo without a password."
+        default="root",
+        description="The user for the login: root, or a user that can run sudo without a password.",
     )
-    host_key: HostKey = Field(description=f"The ed25519 host key of the host. {PRINTED}", examples=[EXAMPLE_KEY])
+    host_key: HostKey = Field(
+        description=f"The ed25519 host key of the host. {PRINTED}", examples=[EXAMPLE_KEY]
+    )
     former_host_key: HostKey | None = Field(
         default=None,
         description="The first `host_key` of this machine, if only the key was replaced and not the machine. If not "
         "set, another `host_key` means another machine, and the member joins again there without data.",
         examples=[EXAMPLE_KEY],
     )
-    jump: Jump | None = Field(default=None, description="The jump host of this member. If not set, `ssh.jump` applies.")
+    jump: Jump | None = Field(
+        default=None, description="The jump host of this member. If not set, `ssh.jump` applies."
+    )
 
     @property
     def login_address(self) -> str:

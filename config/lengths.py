@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator, Mapping
 
-from etcd_cluster.config.errors import LONGEST_VALUE, Refusal
-from etcd_cluster.config.schema_walk import Place, path
+from etcd_cluster.config.errors import LONGEST_VALUE, Violation
+from etcd_cluster.config.schema_walk import Place, key_path
 
 LONGEST_KEY = 253  # a member can have the name of its host
 LONGEST_TEXT = 65_536  # enough for every private key, and for a URL with a token
@@ -23,28 +23,30 @@ LONGEST = {  # by the last part of the key
 }
 
 
-def too_long(value: object, place: Place = ()) -> Iterator[Refusal]:
+def length_violations(value: object, place: Place = ()) -> Iterator[Violation]:
     """An error for each key and each text that is too long. No error shows its text, which can be a secret."""
     if isinstance(value, str):
         limit = LONGEST.get(str(place[-1]), LONGEST_TEXT)
         if len(value) > limit:
-            yield _refusal(path(place), f"has {len(value):,} characters", limit)
+            yield _refusal(key_path(place), f"has {len(value):,} characters", limit)
     elif isinstance(value, Mapping):
         for key, inner in value.items():
             yield from _entry_too_long(str(key), inner, place)
     elif isinstance(value, list):
         for index, inner in enumerate(value):
-            yield from too_long(inner, (*place, index))
+            yield from length_violations(inner, (*place, index))
 
 
-def _entry_too_long(key: str, value: object, place: Place) -> Iterator[Refusal]:
+def _entry_too_long(key: str, value: object, place: Place) -> Iterator[Violation]:
     if len(key) <= LONGEST_KEY:
-        yield from too_long(value, (*place, key))
+        yield from length_violations(value, (*place, key))
     elif place:
-        yield _refusal(path(place), f"has a key of {len(key):,} characters", LONGEST_KEY)
+        yield _refusal(key_path(place), f"has a key of {len(key):,} characters", LONGEST_KEY)
     else:
-        yield _refusal(f"{key[:LONGEST_VALUE]}...", f"is a key of {len(key):,} characters", LONGEST_KEY)
+        yield _refusal(
+            f"{key[:LONGEST_VALUE]}...", f"is a key of {len(key):,} characters", LONGEST_KEY
+        )
 
 
-def _refusal(key: str, problem: str, limit: int) -> Refusal:
-    return Refusal(key=key, value=None, problem=problem, fix=f"write at most {limit:,}")
+def _refusal(key: str, problem: str, limit: int) -> Violation:
+    return Violation(key=key, value=None, problem=problem, fix=f"write at most {limit:,}")

@@ -17,9 +17,12 @@ class Limits(Strict):
     boot: Seconds = Field(default=300.0, description="Time until a new VM answers over SSH.")
     bootstrap: Seconds = Field(default=600.0, description="Time until a new cluster is healthy.")
     step: Seconds = Field(
-        default=300.0, description="Time until one step of a change is complete, with its health check."
+        default=300.0,
+        description="Time until one step of a change is complete, with its health check.",
     )
-    whole: Seconds = Field(default=3600.0, description="Time after which a change starts no further step.")
+    whole: Seconds = Field(
+        default=3600.0, description="Time after which a change starts no further step."
+    )
     quiet: Seconds = Field(
         default=600.0,
         description="Time for which the first member must refuse no client before all members drop the former "

@@ -6,19 +6,21 @@ from collections.abc import Mapping
 import pulumi
 from pulumi.runtime import config as source
 
-from etcd_cluster.config.errors import Refused
-from etcd_cluster.config.parse import keys, parse
+from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.config.parse import decode_config, parse
 from etcd_cluster.config.schema import NAMESPACE
 from etcd_cluster.config.spec import ClusterSpec
 
 
-def load(arguments: Mapping[str, object] | None = None) -> ClusterSpec:
+def load_spec(arguments: Mapping[str, object] | None = None) -> ClusterSpec:
     """The cluster that the arguments describe, or the stack's configuration; RunError with all errors in it."""
     raw, secrets = _configured() if arguments is None else (_plain(arguments), ["ssh", "backup"])
     try:
         return parse(raw, stack=pulumi.get_stack(), secrets=secrets)
-    except Refused as refused:
-        raise pulumi.RunError(str(refused)) from refused  # its message alone reaches the user, without a traceback
+    except InvalidConfigError as refused:
+        raise pulumi.RunError(
+            str(refused)
+        ) from refused  # its message alone reaches the user, without a traceback
 
 
 def _configured() -> tuple[Mapping[str, object], list[str]]:
@@ -26,8 +28,10 @@ def _configured() -> tuple[Mapping[str, object], list[str]]:
     # pulumi.Config reads one key at a time. Only the whole map shows keys that are not valid.
     written: Mapping[str, str] = source.CONFIG.get() or source.get_config_env()
     prefix = pulumi.Config(NAMESPACE).full_key("")
-    ours = {key.removeprefix(prefix): value for key, value in written.items() if key.startswith(prefix)}
-    return keys(ours), [key for key in ours if source.is_config_secret(prefix + key)]
+    ours = {
+        key.removeprefix(prefix): value for key, value in written.items() if key.startswith(prefix)
+    }
+    return decode_config(ours), [key for key in ours if source.is_config_secret(prefix + key)]
 
 
 def _plain(arguments: Mapping[str, object]) -> Mapping[str, object]:

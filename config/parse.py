@@ -6,23 +6,32 @@ from dataclasses import replace
 
 from pydantic import ValidationError
 
-from etcd_cluster.config.backup import Backup
-from etcd_cluster.config.errors import Refusal, Refused
+from etcd_cluster.config.backup import BackupConfig
+from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.files import Files, LocalFiles, checksum_beside
 from etcd_cluster.config.hosts import Image
-from etcd_cluster.config.lengths import too_long
-from etcd_cluster.config.partial import Draft, check, draft
+from etcd_cluster.config.lengths import length_violations
+from etcd_cluster.config.partial import Draft, apply_rule, parse_draft
 from etcd_cluster.config.release import ReleaseSource
-from etcd_cluster.config.rules import access, backup, images, membership, names, network, releases, settings
+from etcd_cluster.config.rules import (
+    access,
+    backup,
+    images,
+    membership,
+    names,
+    network,
+    releases,
+    settings,
+)
 from etcd_cluster.config.schema import NAMESPACE, Configuration
 from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec, ImageSpec, ReleaseSpec, SoftwareSpec
-from etcd_cluster.config.spelling import usual_keys
-from etcd_cluster.config.validation_errors import refusals
+from etcd_cluster.config.spelling import normalize_mapping
+from etcd_cluster.config.validation_errors import value_violations
 from etcd_cluster.etcd import members
 from etcd_cluster.etcd.firewall import Networks
 
-Rule = Callable[[Draft], Iterator[Refusal]]
+Rule = Callable[[Draft], Iterator[Violation]]
 TEXTS = {"name", "restored_cluster"}  # never numbers, even if they have only digits
 RULES: tuple[Rule, ...] = (
     *membership.RULES,
@@ -34,7 +43,10 @@ RULES: tuple[Rule, ...] = (
     *access.RULES,
     *backup.RULES,
 )
-ALWAYS_HIDDEN: list[Place] = [("ssh",), ("backup",)]  # a misspelt key below them can have a secret as its value
+ALWAYS_HIDDEN: list[Place] = [
+    ("ssh",),
+    ("backup",),
+]  # a misspelt key below them can have a secret as its value
 
 
 def parse(
@@ -48,27 +60,31 @@ def parse(
 
     `raw` has the keys without their namespace. `secrets` has the names of the keys that the stack's file encrypts.
     """
-    raw, files, encrypted = usual_keys(raw, Configuration), files or LocalFiles(), frozenset(secrets)
-    if errors := list(too_long(raw)):
+    raw, files, encrypted = (
+        normalize_mapping(raw, Configuration),
+        files or LocalFiles(),
+        frozenset(secrets),
+    )
+    if errors := list(length_violations(raw)):
         raise _refused(stack, errors)
     configuration, errors = _validated(raw, hidden=[*ALWAYS_HIDDEN, *((key,) for key in encrypted)])
-    parts = draft(raw, files=files, secrets=encrypted)
-    errors += [refusal for rule in RULES for refusal in check(rule, parts)]
+    parts = parse_draft(raw, files=files, secrets=encrypted)
+    errors += [refusal for rule in RULES for refusal in apply_rule(rule, parts)]
     if configuration is None or errors:
         raise _refused(stack, errors)
     return _spec(configuration, files)
 
 
-def _refused(stack: str, errors: Iterable[Refusal]) -> Refused:
-    return Refused(stack, [replace(one, key=f"{NAMESPACE}:{one.key}") for one in errors])
+def _refused(stack: str, errors: Iterable[Violation]) -> InvalidConfigError:
+    return InvalidConfigError(stack, [replace(one, key=f"{NAMESPACE}:{one.key}") for one in errors])
 
 
-def keys(written: Mapping[str, str]) -> dict[str, object]:
+def decode_config(written: Mapping[str, str]) -> dict[str, object]:
     """The values of the keys, without their namespace, from the texts that Pulumi passes on."""
-    return {key: value if key in TEXTS else decoded(value) for key, value in written.items()}
+    return {key: value if key in TEXTS else decode_value(value) for key, value in written.items()}
 
 
-def decoded(value: str) -> object:
+def decode_value(value: str) -> object:
     """The value of a key, from the JSON that Pulumi passes on. Text that is not JSON stays text."""
     try:
         return json.loads(value)
@@ -76,11 +92,13 @@ def decoded(value: str) -> object:
         return value
 
 
-def _validated(raw: Mapping[str, object], hidden: list[Place]) -> tuple[Configuration | None, list[Refusal]]:
+def _validated(
+    raw: Mapping[str, object], hidden: list[Place]
+) -> tuple[Configuration | None, list[Violation]]:
     try:
         return Configuration.model_validate_json(json.dumps(raw)), []
     except ValidationError as error:
-        return None, list(refusals(error, Configuration, hidden))
+        return None, list(value_violations(error, Configuration, hidden))
 
 
 def _spec(configuration: Configuration, files: Files) -> ClusterSpec:
@@ -116,7 +134,9 @@ def _spec(configuration: Configuration, files: Files) -> ClusterSpec:
 
 def release_spec(source: ReleaseSource, files: Files) -> ReleaseSpec:
     """The release, with the checksums from its SHA256SUMS file."""
-    checksums = (files.checksums(source.directory, releases.BINARIES) or {}) if source.directory else {}
+    checksums = (
+        (files.checksums(source.directory, releases.BINARIES) or {}) if source.directory else {}
+    )
     return ReleaseSpec(
         version=source.version,
         directory=source.directory,
@@ -129,7 +149,7 @@ def release_spec(source: ReleaseSource, files: Files) -> ReleaseSpec:
     )
 
 
-def backup_spec(source: Backup, files: Files) -> BackupSpec:
+def backup_spec(source: BackupConfig, files: Files) -> BackupSpec:
     """The backups, with the certificate and the checksum from their files."""
     restic = source.restic
     return BackupSpec(
@@ -137,7 +157,7 @@ def backup_spec(source: Backup, files: Files) -> BackupSpec:
         credentials=source.credentials,
         password=source.password,
         host_key=source.host_key,
-        ca=backup.certificate(source.ca, files) if source.ca else "",
+        ca=backup.read_certificates(source.ca, files) if source.ca else "",
         region=source.region,
         bucket_lookup=source.bucket_lookup,
         proxy=source.proxy,

@@ -7,13 +7,13 @@ from typing import Any, TypeVar
 
 from pydantic import BaseModel, ValidationError, create_model
 
-from etcd_cluster.config.backup import Backup
+from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
-from etcd_cluster.config.errors import Refusal
+from etcd_cluster.config.errors import Violation
 from etcd_cluster.config.files import Files
 from etcd_cluster.config.hosts import HypervisorSpec, Image, LibvirtMember, MachineSpec, SshMember
 from etcd_cluster.config.release import ReleaseSource
-from etcd_cluster.config.schema import Configuration, Ports, Ssh
+from etcd_cluster.config.schema import Configuration, PortsConfig, Ssh
 from etcd_cluster.etcd.settings import Settings
 
 M = TypeVar("M", bound=BaseModel)
@@ -35,26 +35,28 @@ class Draft:
     has_image: bool = False
     machine: MachineSpec | None = None
     ssh: Ssh | None = None
-    ports: Ports | None = None
+    ports: PortsConfig | None = None
     has_metrics_networks: bool = False
     settings: Settings | None = None
     certificates: Certificates | None = None
-    backup: Backup | None = None
+    backup: BackupConfig | None = None
     pause_after: int = 0
     allow: frozenset[str] = frozenset()
 
     @property
-    def virtual(self) -> Mapping[str, LibvirtMember]:
+    def vm_members(self) -> Mapping[str, LibvirtMember]:
         """The members on VMs."""
         return {name: one for name, one in self.members.items() if isinstance(one, LibvirtMember)}
 
     def without(self, part: object) -> "Draft":
         """The draft without this part."""
-        rest: dict[str, Any] = {one.name: _without(getattr(self, one.name), part) for one in fields(self)}
+        rest: dict[str, Any] = {
+            one.name: _without(getattr(self, one.name), part) for one in fields(self)
+        }
         return Draft(**rest)
 
 
-def check(rule: Callable[[Draft], Iterable[Refusal]], draft: Draft) -> list[Refusal]:
+def apply_rule(rule: Callable[[Draft], Iterable[Violation]], draft: Draft) -> list[Violation]:
     """The errors that a rule finds. If the rule reads a value with an error, it runs again without that part."""
     try:
         return list(rule(draft))
@@ -62,7 +64,7 @@ def check(rule: Callable[[Draft], Iterable[Refusal]], draft: Draft) -> list[Refu
         rest = draft.without(unknown.obj)
         if rest == draft:
             raise
-        return check(rule, rest)
+        return apply_rule(rule, rest)
 
 
 def _without(value: object, part: object) -> object:
@@ -71,7 +73,7 @@ def _without(value: object, part: object) -> object:
     return None if value is part else value
 
 
-def draft(raw: Mapping[str, object], *, files: Files, secrets: frozenset[str]) -> Draft:
+def parse_draft(raw: Mapping[str, object], *, files: Files, secrets: frozenset[str]) -> Draft:
     """The valid values of each part, of each member and of each hypervisor."""
     members, hypervisors = _entries(raw.get("members")), _entries(raw.get("hypervisors"))
     consents, pause_after = raw.get("allow"), raw.get("pause_after")
@@ -88,13 +90,15 @@ def draft(raw: Mapping[str, object], *, files: Files, secrets: frozenset[str]) -
         has_image=raw.get("image") is not None,
         machine=_part(raw, "machine", MachineSpec),
         ssh=_part(raw, "ssh", Ssh),
-        ports=_part(raw, "ports", Ports),
+        ports=_part(raw, "ports", PortsConfig),
         has_metrics_networks=bool(raw.get("metrics_networks")),
         settings=_part(raw, "settings", Settings),
         certificates=_part(raw, "certificates", Certificates),
-        backup=_part(raw, "backup", Backup),
+        backup=_part(raw, "backup", BackupConfig),
         pause_after=pause_after if isinstance(pause_after, int) else 0,
-        allow=frozenset(str(one) for one in consents) if isinstance(consents, list) else frozenset(),
+        allow=frozenset(str(one) for one in consents)
+        if isinstance(consents, list)
+        else frozenset(),
     )
 
 
@@ -102,7 +106,9 @@ def _entries(raw: object) -> Mapping[str, object]:
     return {str(name): value for name, value in raw.items()} if isinstance(raw, Mapping) else {}
 
 
-def _valid_entries(raw: Mapping[str, object], read: Callable[[object], M | None]) -> Mapping[str, M]:
+def _valid_entries(
+    raw: Mapping[str, object], read: Callable[[object], M | None]
+) -> Mapping[str, M]:
     tried = {name: read(value) for name, value in raw.items()}
     return {name: value for name, value in tried.items() if value is not None}
 
@@ -135,7 +141,9 @@ def _valid(raw: object, model: type[M]) -> M | None:
     # These become optional fields of any type, and are deleted afterwards.
     anything: dict[str, Any] = dict.fromkeys(wrong & fields, (object, None))
     rest = {key: value for key, value in raw.items() if key not in wrong}
-    valid = create_model(model.__name__, __base__=model, **anything).model_validate_json(json.dumps(rest))
+    valid = create_model(model.__name__, __base__=model, **anything).model_validate_json(
+        json.dumps(rest)
+    )
     for name in anything:
         del valid.__dict__[name]
     return valid

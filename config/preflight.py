@@ -25,7 +25,7 @@ Check = Literal[
 ]
 
 
-class Preflight(Strict):
+class PreflightConfig(Strict):
     """The checks of hosts before anything is installed on them."""
 
     skip: tuple[Check, ...] = Field(

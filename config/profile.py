@@ -7,13 +7,15 @@ from etcd_cluster.etcd.settings import Settings
 
 Profile = Literal["kubernetes", "etcd"]
 KUBERNETES: Profile = "kubernetes"
-VALUES: dict[str, dict[str, Any]] = {  # docs/kubernetes.md has the reason for each value
+PROFILE_VALUES: dict[str, dict[str, Any]] = {  # docs/kubernetes.md has the reason for each value
     "kubernetes": {"watch_progress_notify_interval": timedelta(seconds=5), "snapshot_count": 10000},
     "etcd": {},
 }
 
 
-def applied(profile: Profile | None, settings: Settings) -> Settings:
+def with_profile(profile: Profile | None, settings: Settings) -> Settings:
     """The settings with the values of the profile."""
-    values = VALUES[profile] if profile else {}
-    return settings.model_copy(update={key: values[key] for key in values.keys() - settings.model_fields_set})
+    values = PROFILE_VALUES[profile] if profile else {}
+    return settings.model_copy(
+        update={key: values[key] for key in values.keys() - settings.model_fields_set}
+    )

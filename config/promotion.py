@@ -11,10 +11,18 @@ from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Duration
 from etcd_cluster.etcd.settings import Settings
 
-NO_REASONS = {"no", "n", "false", "off", "0", "none", "null"}  # what people write to switch a key off
+NO_REASONS = {
+    "no",
+    "n",
+    "false",
+    "off",
+    "0",
+    "none",
+    "null",
+}  # what people write to switch a key off
 
 
-def parse_promoted(text: str) -> str:
+def parse_exception_key(text: str) -> str:
     """A key that waits for the other stack; Malformed for anything else."""
     first, *rest = text.removeprefix("etcd-cluster:").split(".")
     if first == "release" and (not rest or rest[0] in ReleaseSource.model_fields):
@@ -23,7 +31,10 @@ def parse_promoted(text: str) -> str:
         return "profile"
     if first == "settings" and (not rest or rest[0] in Settings.model_fields):
         return ".".join([first, *rest])
-    raise Malformed("is not a key that waits for another stack", "write release, or a setting such as settings.quota")
+    raise Malformed(
+        "is not a key that waits for another stack",
+        "write release, or a setting such as settings.quota",
+    )
 
 
 class Promotion(Strict):
@@ -40,11 +51,13 @@ class Promotion(Strict):
         default=timedelta(days=1),
         description="How long that stack must have run the new value before this stack accepts it.",
     )
-    exceptions: tuple[Annotated[str, AfterValidator(parse_promoted), Kind("key")], ...] = Field(
-        default=(),
-        alias="except",
-        description="Keys that differ on purpose. They do not wait, and `etcd-cluster promote` does not copy them.",
-        examples=[["settings.quota"]],
+    exceptions: tuple[Annotated[str, AfterValidator(parse_exception_key), Kind("key")], ...] = (
+        Field(
+            default=(),
+            alias="except",
+            description="Keys that differ on purpose. They do not wait, and `etcd-cluster promote` does not copy them.",
+            examples=[["settings.quota"]],
+        )
     )
     override: Text | None = Field(
         default=None,

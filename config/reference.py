@@ -10,7 +10,7 @@ from pydantic.fields import FieldInfo
 
 from etcd_cluster.config.lengths import LONGEST, LONGEST_KEY, LONGEST_TEXT
 from etcd_cluster.config.schema import NAMESPACE, Configuration
-from etcd_cluster.config.schema_walk import bare, keys_of, kind_of, tag_field, variants
+from etcd_cluster.config.schema_walk import bare_type, keys_of, kind_of, tag_field, variants
 from etcd_cluster.etcd.model import Kind
 
 OTHER_LIMITS = "\n".join(
@@ -54,9 +54,9 @@ def reference() -> str:
 
 def _section(name: str, field: FieldInfo) -> str:
     title = f"## `{NAMESPACE}:{name}`\n\n{field.description}\n"
-    inner = bare(field.annotation)
+    inner = bare_type(field.annotation)
     if get_origin(inner) is dict:
-        return "\n".join([title, *_tables("<name>", bare(get_args(inner)[1]))])
+        return "\n".join([title, *_tables("<name>", bare_type(get_args(inner)[1]))])
     if isinstance(inner, type) and issubclass(inner, BaseModel):
         return "\n".join([title, TABLE, *_rows("", inner), ""])
     return "\n".join([title, TABLE, _row(name, field), ""])
@@ -72,7 +72,7 @@ def _tables(prefix: str, model: object) -> Iterator[str]:
 
 def _rows(prefix: str, model: type[BaseModel]) -> Iterator[str]:
     for name, field in keys_of(model).items():
-        inner = bare(field.annotation)
+        inner = bare_type(field.annotation)
         if isinstance(inner, type) and issubclass(inner, BaseModel):
             if field.get_default() is None:  # its keys are required only if it is set
                 yield _row(f"{prefix}{name}", field)
@@ -92,7 +92,7 @@ def _row(key: str, field: FieldInfo) -> str:
 
 
 def _type(annotation: object, kind: Kind | None) -> str:
-    inner = bare(annotation)
+    inner = bare_type(annotation)
     if get_origin(inner) is tuple:
         return f"list of: {_type(get_args(inner)[0], kind)}"
     if get_origin(inner) is Literal:
@@ -110,7 +110,9 @@ def _default(field: FieldInfo, kind: Kind | None) -> str:
         return "required"
     if default is None or default == ():
         return "not set"
-    return f"`{kind.write(default) if kind and not isinstance(default, tuple) else _plain(default)}`"
+    return (
+        f"`{kind.write(default) if kind and not isinstance(default, tuple) else _plain(default)}`"
+    )
 
 
 def _plain(value: object) -> str:

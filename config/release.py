@@ -49,4 +49,6 @@ class ReleaseSource(Strict):
     @property
     def sources(self) -> tuple[str, ...]:
         """Which of `directory`, `archive` and `url` are set."""
-        return tuple(key for key in ("directory", "archive", "url") if getattr(self, key) is not None)
+        return tuple(
+            key for key in ("directory", "archive", "url") if getattr(self, key) is not None
+        )

@@ -4,15 +4,23 @@ from typing import Literal
 
 from pydantic import Field
 
-from etcd_cluster.config.backup import Backup
+from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.hosts import DeclaredMember, Hypervisors, Image, Jump, MachineSpec
 from etcd_cluster.config.limits import Limits
-from etcd_cluster.config.preflight import Preflight
+from etcd_cluster.config.preflight import PreflightConfig
 from etcd_cluster.config.profile import Profile
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.release import ReleaseSource
-from etcd_cluster.config.types import LABEL_WORDS, Directory, HostSubnet, Label, Port, PrivateKey, ServerName
+from etcd_cluster.config.types import (
+    LABEL_WORDS,
+    Directory,
+    HostSubnet,
+    Label,
+    Port,
+    PrivateKey,
+    ServerName,
+)
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.settings import Settings
 
@@ -21,12 +29,14 @@ NAMESPACE = "etcd-cluster"
 Consent = Literal["even_size", "many_members", "large_quota", "small_memory"]
 
 
-class Ports(Strict):
+class PortsConfig(Strict):
     """The ports of every member."""
 
     client: Port = Field(default=2379, description="The port for clients, with TLS.")
     peer: Port = Field(default=2380, description="The port for other members, with TLS.")
-    metrics: Port = Field(default=2381, description="The port for metrics and health checks, without TLS.")
+    metrics: Port = Field(
+        default=2381, description="The port for metrics and health checks, without TLS."
+    )
 
 
 class Ssh(Strict):
@@ -37,7 +47,9 @@ class Ssh(Strict):
         description="The private key in OpenSSH format, without a passphrase. Set it as a secret: `pulumi config set "
         "--secret --path 'etcd-cluster:ssh.private_key' < KEYFILE`. If not set, the SSH agent provides the key.",
     )
-    jump: Jump | None = Field(default=None, description="The jump host for all members of kind ssh.")
+    jump: Jump | None = Field(
+        default=None, description="The jump host for all members of kind ssh."
+    )
 
 
 class Time(Strict):
@@ -62,7 +74,9 @@ class Configuration(Strict):
         f"`DB1` or `db1.example.org`. For a VM, write {LABEL_WORDS}."
     )
     hypervisors: Hypervisors = Field(default={}, description="The hypervisors, by name.")
-    image: Image | None = Field(default=None, description="The image of the VMs. Required for members of kind libvirt.")
+    image: Image | None = Field(
+        default=None, description="The image of the VMs. Required for members of kind libvirt."
+    )
     machine: MachineSpec = Field(default=MachineSpec(), description="The settings of the VMs.")
     ssh: Ssh = Field(default=Ssh(), description="The SSH login to members of kind ssh.")
     client_networks: tuple[HostSubnet, ...] = Field(
@@ -92,7 +106,7 @@ class Configuration(Strict):
         "date in its name. `delete_data`: the data are deleted. (For VMs, see `machine.protect_data`.)",
     )
     time: Time = Field(default=Time(), description="Time servers of the hosts.")
-    ports: Ports = Field(default=Ports(), description="The ports of every member.")
+    ports: PortsConfig = Field(default=PortsConfig(), description="The ports of every member.")
     settings: Settings = Field(default=Settings(), description="The settings of etcd itself.")
     profile: Profile | None = Field(
         default=None,
@@ -100,10 +114,13 @@ class Configuration(Strict):
         "([kubernetes.md](kubernetes.md)). `etcd`: the defaults of `settings`. If not set, clusters that version 0.2.0 "
         "or later created have `kubernetes`, and earlier ones `etcd`. A change restarts the members, one at a time.",
     )
-    certificates: Certificates = Field(default=Certificates(), description="Certificates and their lifetimes.")
+    certificates: Certificates = Field(
+        default=Certificates(), description="Certificates and their lifetimes."
+    )
     limits: Limits = Field(default=Limits(), description="Time limits of an operation.")
-    preflight: Preflight = Field(
-        default=Preflight(), description="The checks of hosts before anything is installed on them."
+    preflight: PreflightConfig = Field(
+        default=PreflightConfig(),
+        description="The checks of hosts before anything is installed on them.",
     )
     pause_after: int = Field(
         default=0,
@@ -121,7 +138,7 @@ class Configuration(Strict):
         description="Changes of `release` and `settings` wait until another stack has run them, for example staging "
         "([environments.md](environments.md)).",
     )
-    backup: Backup | None = Field(
+    backup: BackupConfig | None = Field(
         default=None,
         description="Regular backups of the cluster into a store. If you remove this key, the next `pulumi up` removes "
         "its timers and files from the hosts. The backups in the store stay.",

@@ -12,8 +12,8 @@ from etcd_cluster.config.backup import Keep, s3_login
 from etcd_cluster.config.certificates import ADMIN, Certificates
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember, MachineSpec, SshMember
 from etcd_cluster.config.limits import Limits
-from etcd_cluster.config.preflight import Preflight
-from etcd_cluster.config.profile import Profile, applied
+from etcd_cluster.config.preflight import PreflightConfig
+from etcd_cluster.config.profile import Profile, with_profile
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.schema import Ssh
 from etcd_cluster.etcd.firewall import Networks
@@ -21,7 +21,15 @@ from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import Version
 
-__all__ = ["ClusterSpec", "HypervisorSpec", "ImageSpec", "LibvirtMember", "MachineSpec", "ReleaseSpec", "SshMember"]
+__all__ = [
+    "ClusterSpec",
+    "HypervisorSpec",
+    "ImageSpec",
+    "LibvirtMember",
+    "MachineSpec",
+    "ReleaseSpec",
+    "SshMember",
+]
 
 KUBERNETES_CLIENT = "apiserver"
 
@@ -63,7 +71,9 @@ class ReleaseSpec(SoftwareSpec):
     @property
     def store(self) -> str:
         """The name of its directory on a host: the version, and a digest of its checksums."""
-        checksums = self.sha256 or "".join(f"{sha256}  {name}\n" for name, sha256 in sorted(self.checksums.items()))
+        checksums = self.sha256 or "".join(
+            f"{sha256}  {name}\n" for name, sha256 in sorted(self.checksums.items())
+        )
         return f"{self.version}-{hashlib.sha256(checksums.encode()).hexdigest()[:8]}"
 
     @property
@@ -155,8 +165,10 @@ class ClusterSpec:
     certificates: Certificates
     limits: Limits
     pause_after: int  # members; 0: none
-    restored_cluster: str | None  # the ID that the cluster has since it was restored from a snapshot
-    preflight: Preflight
+    restored_cluster: (
+        str | None
+    )  # the ID that the cluster has since it was restored from a snapshot
+    preflight: PreflightConfig
     promotion: Promotion | None
     probe: bool
     backup: BackupSpec | None = None
@@ -172,7 +184,7 @@ class ClusterSpec:
     @property
     def etcd_settings(self) -> Settings:
         """The settings with the values of the profile."""
-        return applied(self.profile, self.settings)
+        return with_profile(self.profile, self.settings)
 
     @property
     def etcd_members(self) -> tuple[Member, ...]:
@@ -187,7 +199,11 @@ class ClusterSpec:
     @property
     def used_hypervisors(self) -> tuple[str, ...]:
         """The names of the hypervisors that run members, sorted."""
-        return tuple(sorted({one.hypervisor for one in self.members.values() if isinstance(one, LibvirtMember)}))
+        return tuple(
+            sorted(
+                {one.hypervisor for one in self.members.values() if isinstance(one, LibvirtMember)}
+            )
+        )
 
     @property
     def kubernetes_client(self) -> str:

@@ -6,13 +6,26 @@ from typing import Literal, get_args, get_origin
 
 from pydantic import SecretStr
 
-from etcd_cluster.config.schema_walk import bare, inside, is_container, tag_field, variants
+from etcd_cluster.config.schema_walk import (
+    bare_type,
+    field_below,
+    is_container,
+    tag_field,
+    variants,
+)
 
-BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}  # YAML 1.2: yes is text
+BOOLEANS = {
+    "true": True,
+    "yes": True,
+    "on": True,
+    "false": False,
+    "no": False,
+    "off": False,
+}  # YAML 1.2: yes is text
 NUMBER = "0|-?[1-9][0-9]{0,17}"  # not 010, which can be 8
 
 
-def usual_keys(value: Mapping[str, object], here: object) -> Mapping[str, object]:
+def normalize_mapping(value: Mapping[str, object], here: object) -> Mapping[str, object]:
     """The mapping with its values as their types have them, and without optional mappings and lists that are empty.
 
     Pulumi passes a key that has only comments below it as null, or as empty text.
@@ -23,7 +36,7 @@ def usual_keys(value: Mapping[str, object], here: object) -> Mapping[str, object
         here = models.get(str(value.get(tag)))
     usual = {}
     for key, one in value.items():
-        field, annotation = inside(here, key)
+        field, annotation = field_below(here, key)
         optional = field is not None and not field.is_required()
         if not (one in (None, "") and optional and is_container(annotation)):
             usual[key] = _usual(one, annotation)
@@ -32,9 +45,9 @@ def usual_keys(value: Mapping[str, object], here: object) -> Mapping[str, object
 
 def _usual(value: object, annotation: object) -> object:
     """The value as its type has it; unchanged if it has no meaning for this type, or more than one."""
-    here = bare(annotation)
+    here = bare_type(annotation)
     if isinstance(value, Mapping):
-        return usual_keys(value, here)
+        return normalize_mapping(value, here)
     if get_origin(here) is tuple:
         return [_usual(one, get_args(here)[0]) for one in _entries(value)]
     if get_origin(here) is Literal:

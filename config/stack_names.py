@@ -6,7 +6,7 @@ In Pulumi Cloud, a name without an organization means the default organization o
 SELF_MANAGED = "organization"  # the only organization of a backend in files or in a bucket
 
 
-def is_file(source: str) -> bool:
+def is_outputs_file(source: str) -> bool:
     """Whether this is the name of a file with the outputs of a stack, not the name of a stack."""
     return source.lower().endswith(".json")
 
@@ -38,7 +38,7 @@ def typed_name(full: str) -> str:
 
 def in_one_organization(one: str, other: str) -> tuple[str, str]:
     """Two names on one command line. If only one of them has an organization, the other one gets it too."""
-    if is_file(one) or is_file(other):
+    if is_outputs_file(one) or is_outputs_file(other):
         return one, other
     return _with_organization(one, other), _with_organization(other, one)
 

@@ -8,18 +8,20 @@ from pydantic import AfterValidator, SecretStr
 
 from etcd_cluster.config.addresses import Address, Subnet, parse_address, parse_mac, parse_subnet
 from etcd_cluster.config.host_keys import parse_host_key
-from etcd_cluster.etcd.model import Kind, Malformed, written
+from etcd_cluster.etcd.model import Kind, Malformed, file_validator
 from etcd_cluster.etcd.versions import Version
 
 WEB = r"https?://([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/?][!-~]*)?"  # valid for Python, Go and curl
 NO_TEXT = "is empty, has several lines, or begins or ends with a space"
 LABEL = "[a-z]([a-z0-9-]{0,30}[a-z0-9])?"
-LABEL_WORDS = "at most 32 lower-case letters, digits and hyphens, with a letter first and no hyphen last"
+LABEL_WORDS = (
+    "at most 32 lower-case letters, digits and hyphens, with a letter first and no hyphen last"
+)
 SHA256_DIGITS, SHA512_DIGITS = 64, 128
 FIRST_UNPRIVILEGED_PORT, LAST_PORT = 1024, 65535
 
 
-def matching(pattern: str, problem: str, fix: str) -> Callable[[str], str]:
+def pattern_check(pattern: str, problem: str, fix: str) -> Callable[[str], str]:
     """A check that the pattern matches the whole text; Malformed if it does not."""
 
     def check(text: str) -> str:
@@ -35,7 +37,9 @@ def parse_version(text: object) -> Version:
     try:
         return Version.parse(text.removeprefix("v") if isinstance(text, str) else "")
     except ValueError:
-        raise Malformed("is not a version of etcd", 'write all three numbers, for example "3.6.18"') from None
+        raise Malformed(
+            "is not a version of etcd", 'write all three numbers, for example "3.6.18"'
+        ) from None
 
 
 def parse_sha256(text: str) -> str:
@@ -53,12 +57,12 @@ def parse_sha256(text: str) -> str:
     return digits
 
 
-def ending_in_newline(key: SecretStr) -> SecretStr:
+def with_last_newline(key: SecretStr) -> SecretStr:
     """The key with its last newline: OpenSSH needs it, but `pulumi config set` removes it."""
     return SecretStr(key.get_secret_value().rstrip("\n") + "\n")
 
 
-def unprivileged(port: int) -> int:
+def parse_port(port: int) -> int:
     """A port that etcd can open without root privileges; Malformed for anything else."""
     if not FIRST_UNPRIVILEGED_PORT <= port <= LAST_PORT:
         raise Malformed(
@@ -70,17 +74,17 @@ def unprivileged(port: int) -> int:
 
 Text = Annotated[
     str,
-    AfterValidator(matching(r"\S(.*\S)?", NO_TEXT, "correct the text, or remove the key")),
+    AfterValidator(pattern_check(r"\S(.*\S)?", NO_TEXT, "correct the text, or remove the key")),
 ]
 Label = Annotated[
     str,
-    AfterValidator(matching(LABEL, "is not a valid name", f"write {LABEL_WORDS}")),
+    AfterValidator(pattern_check(LABEL, "is not a valid name", f"write {LABEL_WORDS}")),
     Kind("name"),
 ]
 Directory = Annotated[
     str,
     AfterValidator(
-        matching(
+        pattern_check(
             r"(/[A-Za-z0-9_][A-Za-z0-9._-]*)+",
             "is not the absolute path of a directory",
             "write for example /var/lib/prometheus/node-exporter, without a slash at its end",
@@ -91,7 +95,7 @@ Directory = Annotated[
 ServerName = Annotated[
     str,
     AfterValidator(
-        matching(
+        pattern_check(
             "[A-Za-z0-9:][A-Za-z0-9.:-]{0,252}",
             "is not a host name or IP address",
             "write for example ntp.example.org or 192.0.2.1",
@@ -102,28 +106,30 @@ ServerName = Annotated[
 User = Annotated[
     str,
     AfterValidator(
-        matching(
-            "[A-Za-z_][A-Za-z0-9_.-]{0,31}", "is not a Linux user name", "write a Linux user name such as etcd-admin"
+        pattern_check(
+            "[A-Za-z_][A-Za-z0-9_.-]{0,31}",
+            "is not a Linux user name",
+            "write a Linux user name such as etcd-admin",
         )
     ),
     Kind("user name"),
 ]
 Mac = Annotated[str, AfterValidator(parse_mac), Kind("MAC address")]
 Sha256 = Annotated[str, AfterValidator(parse_sha256), Kind("SHA-256")]
-HostAddress = Annotated[Address, written(parse_address), Kind("IP address")]
-HostSubnet = Annotated[Subnet, written(parse_subnet), Kind("subnet")]
-Release = Annotated[Version, written(parse_version), Kind("release")]
+HostAddress = Annotated[Address, file_validator(parse_address), Kind("IP address")]
+HostSubnet = Annotated[Subnet, file_validator(parse_subnet), Kind("subnet")]
+Release = Annotated[Version, file_validator(parse_version), Kind("release")]
 Uri = Annotated[
     str,
     AfterValidator(
-        matching(
+        pattern_check(
             r"qemu(\+(ssh|tls|tcp|unix))?://\S*",
             "is not the libvirt URI of a QEMU hypervisor",
             "write qemu:///system for this machine, or qemu+ssh://user@host/system for another machine",
         )
     ),
     AfterValidator(
-        matching(
+        pattern_check(
             r"(?!qemu\+ssh://[^/?]*(:[0-9]+|\])([/?]|$)).*",
             "has a port or an IPv6 address, which Pulumi's libvirt plugin does not support over SSH",
             "write a host name or an IPv4 address without a port; sshd must listen on port 22",
@@ -134,7 +140,7 @@ Uri = Annotated[
 WebUrl = Annotated[  # http is as safe as https, because every download has a checksum
     str,
     AfterValidator(
-        matching(
+        pattern_check(
             WEB,
             "is not an http or https URL",
             "write a URL such as https://example.org/etcd.tar.gz, without spaces and without a password",
@@ -143,5 +149,5 @@ WebUrl = Annotated[  # http is as safe as https, because every download has a ch
     Kind("URL"),
 ]
 HostKey = Annotated[str, AfterValidator(parse_host_key), Kind("host key")]
-PrivateKey = Annotated[SecretStr, AfterValidator(ending_in_newline), Kind("secret text")]
-Port = Annotated[int, AfterValidator(unprivileged), Kind("port")]
+PrivateKey = Annotated[SecretStr, AfterValidator(with_last_newline), Kind("secret text")]
+Port = Annotated[int, AfterValidator(parse_port), Kind("port")]

@@ -46,7 +46,7 @@ PURE = ("state", "plan", "environments")
 EFFECTS = {"asyncio", "os", "pathlib", "socket", "subprocess", "time"}
 WATCHED = OURS | {"pulumi", "pulumi_command", "pulumi_tls", "pulumi_libvirt"}
 CONNECTIONS = {"etcd_cluster/remote/commands.py"}
-ENGINE = "etcd_cluster/operations/commands/diagnostics.py"  # reports to Pulumi's engine, with the SDK
+ENGINE = "etcd_cluster/operations/commands/shared/diagnostics.py"  # reports to Pulumi's engine, with the SDK
 
 
 def tracked(suffix: str) -> list[Path]:

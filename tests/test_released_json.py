@@ -11,13 +11,14 @@ from typing import Any
 import pytest
 
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands import arguments, show
+from etcd_cluster.operations.commands import show
+from etcd_cluster.operations.commands.shared import arguments
 from tests import released
 from tests.operations.world import world
 
 MODELS = {  # command -> the model that it prints
     "observe": "etcd_cluster.operations.state.observed:Observation",
-    "status": "etcd_cluster.operations.commands.status:Status",
+    "status": "etcd_cluster.operations.commands.status.model:ClusterStatus",
     "preflight": "etcd_cluster.operations.preflight.finding:Finding",
     "backups": "etcd_cluster.operations.state.backups:Backup",
     "drill": "etcd_cluster.operations.state.backups:Drill",

@@ -13,19 +13,23 @@ from etcd_cluster.components.hosts.libvirt.machine import Machine
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import Existing
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
-from etcd_cluster.remote.host import Host
+from etcd_cluster.remote.host import SshTarget
 
-STAMP = slice(0, 8)  # of the operator key's fingerprint: distinguishes clusters with the same name on a hypervisor
+STAMP = slice(
+    0, 8
+)  # of the operator key's fingerprint: distinguishes clusters with the same name on a hypervisor
 
 
-class Hosts(Component):
+class ClusterHosts(Component):
     """The hosts, by the name of their member. New VMs boot at the same time, but VMs are replaced one at a time."""
 
-    hosts: dict[str, Host]
+    hosts: dict[str, SshTarget]
     lifecycles: dict[str, Lifecycle]
     # This component, when it has all its resources: a seed of an earlier release is registered after its VM is known.
     complete: pulumi.Output[pulumi.Resource]
-    cluster: dict[str, Any]  # the input of operations; its key `founder` identifies the cluster of this stack
+    cluster: dict[
+        str, Any
+    ]  # the input of operations; its key `founder` identifies the cluster of this stack
 
     def __init__(
         self,
@@ -39,7 +43,9 @@ class Hosts(Component):
         self.spec, self.sentinel = spec, sentinel
         self.hosts, self.lifecycles = {}, {}
         self._before: list[pulumi.Resource] = []  # the guards that the next machine waits for
-        self.operator = tls.PrivateKey(f"{spec.name}-operator-key", algorithm="ED25519", opts=self.child())
+        self.operator = tls.PrivateKey(
+            f"{spec.name}-operator-key", algorithm="ED25519", opts=self.child()
+        )
         stamp = self.operator.public_key_fingerprint_sha256.apply(_plain_stamp)
         self.prefix = pulumi.Output.concat(spec.name, "-", stamp)
         self.cluster = cluster | {"founder": self.prefix}
@@ -79,18 +85,28 @@ class Hosts(Component):
                 host = Existing(member, declared, self.spec, self.cluster, opts=self.child()).host
         self.hosts[member] = host
         self.lifecycles[member] = Lifecycle(
-            f"{self.spec.name}-{member}-lifecycle", host, self.cluster, sentinel=self.sentinel, opts=self.child()
+            f"{self.spec.name}-{member}-lifecycle",
+            host,
+            self.cluster,
+            sentinel=self.sentinel,
+            opts=self.child(),
         )
         self._before = [*self._before, self.lifecycles[member].guard]
 
     def _watch_volumes(self) -> None:
         """Closes the volumes of earlier releases, and warns if their seeds can hang a refresh."""
-        former = [machine.former_seed for machines in self._machines.values() for machine in machines]
+        former = [
+            machine.former_seed for machines in self._machines.values() for machine in machines
+        ]
         self.complete = pulumi.Output.all(*former).apply(self._warned)
         if not pulumi.runtime.is_dry_run():
             for name, machines in self._machines.items():
-                files = pulumi.Output.all(*(volume for machine in machines for volume in machine.volumes))
-                _: pulumi.Output[None] = files.apply(partial(volumes.close, self.spec.hypervisors[name].uri))
+                files = pulumi.Output.all(
+                    *(volume for machine in machines for volume in machine.volumes)
+                )
+                _: pulumi.Output[None] = files.apply(
+                    partial(volumes.close_volumes, self.spec.hypervisors[name].uri)
+                )
 
     def _warned(self, former: list[str]) -> pulumi.Resource:
         seed.warn_of_refresh(former)

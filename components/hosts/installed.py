@@ -16,11 +16,11 @@ from etcd_cluster.components import operation, stack_state
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.preflight.host_checks import login_shell
+from etcd_cluster.operations.preflight.host_checks import login_shell_error
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import Limits
-from etcd_cluster.operations.state.inventory import Inventory, in_words
-from etcd_cluster.remote.host import Host
+from etcd_cluster.operations.state.desired import DesiredLimits
+from etcd_cluster.operations.state.inventory import Inventory, describe_missing
+from etcd_cluster.remote.host import SshTarget
 
 SECONDS = 10  # that the check of a host may take
 TRIGGER = re.compile(r"(.*?)(?: \(repeated (\d+)\))?", re.DOTALL)
@@ -28,12 +28,17 @@ TRIGGER = re.compile(r"(.*?)(?: \(repeated (\d+)\))?", re.DOTALL)
 Recorded = Mapping[str, Any]  # the outputs of a resource in the state
 
 
-class Installed:
+class HostInstallation:
     """What the state has recorded for one host, and what the host has. The host is checked once, if that is needed."""
 
-    def __init__(self, name: str, host: Host, recorded: Mapping[str, Recorded], *, probe: bool) -> None:
+    def __init__(
+        self, name: str, host: SshTarget, recorded: Mapping[str, Recorded], *, probe: bool
+    ) -> None:
         self._host, self._recorded, self._probe = host, recorded, probe
-        self._preflight, self._install = f"{name}-preflight", f"{name}-install"  # the names of these resources
+        self._preflight, self._install = (
+            f"{name}-preflight",
+            f"{name}-install",
+        )  # the names of these resources
         self._inventory: asyncio.Future[Inventory | None] | None = None
         self.is_repeated = False  # whether this run installs missing files again; known when `install` is registered
 
@@ -42,7 +47,9 @@ class Installed:
 
         async def is_empty() -> bool:
             known = await self._inventory_of(self._install)
-            return bool(known and not known.stores and not known.has_member and await self._missing())
+            return bool(
+                known and not known.stores and not known.has_member and await self._missing()
+            )
 
         return self._trigger(self._preflight, is_empty)
 
@@ -62,7 +69,9 @@ class Installed:
         async def is_needed() -> bool:
             if missing := await self._missing():
                 self.is_repeated = True
-                pulumi.log.info(f"{self._host.name}: install again what its host has lost: {in_words(missing)}")
+                pulumi.log.info(
+                    f"{self._host.name}: install again what its host has lost: {describe_missing(missing)}"
+                )
             return self.is_repeated
 
         return self._trigger(self._install, is_needed)
@@ -70,10 +79,12 @@ class Installed:
     async def refuse_csh(self, _: pulumi.ResourceHookArgs) -> None:
         """The hook before `install`. The preflight has checked the login shell of a new host, but it can change."""
         known = await self._checked() if await self._has_run(self._preflight) else None
-        if known and (wrong := login_shell(known.login_shell, self._host.user)):
-            raise pulumi.RunError(f"{self._host.name}: {wrong.advised}")
+        if known and (wrong := login_shell_error(known.login_shell, self._host.user)):
+            raise pulumi.RunError(f"{self._host.name}: {wrong.text_with_fix}")
 
-    def _trigger(self, resource: str, is_needed: Callable[[], Awaitable[bool]]) -> pulumi.Output[str]:
+    def _trigger(
+        self, resource: str, is_needed: Callable[[], Awaitable[bool]]
+    ) -> pulumi.Output[str]:
         async def trigger(identity: str) -> str:
             machine, repetitions = self._recorded_trigger(resource)
             if machine != identity:
@@ -105,19 +116,22 @@ class Installed:
 
     async def _checked(self) -> Inventory | None:
         if self._inventory is None:
-            self._inventory = asyncio.ensure_future(inventory(self._host))
+            self._inventory = asyncio.ensure_future(read_inventory(self._host))
         return await self._inventory
 
 
-def installations(spec: ClusterSpec, hosts: Mapping[str, Host]) -> dict[str, Installed]:
+def installations(spec: ClusterSpec, hosts: Mapping[str, SshTarget]) -> dict[str, HostInstallation]:
     """One for each host, by the name of its member."""
     resources = stack_state.recorded_resources()
     commands = {urn: one for urn, one in resources.items() if one["type"].startswith("command:")}
     recorded = {urn.rpartition("::")[2]: one["outputs"] for urn, one in commands.items()}
-    return {name: Installed(f"{spec.name}-{name}", host, recorded, probe=spec.probe) for name, host in hosts.items()}
+    return {
+        name: HostInstallation(f"{spec.name}-{name}", host, recorded, probe=spec.probe)
+        for name, host in hosts.items()
+    }
 
 
-async def inventory(host: Host) -> Inventory | None:
+async def read_inventory(host: SshTarget) -> Inventory | None:
     """What the host has; None if it does not answer, which the check of the cluster reports."""
     from etcd_cluster.operations.ssh.connections import Connections  # noqa: PLC0415  slow to import
 
@@ -125,6 +139,9 @@ async def inventory(host: Host) -> Inventory | None:
     if target is None:
         return None
     with suppress(OperationError, TimeoutError):
-        async with asyncio.timeout(SECONDS), Connections((target,), Limits(), patience=0) as hosts:
+        async with (
+            asyncio.timeout(SECONDS),
+            Connections((target,), DesiredLimits(), patience=0) as hosts,
+        ):
             return Inventory.read(await hosts.run(host.name, Script("inventory")))
     return None

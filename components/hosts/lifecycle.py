@@ -8,7 +8,7 @@ import pulumi
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
-from etcd_cluster.remote.host import Host
+from etcd_cluster.remote.host import SshTarget
 
 
 class Lifecycle(Component):
@@ -23,7 +23,7 @@ class Lifecycle(Component):
     def __init__(
         self,
         name: str,
-        host: Host,
+        host: SshTarget,
         cluster: dict[str, Any],
         *,
         sentinel: pulumi.Resource,
@@ -31,18 +31,18 @@ class Lifecycle(Component):
     ) -> None:
         super().__init__("etcd:hosts:Lifecycle", name, opts)
         stdin = operation.targets(cluster, [operation.target(host)])
-        self.shutdown = operation.run(
+        self.shutdown = operation.local_command(
             f"{name}-shutdown",
             stdin=stdin,
-            delete=operation.operation("shutdown", host.name),
+            delete=operation.command_line("shutdown", host.name),
             triggers=[host.identity],
             opts=self.child(deleted_with=sentinel, depends_on=list(host.resources)),
         )
-        self.guard = operation.run(
+        self.guard = operation.local_command(
             f"{name}-guard",
             stdin=stdin,
             create=pulumi.Output.from_input(host.identity).apply(_same_output),
-            update=operation.operation("guard", host.name),
+            update=operation.command_line("guard", host.name),
             remembers=True,  # the machine: if it is the same as before, and has no cluster, guard does not wait for it
             opts=self.child(),
         )

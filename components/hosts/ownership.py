@@ -10,11 +10,11 @@ import pulumi
 from etcd_cluster.components import operation
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.stack import export, no_cluster
-from etcd_cluster.remote.host import Host
+from etcd_cluster.remote.host import SshTarget
 
 
 @dataclass(frozen=True, kw_only=True)
-class Verdict:
+class OwnershipResult:
     """The result of one check of all existing hosts."""
 
     is_refused: bool = False
@@ -24,16 +24,22 @@ class Verdict:
 class Ownership:
     """One check of all existing hosts. A hook asks for it, so a run that writes to no host does not wait for it."""
 
-    hosts: dict[str, Host]  # nothing is written to any of them if one belongs to another stack
+    hosts: dict[str, SshTarget]  # nothing is written to any of them if one belongs to another stack
 
-    def __init__(self, spec: ClusterSpec, cluster: dict[str, Any], hosts: Mapping[str, Host]) -> None:
+    def __init__(
+        self, spec: ClusterSpec, cluster: dict[str, Any], hosts: Mapping[str, SshTarget]
+    ) -> None:
         self.hosts = dict(hosts)
-        existing = [hosts[name] for name in sorted(hosts) if isinstance(spec.members[name], SshMember)]
+        existing = [
+            hosts[name] for name in sorted(hosts) if isinstance(spec.members[name], SshMember)
+        ]
         if not existing:
             return  # only this stack can log in to its VMs
         targets = [operation.target(host) | {"host_identity": ""} for host in existing]
-        self._wanted = operation.targets(cluster | {"restored_cluster": spec.restored_cluster or ""}, targets)
-        self._verdict: Verdict | None = None
+        self._wanted = operation.targets(
+            cluster | {"restored_cluster": spec.restored_cluster or ""}, targets
+        )
+        self._verdict: OwnershipResult | None = None
         self._turn = asyncio.Lock()
         for name, host in hosts.items():
             self.hosts[name] = replace(host, before_write=(self._hook(spec.name, name),))
@@ -49,25 +55,35 @@ class Ownership:
         async with self._turn:
             if self._verdict is None:
                 self._verdict = await self._check()
-            elif self._verdict is earlier and name in earlier.unreachable and not earlier.is_refused:
+            elif (
+                self._verdict is earlier and name in earlier.unreachable and not earlier.is_refused
+            ):
                 self._verdict = await self._check()  # this host may have booted since then
         if self._verdict.is_refused:
-            raise pulumi.RunError(f"the host of {name} was not changed, because hosts belong to another stack")
+            raise pulumi.RunError(
+                f"the host of {name} was not changed, because hosts belong to another stack"
+            )
 
-    async def _check(self) -> Verdict:
+    async def _check(self) -> OwnershipResult:
         wanted = await self._wanted.future() or ""
-        if no_cluster.noted(wanted):
-            return Verdict()
+        if no_cluster.has_no_cluster_note(wanted):
+            return OwnershipResult()
         # Slow to import, and the hosts of a new cluster do not need them.
-        from etcd_cluster.components.cluster.probe import observed  # noqa: PLC0415
+        from etcd_cluster.components.cluster.probe import observe_now  # noqa: PLC0415
         from etcd_cluster.operations.plan.ownership import refuse_foreign  # noqa: PLC0415
 
-        desired = export.understood(wanted)
-        seen = await observed(desired)
+        desired = export.parse_desired(wanted)
+        seen = await observe_now(desired)
         refusal = refuse_foreign(seen, desired)
-        if refusal:  # a cluster of this stack can have another token, for example after a restore by hand
-            known_cluster = await asyncio.to_thread(export.known_cluster, desired.stack)
-            refusal = refuse_foreign(seen, desired.model_copy(update={"known_cluster": known_cluster}))
+        if (
+            refusal
+        ):  # a cluster of this stack can have another token, for example after a restore by hand
+            known_cluster = await asyncio.to_thread(export.read_cluster_id, desired.stack)
+            refusal = refuse_foreign(
+                seen, desired.model_copy(update={"known_cluster": known_cluster})
+            )
         if refusal:
             pulumi.log.error(f"refused: {refusal}")
-        return Verdict(is_refused=bool(refusal), unreachable=frozenset(host.name for host in seen.unreachable))
+        return OwnershipResult(
+            is_refused=bool(refusal), unreachable=frozenset(host.name for host in seen.unreachable)
+        )

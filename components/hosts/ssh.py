@@ -8,13 +8,13 @@ import pulumi
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
 from etcd_cluster.config.spec import ClusterSpec, SshMember
-from etcd_cluster.remote.host import Host, Jump
+from etcd_cluster.remote.host import JumpTarget, SshTarget
 
 
 class Existing(Component):
     """The host, and the resource `vacate`: its `delete` uninstalls etcd, and is the last step on this host."""
 
-    host: Host
+    host: SshTarget
 
     def __init__(
         self,
@@ -26,11 +26,13 @@ class Existing(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:hosts:Existing", f"{spec.name}-{member}", opts)
-        described = existing(member, declared, spec)
-        uninstall = operation.run(
+        described = ssh_target(member, declared, spec)
+        uninstall = operation.local_command(
             f"{spec.name}-{member}-vacate",
-            stdin=operation.targets(cluster | {"on_leave": spec.on_leave}, [operation.target(described)]),
-            delete=operation.operation("vacate", member),
+            stdin=operation.targets(
+                cluster | {"on_leave": spec.on_leave}, [operation.target(described)]
+            ),
+            delete=operation.command_line("vacate", member),
             triggers=[declared.machine],
             opts=self.child(),
         )
@@ -46,10 +48,10 @@ class Existing(Component):
         self.register_outputs({})
 
 
-def existing(member: str, declared: SshMember, spec: ClusterSpec) -> Host:
+def ssh_target(member: str, declared: SshMember, spec: ClusterSpec) -> SshTarget:
     """The host. Another host key means another machine, unless `former_host_key` is set."""
     key, jump = spec.ssh.private_key, declared.jump or spec.ssh.jump
-    return Host(
+    return SshTarget(
         name=member,
         address=declared.login_address,
         member_address=str(declared.address),
@@ -57,8 +59,14 @@ def existing(member: str, declared: SshMember, spec: ClusterSpec) -> Host:
         user=declared.user,
         host_key=declared.host_key,
         private_key=key.get_secret_value() if key else None,
-        jump=Jump(address=str(jump.address), port=jump.port, user=jump.user, host_key=jump.host_key) if jump else None,
+        jump=JumpTarget(
+            address=str(jump.address), port=jump.port, user=jump.user, host_key=jump.host_key
+        )
+        if jump
+        else None,
         identity=declared.machine,
-        data_identity=f"{declared.machine} {declared.rebuild}" if declared.rebuild else declared.machine,
+        data_identity=f"{declared.machine} {declared.rebuild}"
+        if declared.rebuild
+        else declared.machine,
         patience=int(spec.limits.connect),
     )

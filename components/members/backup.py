@@ -25,7 +25,7 @@ ESCAPED = str.maketrans({"%": "%25", "#": "%23", "?": "%3F"})
 
 
 @dataclass(frozen=True, kw_only=True)
-class Installation:
+class BackupInstallation:
     """A part of `install`: its script, with its variables, arguments and standard input."""
 
     script: str = "no_backup.sh"
@@ -41,14 +41,16 @@ def backup_password(spec: ClusterSpec, operator_key: pulumi.Output[str]) -> pulu
     return pulumi.Output.secret(operator_key.apply(outputs.backup_password))
 
 
-def installation(spec: ClusterSpec, member: Member, uploaded: str, password: pulumi.Output[str]) -> Installation:
+def backup_installation(
+    spec: ClusterSpec, member: Member, uploaded: str, password: pulumi.Output[str]
+) -> BackupInstallation:
     """The part that installs the backups of a member, or removes them."""
     backup = spec.backup
     if backup is None:
-        return Installation()
-    return Installation(
+        return BackupInstallation()
+    return BackupInstallation(
         script="backup.sh",
-        variables={"SCRIPTS": pack(scripts(backup, drill_time(spec.name, member.name)))},
+        variables={"SCRIPTS": pack(script_files(backup, drill_time(spec.name, member.name)))},
         arguments=[
             str(paths.RELEASES / backup.restic.store),
             uploaded,
@@ -58,15 +60,17 @@ def installation(spec: ClusterSpec, member: Member, uploaded: str, password: pul
         stdin=pulumi.Output.concat(
             "" if uploaded else str(backup.restic.url),
             "\n",
-            password.apply(lambda known: base64.b64encode(pack(secret_files(backup, known)).encode()).decode()),
+            password.apply(
+                lambda known: base64.b64encode(pack(secret_files(backup, known)).encode()).decode()
+            ),
             "\n",
         ),
     )
 
 
-def scripts(backup: BackupSpec, drill_at: str) -> dict[str, File]:
+def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
     """The scripts, their causes, and the units with the interval of the backups and the time of the drill."""
-    files = {"bin/causes": File(content=store_causes.table())}
+    files = {"bin/causes": File(content=store_causes.causes_table())}
     for path in filter(Path.is_file, SCRIPTS.iterdir()):
         text = path.read_text()
         if path.name.endswith(UNITS):

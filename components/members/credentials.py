@@ -9,7 +9,7 @@ from etcd_cluster.components.component import Component
 from etcd_cluster.components.pki.certificates import (
     CLIENT_ONLY,
     SERVER_AND_CLIENT,
-    Holder,
+    CertificateHolder,
     Issuers,
     KeyPair,
     Leaf,
@@ -50,7 +50,10 @@ class Credentials(Component):
         pairs = self._pairs(name, member, issuers, lifetime)
         self.not_after = {f"{member.name}-{which}": pair.not_after for which, pair in pairs.items()}
         self.trust = _named(
-            {paths.PEER_AUTHORITIES: issuers.peer.trusted, paths.CLIENT_AUTHORITIES: issuers.client.trusted}
+            {
+                paths.PEER_AUTHORITIES: issuers.peer.trusted,
+                paths.CLIENT_AUTHORITIES: issuers.client.trusted,
+            }
         )
         certificates = {FILES[which][0]: pair.certificate for which, pair in pairs.items()}
         if chain := issuers.client.chain:
@@ -58,28 +61,47 @@ class Credentials(Component):
             certificates[paths.SERVER_CERTIFICATE] = served.apply(bundle)
         public = _named(certificates)
         keys = _named({FILES[which][1]: pair.key for which, pair in pairs.items()})
-        self.fingerprint = pulumi.Output.all(self.trust, public).apply(lambda both: fingerprint(both[0] | both[1]))
-        self.stored = pulumi.Output.secret(pulumi.Output.all(self.trust, public, keys).apply(_stored))
+        self.fingerprint = pulumi.Output.all(self.trust, public).apply(
+            lambda both: fingerprint(both[0] | both[1])
+        )
+        self.stored = pulumi.Output.secret(
+            pulumi.Output.all(self.trust, public, keys).apply(_stored)
+        )
         self.register_outputs({})
 
-    def _pairs(self, name: str, member: Member, issuers: Issuers, lifetime: LeafLifetime) -> dict[str, KeyPair]:
-        server = Holder(
+    def _pairs(
+        self, name: str, member: Member, issuers: Issuers, lifetime: LeafLifetime
+    ) -> dict[str, KeyPair]:
+        server = CertificateHolder(
             common_name=member.name,
             uses=SERVER_AND_CLIENT,
             names=["localhost", member.name],
             addresses=[LOOPBACK, member.address],
         )
-        peer = Holder(common_name=member.name, uses=SERVER_AND_CLIENT, names=[member.name], addresses=[member.address])
-        tools = Holder(common_name=f"{member.name}-tools", uses=CLIENT_ONLY)
-        wanted = {"server": (server, issuers.client), "peer": (peer, issuers.peer), "tools": (tools, issuers.client)}
+        peer = CertificateHolder(
+            common_name=member.name,
+            uses=SERVER_AND_CLIENT,
+            names=[member.name],
+            addresses=[member.address],
+        )
+        tools = CertificateHolder(common_name=f"{member.name}-tools", uses=CLIENT_ONLY)
+        wanted = {
+            "server": (server, issuers.client),
+            "peer": (peer, issuers.peer),
+            "tools": (tools, issuers.client),
+        }
         return {
-            which: Leaf(f"{name}-{which}", holder, issuer=issuer, lifetime=lifetime, opts=self.child()).pair
+            which: Leaf(
+                f"{name}-{which}", holder, issuer=issuer, lifetime=lifetime, opts=self.child()
+            ).pair
             for which, (holder, issuer) in wanted.items()
         }
 
 
 def _named(contents: Mapping[str, pulumi.Output[str]]) -> pulumi.Output[dict[str, str]]:
-    return pulumi.Output.all(*contents.values()).apply(lambda known: dict(zip(contents, known, strict=True)))
+    return pulumi.Output.all(*contents.values()).apply(
+        lambda known: dict(zip(contents, known, strict=True))
+    )
 
 
 def fingerprint(public: Mapping[str, str]) -> str:
@@ -91,5 +113,7 @@ def fingerprint(public: Mapping[str, str]) -> str:
 def _stored(parts: list[dict[str, str]]) -> str:
     trust, public, keys = parts
     files = {name: File(content=content) for name, content in (trust | public).items()}
-    files |= {name: File(content=content, mode=MODES.get(name, "0600")) for name, content in keys.items()}
+    files |= {
+        name: File(content=content, mode=MODES.get(name, "0600")) for name, content in keys.items()
+    }
     return f"{fingerprint(trust | public)}\n{pack(files)}"

@@ -9,7 +9,7 @@ import pulumi
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.hosts.installed import Installed
+from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import backup, timers
 from etcd_cluster.components.members.credentials import Credentials
 from etcd_cluster.components.members.release import Software, files_to_upload
@@ -17,20 +17,20 @@ from etcd_cluster.components.pki.certificates import Issuers
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import files, paths
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.state.client_copies import Ends
+from etcd_cluster.operations.state.client_copies import ExpiryByClient
 from etcd_cluster.remote import commands
 from etcd_cluster.remote.bundle import pack_public
-from etcd_cluster.remote.commands import Script
-from etcd_cluster.remote.host import Host
+from etcd_cluster.remote.commands import InstallScript
+from etcd_cluster.remote.host import SshTarget
 
 
 @dataclass(frozen=True)
-class Shared:
+class SharedInputs:
     """What is the same for all members."""
 
     issuers: Issuers
     password: pulumi.Output[str]  # of the backups
-    clients: pulumi.Output[Ends]
+    clients: pulumi.Output[ExpiryByClient]
     local: Mapping[str, Path]  # the files to upload. Each one is read once, to check it
 
 
@@ -40,34 +40,49 @@ class MemberFiles(Component):
     target: dict[str, Any]
     not_after: dict[str, pulumi.Output[str]]
     resources: list[pulumi.Resource]
-    installed: Installed
+    installed: HostInstallation
 
     def __init__(
         self,
         spec: ClusterSpec,
         member: Member,
-        host: Host,
-        shared: Shared,
-        installed: Installed,
+        host: SshTarget,
+        shared: SharedInputs,
+        installed: HostInstallation,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         name, issuers, local = f"{spec.name}-{member.name}", shared.issuers, shared.local
         super().__init__("etcd:members:MemberFiles", f"{name}-files", opts)
-        plain = files.files(spec.etcd_settings, member, spec.version)
-        digest = files.digest(plain)
-        credentials = Credentials(f"{name}-credentials", member, issuers, spec.certificates.leaf, opts=self.child())
-        software = Software(f"{name}-software", host, spec.release.store, local, installed, opts=self.child())
+        plain = files.settings_files(spec.etcd_settings, member, spec.version)
+        digest = files.settings_digest(plain)
+        credentials = Credentials(
+            f"{name}-credentials", member, issuers, spec.certificates.leaf, opts=self.child()
+        )
+        software = Software(
+            f"{name}-software", host, spec.release.store, local, installed, opts=self.child()
+        )
         restic = spec.backup and Software(
             f"{name}-restic", host, spec.backup.restic.store, local, installed, opts=self.child()
         )
         uploads = [*software.resources, *(restic.resources if restic else ())]
-        backups = backup.installation(spec, member, restic.uploaded if restic else "", shared.password)
+        backups = backup.backup_installation(
+            spec, member, restic.uploaded if restic else "", shared.password
+        )
         shell = pulumi.ResourceHook(f"{name}-shell", installed.refuse_csh)
-        install = commands.run(
+        install = commands.run_script(
             f"{name}-install",
             replace(host, before_write=(*host.before_write, shell)),
-            installation(spec, host, member, software.uploaded, plain, credentials.stored, backups, shared.clients),
+            install_script(
+                spec,
+                host,
+                member,
+                software.uploaded,
+                plain,
+                credentials.stored,
+                backups,
+                shared.clients,
+            ),
             trigger=installed.install_trigger(),
             shown=spec.backup is not None,
             opts=self.child(depends_on=uploads),
@@ -89,27 +104,30 @@ class MemberFiles(Component):
 
 def member_files(
     spec: ClusterSpec,
-    hosts: Mapping[str, Host],
+    hosts: Mapping[str, SshTarget],
     issuers: Issuers,
     password: pulumi.Output[str],
-    clients: pulumi.Output[Ends],
-    installed: Mapping[str, Installed],
+    clients: pulumi.Output[ExpiryByClient],
+    installed: Mapping[str, HostInstallation],
 ) -> dict[str, MemberFiles]:
     """The files of all members, by name."""
-    shared = Shared(issuers, password, clients, files_to_upload(spec))
-    return {one.name: MemberFiles(spec, one, hosts[one.name], shared, installed[one.name]) for one in spec.etcd_members}
+    shared = SharedInputs(issuers, password, clients, files_to_upload(spec))
+    return {
+        one.name: MemberFiles(spec, one, hosts[one.name], shared, installed[one.name])
+        for one in spec.etcd_members
+    }
 
 
-def installation(
+def install_script(
     spec: ClusterSpec,
-    host: Host,
+    host: SshTarget,
     member: Member,
     uploaded: str,
     plain: Mapping[str, str],
     credentials: pulumi.Input[str],
-    backups: backup.Installation,
-    clients: pulumi.Output[Ends],
-) -> Script:
+    backups: backup.BackupInstallation,
+    clients: pulumi.Output[ExpiryByClient],
+) -> InstallScript:
     """The script that installs everything at once: user, directories, data volume, time servers, backups, three stores.
 
     The name of a store is a digest of its content. So changed files are added, and the files of the running member
@@ -117,15 +135,17 @@ def installation(
     """
     release = spec.release
 
-    def text(ends: Ends) -> str:
-        return commands.text(
+    def text(ends: ExpiryByClient) -> str:
+        return commands.script_text(
             *("prepare.sh", "time.sh", "release.sh", backups.script, "timers.sh", "store.sh"),
-            COMMON=pack_public({name: text for name, text in plain.items() if name != files.CONFIG}),
-            **timers.bundles(spec, member, ends),
+            COMMON=pack_public(
+                {name: text for name, text in plain.items() if name != files.CONFIG}
+            ),
+            **timers.timer_bundles(spec, member, ends),
             **backups.variables,
         )
 
-    return Script(
+    return InstallScript(
         text=clients.apply(text) if spec.metrics_textfile else text({}),
         arguments=[
             host.data_device,
@@ -134,12 +154,16 @@ def installation(
             uploaded,
             release.sha256 or "",
             str(release.version),
-            "".join(f"{sha256}  {binary}\n" for binary, sha256 in sorted(release.checksums.items())).rstrip("\n"),
+            "".join(
+                f"{sha256}  {binary}\n" for binary, sha256 in sorted(release.checksums.items())
+            ).rstrip("\n"),
             *backups.arguments,
-            str(paths.SETTINGS / files.digest(plain)),
+            str(paths.SETTINGS / files.settings_digest(plain)),
             pack_public({files.CONFIG: plain[files.CONFIG]}),
             str(paths.CREDENTIALS),
         ],
         # The URL may have a token. On standard input it is in no argument, and it is encrypted in the state.
-        stdin=pulumi.Output.concat("" if uploaded else str(release.url), "\n", backups.stdin, credentials),
+        stdin=pulumi.Output.concat(
+            "" if uploaded else str(release.url), "\n", backups.stdin, credentials
+        ),
     )

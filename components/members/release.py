@@ -8,15 +8,15 @@ import pulumi
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.hosts.installed import Installed
+from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.etcd.versions import Version, known_fault
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.preflight.network_checks import no_sftp
+from etcd_cluster.operations.preflight.network_checks import sftp_error
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import DesiredMember, Limits
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
 from etcd_cluster.remote import artifacts, commands
-from etcd_cluster.remote.host import Host
+from etcd_cluster.remote.host import SshTarget
 
 CACHE = Path(".cache/uploads")  # relative, as state outlives a checkout
 
@@ -30,10 +30,10 @@ class Software(Component):
     def __init__(
         self,
         name: str,
-        host: Host,
+        host: SshTarget,
         store: str,
         files: Mapping[str, Path],
-        installed: Installed,
+        installed: HostInstallation,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -41,10 +41,14 @@ class Software(Component):
         self.uploaded, self.resources = "", list(host.resources)
         if file := files.get(store):
             name_there = f".etcd-cluster-{store}.archive"
-            hooks = on_error(f"{name}-upload", host, file, name_there)
+            hooks = upload_error_hooks(f"{name}-upload", host, file, name_there)
             opts = self.child(depends_on=self.resources, hooks=hooks)
             trigger = installed.upload_trigger(f"{name}-upload", store, name_there)
-            self.resources = [commands.upload(f"{name}-upload", host, file, name_there, trigger=trigger, opts=opts)]
+            self.resources = [
+                commands.upload_file(
+                    f"{name}-upload", host, file, name_there, trigger=trigger, opts=opts
+                )
+            ]
             self.uploaded = f"~/{name_there}"
         self.register_outputs({})
 
@@ -66,11 +70,11 @@ def _artifact(release: SoftwareSpec) -> Path:
     target = CACHE / release.store
     try:
         if isinstance(release, ReleaseSpec) and release.directory is not None:
-            return artifacts.packed(Path(release.directory), release.checksums, target)
+            return artifacts.pack_directory(Path(release.directory), release.checksums, target)
         assert release.sha256 is not None  # noqa: S101  configuration refuses archives without a checksum
         if release.archive is not None:
-            return artifacts.local(Path(release.archive), release.sha256)
-        return artifacts.downloaded(str(release.url), release.sha256, target)
+            return artifacts.verify_file(Path(release.archive), release.sha256)
+        return artifacts.download_file(str(release.url), release.sha256, target)
     except artifacts.ArtifactError as error:
         raise pulumi.RunError(str(error)) from error
     except OSError as error:
@@ -80,7 +84,9 @@ def _artifact(release: SoftwareSpec) -> Path:
 MIB = 1024**2
 
 
-def on_error(name: str, host: Host, file: Path, uploaded: str) -> pulumi.ResourceHookBinding:
+def upload_error_hooks(
+    name: str, host: SshTarget, file: Path, uploaded: str
+) -> pulumi.ResourceHookBinding:
     """The hook of a failed upload: reports a full disk or a missing SFTP server, which Pulumi's errors do not name."""
     size = file.stat().st_size
 
@@ -99,15 +105,17 @@ async def _cause(target: DesiredMember, file: Path, size: int, uploaded: str) ->
     # Imported only after a failure, because the import of the SSH client takes long.
     from etcd_cluster.operations.preflight.uploads import Uploads  # noqa: PLC0415
 
-    async with Uploads((target,), Limits(), patience=0) as hosts:
-        space = await hosts.run(target.name, Script("remove_upload", {"UPLOAD": uploaded}, parts=("free_space",)), 20)
+    async with Uploads((target,), DesiredLimits(), patience=0) as hosts:
+        space = await hosts.run(
+            target.name, Script("remove_upload", {"UPLOAD": uploaded}, parts=("free_space",)), 20
+        )
         for printed in (await hosts.failed([target.name])).values():
-            return no_sftp(printed).advised
-    reason = disk_full(space, size)
+            return sftp_error(printed).text_with_fix
+    reason = missing_space_text(space, size)
     return reason and f"could not upload {file} to {reason}"
 
 
-def disk_full(space: str, size: int) -> str:
+def missing_space_text(space: str, size: int) -> str:
     """The place, the missing disk space and the fix; empty if there is enough disk space. Pure."""
     _, _, place, free, mount = space.strip().split(" ", 4)
     if int(free) >= size:

@@ -6,7 +6,13 @@ import pulumi
 import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.pki.certificates import HOURS_PER_DAY, KeyPair, key_name, key_pair, private_key
+from etcd_cluster.components.pki.certificates import (
+    HOURS_PER_DAY,
+    KeyPair,
+    key_name,
+    key_pair,
+    private_key,
+)
 from etcd_cluster.components.pki.company import Signature, expiry
 from etcd_cluster.config.certificates import LeafLifetime
 from etcd_cluster.operations.state.authorities import Plane
@@ -40,7 +46,9 @@ class Authority(Component):
         self._key = private_key(key_name(name), self.child())
         if signed:
             text = self.request.apply(signed)
-            self.issuer = KeyPair(certificate=text, key=self._key.private_key_pem, not_after=text.apply(expiry))
+            self.issuer = KeyPair(
+                certificate=text, key=self._key.private_key_pem, not_after=text.apply(expiry)
+            )
         else:
             self.issuer = key_pair(self._key, self._self_signed(validity_days))
         self.register_outputs({"certificate": self.issuer.certificate})
@@ -49,7 +57,9 @@ class Authority(Component):
         return tls.SelfSignedCert(
             f"{self._name}-certificate",
             private_key_pem=self._key.private_key_pem,
-            subject=tls.SelfSignedCertSubjectArgs(common_name=self._common_name, organization=ORGANIZATION),
+            subject=tls.SelfSignedCertSubjectArgs(
+                common_name=self._common_name, organization=ORGANIZATION
+            ),
             is_ca_certificate=True,
             validity_period_hours=validity_days * HOURS_PER_DAY,
             allowed_uses=list(USES),
@@ -62,7 +72,9 @@ class Authority(Component):
         return tls.CertRequest(
             f"{self._name}-request",
             private_key_pem=self._key.private_key_pem,
-            subject=tls.CertRequestSubjectArgs(common_name=self._common_name, organization=ORGANIZATION),
+            subject=tls.CertRequestSubjectArgs(
+                common_name=self._common_name, organization=ORGANIZATION
+            ),
             opts=self.child(),
         ).cert_request_pem
 

@@ -31,9 +31,15 @@ def private_key(name: str, opts: pulumi.ResourceOptions) -> tls.PrivateKey:
     return tls.PrivateKey(name, algorithm="ECDSA", ecdsa_curve="P256", opts=opts)
 
 
-def key_pair(key: tls.PrivateKey, certificate: tls.SelfSignedCert | tls.LocallySignedCert) -> KeyPair:
+def key_pair(
+    key: tls.PrivateKey, certificate: tls.SelfSignedCert | tls.LocallySignedCert
+) -> KeyPair:
     """The key and the certificate as a KeyPair."""
-    return KeyPair(certificate=certificate.cert_pem, key=key.private_key_pem, not_after=certificate.validity_end_time)
+    return KeyPair(
+        certificate=certificate.cert_pem,
+        key=key.private_key_pem,
+        not_after=certificate.validity_end_time,
+    )
 
 
 def bundle(certificates: Sequence[str | None]) -> str:
@@ -60,7 +66,9 @@ class Issuer:
     generation: int  # of the authority that signs
     has_signed: bool  # this generation has signed the certificates of the last completed phase too
     trusted: pulumi.Output[str]
-    chain: pulumi.Output[str] | None = None  # shows clients of the former authority that it has signed this one
+    chain: pulumi.Output[str] | None = (
+        None  # shows clients of the former authority that it has signed this one
+    )
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -76,7 +84,7 @@ SERVER_AND_CLIENT = ("client_auth", "server_auth")
 
 
 @dataclass(frozen=True, kw_only=True)
-class Holder:
+class CertificateHolder:
     """The owner of a certificate. Names and addresses are sorted later, because the plugin compares them in order."""
 
     common_name: str
@@ -93,7 +101,7 @@ class Leaf(Component):
     def __init__(
         self,
         name: str,
-        holder: Holder,
+        holder: CertificateHolder,
         *,
         issuer: Issuer,
         lifetime: LeafLifetime,

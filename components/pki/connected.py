@@ -26,11 +26,13 @@ def _last_desired() -> Desired:
     """The input of the last rollout. Unlike `pulumi stack export`, the engine can read it with a typed passphrase."""
     for urn, resource in stack_state.recorded_resources().items():
         if export.COMMAND in urn and urn.endswith("-rollout"):
-            return export.understood(resource["outputs"]["stdin"])
+            return export.parse_desired(resource["outputs"]["stdin"])
     raise OperationError("the state of the stack has no rollout")
 
 
 async def _clients(desired: Desired) -> set[str]:
     async with Connections(desired.members, desired.limits, patience=0) as hosts:
-        clients = await asyncio.gather(*(lasting_clients(target.name, desired, hosts) for target in desired.members))
+        clients = await asyncio.gather(
+            *(lasting_clients(target.name, desired, hosts) for target in desired.members)
+        )
     return set().union(*clients)

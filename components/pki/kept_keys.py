@@ -16,13 +16,17 @@ from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import key_name
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.authorities import Rotation
 
-OUTPUT = "kept_keys"  # of the component Pki: the keys themselves may be replaced or renamed in this run
-SAME_RUN = timedelta(minutes=1)  # Pulumi creates an authority and the keys of the same run in any order
+OUTPUT = (
+    "kept_keys"  # of the component Pki: the keys themselves may be replaced or renamed in this run
+)
+SAME_RUN = timedelta(
+    minutes=1
+)  # Pulumi creates an authority and the keys of the same run in any order
 
 
-def warn_of_kept_keys(cluster: str, renewal: Renewal) -> dict[str, list[str]]:
+def warn_of_kept_keys(cluster: str, renewal: Rotation) -> dict[str, list[str]]:
     """Prints the warning. Returns the owners of such keys, by the trusted generation that has signed them."""
     generations = [generation for generation in renewal.trust("client").trusted if generation > 1]
     if not generations:
@@ -33,7 +37,7 @@ def warn_of_kept_keys(cluster: str, renewal: Renewal) -> dict[str, list[str]]:
     kept = {}
     for generation in generations:
         if owners := known.get(str(generation)) or _kept_owners(cluster, generation, resources):
-            pulumi.log.warn(warning(owners, generation, renewal))
+            pulumi.log.warn(kept_keys_warning(owners, generation, renewal))
             kept[str(generation)] = list(owners)
     return kept
 
@@ -43,37 +47,56 @@ def _kept_owners(cluster: str, generation: int, resources: recorded.Resources) -
     if not keys:
         return []
     try:
-        exported = export.exported(stack_state.own_name(), secrets=False)
+        exported = export.export_stack(stack_state.own_name(), secrets=False)
     except OperationError as error:
-        pulumi.log.warn(f"it was not checked whether generation {generation} has replaced all keys: {error}")
+        pulumi.log.warn(
+            f"it was not checked whether generation {generation} has replaced all keys: {error}"
+        )
         return []
     older = older_keys(keys, key_name(f"{cluster}-client-authority-g{generation}"), exported)
-    return sorted(urn.rpartition("::")[2].removeprefix(f"{cluster}-").removesuffix("-key") for urn in older)
+    return sorted(
+        urn.rpartition("::")[2].removeprefix(f"{cluster}-").removesuffix("-key") for urn in older
+    )
 
 
 def keys_to_check(resources: recorded.Resources, authority: str) -> list[str]:
     """The URNs of the keys that have a certificate of this authority, and no generation in their names."""
     keys = recorded.outputs_by_urn(resources, recorded.KEY)
-    unnamed = {urn: key for urn, key in keys.items() if "etcd:pki:Leaf$" in urn and urn.endswith("-key")}
+    unnamed = {
+        urn: key for urn, key in keys.items() if "etcd:pki:Leaf$" in urn and urn.endswith("-key")
+    }
     if not unnamed:
         return []
     from cryptography.hazmat.primitives.serialization import load_pem_public_key  # noqa: PLC0415  slow to import
 
-    signed = [certificate.public_key() for certificate in recorded.signed_by(resources, authority)]
-    return [urn for urn, key in unnamed.items() if load_pem_public_key(key["publicKeyPem"].encode()) in signed]
+    signed = [
+        certificate.public_key()
+        for certificate in recorded.certificates_signed_by(resources, authority)
+    ]
+    return [
+        urn
+        for urn, key in unnamed.items()
+        if load_pem_public_key(key["publicKeyPem"].encode()) in signed
+    ]
 
 
 def older_keys(keys: Iterable[str], authority_key: str, exported: Mapping[str, Any]) -> list[str]:
     """Those of the keys that an earlier run has created than the key of the authority, which has this name."""
     resources = [one for one in exported["deployment"]["resources"] if not one.get("delete")]
-    created = {one["urn"]: datetime.fromisoformat(one["created"]) for one in resources if one.get("created")}
-    authority = next((time for urn, time in created.items() if urn.endswith(f"::{authority_key}")), None)
+    created = {
+        one["urn"]: datetime.fromisoformat(one["created"])
+        for one in resources
+        if one.get("created")
+    }
+    authority = next(
+        (time for urn, time in created.items() if urn.endswith(f"::{authority_key}")), None
+    )
     if authority is None:
         return []
     return [urn for urn in keys if urn in created and created[urn] < authority - SAME_RUN]
 
 
-def warning(owners: Sequence[str], generation: int, renewal: Renewal) -> str:
+def kept_keys_warning(owners: Sequence[str], generation: int, renewal: Rotation) -> str:
     """The warning in each run, until members do not trust this generation any more."""
     finish = "Run 'pulumi up' until this renewal is done"
     replace = f"certificates.authority.generation to {generation + 1}, with revoke_former: now, and run 'pulumi up'"
@@ -86,5 +109,5 @@ def warning(owners: Sequence[str], generation: int, renewal: Renewal) -> str:
     return (
         f"an earlier version of this program gave these keys certificates of generation {generation}, instead of "
         f"replacing them: {', '.join(owners)}. If one of them was stolen, it still opens etcd. {fix} "
-        f"({outputs.RENEWAL})"
+        f"({outputs.ROTATION_PAGE})"
     )

@@ -12,7 +12,7 @@ from etcd_cluster.components.pki import company, kept_keys
 from etcd_cluster.components.pki.authority import Authority, authority_name
 from etcd_cluster.components.pki.certificates import (
     CLIENT_ONLY,
-    Holder,
+    CertificateHolder,
     Issuer,
     Issuers,
     KeyPair,
@@ -21,36 +21,50 @@ from etcd_cluster.components.pki.certificates import (
 )
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.state.authorities import PLANES, Phases, Plane, Renewal
+from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
 
 
 class Pki(Component):
     """A peer and a client authority, two of each during a renewal, and one key pair for each named client."""
 
-    renewal: Renewal
+    renewal: Rotation
     issuers: Issuers
     clients: dict[str, KeyPair]
-    not_after: dict[str, pulumi.Output[str]]  # of authorities and clients; during a renewal also its `phase`
+    not_after: dict[
+        str, pulumi.Output[str]
+    ]  # of authorities and clients; during a renewal also its `phase`
 
-    def __init__(self, spec: ClusterSpec, phases: Phases, *, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        spec: ClusterSpec,
+        phases: RotationPhases,
+        *,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__("etcd:pki:Pki", f"{spec.name}-pki", opts)
         renewal = self.renewal = phases.now
         self._spec = spec
         self._completed = phases.completed
         kept = kept_keys.warn_of_kept_keys(spec.name, renewal)
-        authorities = {plane: {n: self._authority(plane, n) for n in renewal.generations} for plane in PLANES}
-        self.issuers = Issuers(**{plane: self._issuer(plane, authorities[plane]) for plane in PLANES})
+        authorities = {
+            plane: {n: self._authority(plane, n) for n in renewal.generations} for plane in PLANES
+        }
+        self.issuers = Issuers(
+            **{plane: self._issuer(plane, authorities[plane]) for plane in PLANES}
+        )
         self.clients = {
             client: Leaf(
                 f"{spec.name}-client-{client}",
-                Holder(common_name=client, uses=CLIENT_ONLY),
+                CertificateHolder(common_name=client, uses=CLIENT_ONLY),
                 issuer=self.issuers.client,
                 lifetime=spec.certificates.leaf,
                 opts=self.child(),
             ).pair
             for client in spec.certificates.client_names
         }
-        self.not_after = {f"client-{client}": pair.not_after for client, pair in self.clients.items()}
+        self.not_after = {
+            f"client-{client}": pair.not_after for client, pair in self.clients.items()
+        }
         for plane in PLANES:
             signs = renewal.trust(plane).signs
             for generation, authority in authorities[plane].items():
@@ -68,8 +82,10 @@ class Pki(Component):
         authority = self._spec.certificates.authority
         if authority.company_folder and authority.generation > self.renewal.generation:
             for plane in PLANES:
-                requesting = self._authority(plane, authority.generation, company.unsigned)
-                write = partial(company.write, authority.company_folder, plane, authority.generation)
+                requesting = self._authority(plane, authority.generation, company.no_signature)
+                write = partial(
+                    company.write_request, authority.company_folder, plane, authority.generation
+                )
                 _: pulumi.Output[None] = requesting.request.apply(write)
 
     def control_plane(self, spec: ClusterSpec, files: Path) -> pulumi.Output[dict[str, str]]:
@@ -79,7 +95,9 @@ class Pki(Component):
             lambda end: outputs.control_plane(spec.etcd_members, files, end, trusted)
         )
 
-    def _authority(self, plane: Plane, generation: int, signed: company.Signature | None = None) -> Authority:
+    def _authority(
+        self, plane: Plane, generation: int, signed: company.Signature | None = None
+    ) -> Authority:
         name, authority = self._spec.name, self._spec.certificates.authority
         return Authority(
             f"{name}-{plane}-authority-g{generation}",
@@ -95,7 +113,11 @@ class Pki(Component):
         successor = self.renewal.generation + (self.renewal.phase == "done")
         _warn_when_due(plane, signs.issuer.not_after, successor, certificates)
         trusted = [authorities[generation].issuer.certificate for generation in trust.trusted]
-        former = [one for generation, one in authorities.items() if generation in trust.trusted and one is not signs]
+        former = [
+            one
+            for generation, one in authorities.items()
+            if generation in trust.trusted and one is not signs
+        ]
         chained = plane == "client" and trust.signs == self.renewal.generation and former
         return Issuer(
             signs=signs.issuer,
@@ -106,7 +128,9 @@ class Pki(Component):
         )
 
 
-def _warn_when_due(plane: Plane, not_after: pulumi.Output[str], successor: int, certificates: Certificates) -> None:
+def _warn_when_due(
+    plane: Plane, not_after: pulumi.Output[str], successor: int, certificates: Certificates
+) -> None:
     """Warns on every run: the cluster fails when an authority expires, and no authority is renewed automatically."""
 
     def warn(end: str | None) -> None:
@@ -114,18 +138,22 @@ def _warn_when_due(plane: Plane, not_after: pulumi.Output[str], successor: int, 
             return  # with --target, Pulumi can leave out a new authority
         left = datetime.fromisoformat(end) - datetime.now(UTC)
         if left < certificates.authority.renew:
-            pulumi.log.warn(due(plane, end, successor, outlived=left < certificates.leaf.validity))
+            pulumi.log.warn(
+                expiry_warning(plane, end, successor, outlived=left < certificates.leaf.validity)
+            )
 
     _: pulumi.Output[None] = not_after.apply(warn)
 
 
-def due(plane: Plane, end: str, successor: int, *, outlived: bool) -> str:
+def expiry_warning(plane: Plane, end: str, successor: int, *, outlived: bool) -> str:
     """The warning before an authority expires. `outlived`: certificates that it signs now would expire after it."""
     leaves = (
-        "Certificates that it signs from now on also end on this date, whatever date they have. " if outlived else ""
+        "Certificates that it signs from now on also end on this date, whatever date they have. "
+        if outlived
+        else ""
     )
     return (
         f"the {plane} authority expires on {end}, and members and clients accept no other authority. {leaves}"
         "Before this date, replace both authorities while the cluster runs: set certificates.authority.generation to "
-        f"{successor}, then run 'pulumi up' ({outputs.RENEWAL})"
+        f"{successor}, then run 'pulumi up' ({outputs.ROTATION_PAGE})"
     )

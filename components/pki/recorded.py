@@ -15,10 +15,12 @@ Resources = Mapping[str, Any]  # the result of `stack_state.recorded_resources`
 
 def outputs_by_urn(resources: Resources, kind: str) -> dict[str, dict[str, Any]]:
     """The outputs of all resources of this type."""
-    return {urn: resource["outputs"] for urn, resource in resources.items() if resource["type"] == kind}
+    return {
+        urn: resource["outputs"] for urn, resource in resources.items() if resource["type"] == kind
+    }
 
 
-def signed_by(resources: Resources, authority: str) -> "list[x509.Certificate]":
+def certificates_signed_by(resources: Resources, authority: str) -> "list[x509.Certificate]":
     """The certificates that the authority with this common name has signed."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 

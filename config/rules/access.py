@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pydantic import SecretStr
 
 from etcd_cluster.config.certificates import Lifetime
-from etcd_cluster.config.errors import HIDDEN, Refusal, shown
+from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema import NAMESPACE
 from etcd_cluster.etcd.quantities import format_duration
@@ -18,29 +18,29 @@ PRIVATE_KEY = "-----BEGIN"
 HAS_PASSPHRASE = re.compile("ENCRYPTED|b3BlbnNzaC1rZXktdjEA(?!AAAABG5vbmU)")
 
 
-def distinct_ports(draft: Draft) -> Iterator[Refusal]:
+def distinct_ports(draft: Draft) -> Iterator[Violation]:
     """Each port serves one purpose."""
     if draft.ports is None:
         return
     taken: dict[int, str] = {}
     for name, port in draft.ports:
         if port in taken:
-            yield Refusal(
+            yield Violation(
                 key=f"ports.{name}",
-                value=shown(port),
+                value=format_value(port),
                 problem=f"is also the {taken[port]} port",
                 fix="choose another port",
             )
         taken.setdefault(port, name)
 
 
-def renewal_windows(draft: Draft) -> Iterator[Refusal]:
+def renewal_windows(draft: Draft) -> Iterator[Violation]:
     """A new certificate is not due for renewal at once."""
     if draft.certificates is None:
         return
     for name, lifetime in draft.certificates:
         if isinstance(lifetime, Lifetime) and lifetime.renew >= lifetime.validity:
-            yield Refusal(
+            yield Violation(
                 key=f"certificates.{name}.renew",
                 value=format_duration(lifetime.renew),
                 problem=f"must be less than the validity, {format_duration(lifetime.validity)}: otherwise renewal is "
@@ -49,20 +49,20 @@ def renewal_windows(draft: Draft) -> Iterator[Refusal]:
             )
 
 
-def leaves_within_authority(draft: Draft) -> Iterator[Refusal]:
+def leaves_within_authority(draft: Draft) -> Iterator[Violation]:
     """No certificate expires after the authority that signed it."""
     if draft.certificates is None:
         return
     leaf, authority = draft.certificates.leaf, draft.certificates.authority
     if leaf.validity > authority.validity:
-        yield Refusal(
+        yield Violation(
             key="certificates.leaf.validity",
             value=format_duration(leaf.validity),
             problem=f"is longer than the validity of the authority, {format_duration(authority.validity)}",
             fix="write a shorter time, or raise certificates.authority.validity",
         )
     elif leaf.validity > authority.renew:
-        yield Refusal(
+        yield Violation(
             key="certificates.leaf.validity",
             value=format_duration(leaf.validity),
             problem=f"is longer than certificates.authority.renew, {format_duration(authority.renew)}: "
@@ -71,37 +71,39 @@ def leaves_within_authority(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def distinct_clients(draft: Draft) -> Iterator[Refusal]:
+def distinct_clients(draft: Draft) -> Iterator[Violation]:
     """Each client has one certificate."""
     if draft.certificates is None:
         return
     for name, times in Counter(draft.certificates.clients).items():
         if times > 1:
-            yield Refusal(
+            yield Violation(
                 key="certificates.clients",
-                value=shown(name),
+                value=format_value(name),
                 problem=f"is in the list {times} times",
                 fix="write each client once",
             )
 
 
-def private_key(draft: Draft) -> Iterator[Refusal]:
+def private_key(draft: Draft) -> Iterator[Violation]:
     """The private key is stored as a secret, is valid, and has no passphrase."""
     if draft.ssh is None or draft.ssh.private_key is None:
         return
     set_secret = f"pulumi config set --secret --path '{NAMESPACE}:ssh.private_key' < KEYFILE"
     if "ssh" not in draft.secrets:
-        yield Refusal(
+        yield Violation(
             key="ssh.private_key",
             value=HIDDEN,
             problem="is not a secret: everyone who can read the stack's file can read the key",
             fix=f"create a new key, and set it with `{set_secret}`",
         )
     without = "load the key into the SSH agent with `ssh-add` and remove ssh.private_key, or set"
-    yield from usable_key("ssh.private_key", draft.ssh.private_key, set_secret, without)
+    yield from check_usable_key("ssh.private_key", draft.ssh.private_key, set_secret, without)
 
 
-def usable_key(name: str, secret: SecretStr, set_secret: str, without: str = "set") -> Iterator[Refusal]:
+def check_usable_key(
+    name: str, secret: SecretStr, set_secret: str, without: str = "set"
+) -> Iterator[Violation]:
     """The secret is a private key without a passphrase."""
     key = secret.get_secret_value()
     if not key.lstrip().startswith(PRIVATE_KEY):
@@ -112,7 +114,7 @@ def usable_key(name: str, secret: SecretStr, set_secret: str, without: str = "se
         fix = f"{without} a copy of the key without a passphrase"
     else:
         return
-    yield Refusal(key=name, value=HIDDEN, problem=problem, fix=fix)
+    yield Violation(key=name, value=HIDDEN, problem=problem, fix=fix)
 
 
 RULES = (distinct_ports, renewal_windows, leaves_within_authority, distinct_clients, private_key)

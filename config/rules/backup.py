@@ -3,12 +3,12 @@
 import re
 from collections.abc import Iterator
 
-from etcd_cluster.config.backup import Backup
-from etcd_cluster.config.errors import HIDDEN, Refusal, shown
+from etcd_cluster.config.backup import BackupConfig
+from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.files import Files
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.rules.access import usable_key
-from etcd_cluster.config.rules.releases import downloadable, file_with_checksum
+from etcd_cluster.config.rules.access import check_usable_key
+from etcd_cluster.config.rules.releases import check_archive, check_download
 from etcd_cluster.config.schema import NAMESPACE
 
 SET_SECRET = f"pulumi config set --secret --path '{NAMESPACE}:backup.credentials' < FILE"
@@ -30,7 +30,7 @@ HOW = {
 CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+-----END CERTIFICATE-----", re.DOTALL)
 
 
-def login(draft: Draft) -> Iterator[Refusal]:
+def login(draft: Draft) -> Iterator[Violation]:
     """The keys of the login are those that this kind of store needs."""
     if draft.backup is None:
         return
@@ -38,9 +38,14 @@ def login(draft: Draft) -> Iterator[Refusal]:
     for key, kinds in KEYS.items():
         value = getattr(draft.backup, key)
         if value is None and kind in kinds and key in REQUIRED:
-            yield Refusal(key=f"backup.{key}", value=None, problem=f"is missing for {KINDS[kind]}", fix=HOW[key])
+            yield Violation(
+                key=f"backup.{key}",
+                value=None,
+                problem=f"is missing for {KINDS[kind]}",
+                fix=HOW[key],
+            )
         elif value is not None and kind not in kinds:
-            yield Refusal(
+            yield Violation(
                 key=f"backup.{key}",
                 value=HIDDEN,
                 problem=f"cannot be used, because the store is {KINDS[kind]}",
@@ -48,13 +53,13 @@ def login(draft: Draft) -> Iterator[Refusal]:
             )
 
 
-def credentials(draft: Draft) -> Iterator[Refusal]:
+def credentials(draft: Draft) -> Iterator[Violation]:
     """The credentials are stored as a secret, and have the form that the store needs."""
     if draft.backup is None or draft.backup.credentials is None:
         return
     key, secret = "backup.credentials", draft.backup.credentials
     if "backup" not in draft.secrets:
-        yield Refusal(
+        yield Violation(
             key=key,
             value=HIDDEN,
             problem="is not a secret: everyone who can read the stack's file can write into the store",
@@ -62,9 +67,9 @@ def credentials(draft: Draft) -> Iterator[Refusal]:
         )
     kind = _kind(draft.backup)
     if kind == "sftp:":
-        yield from usable_key(key, secret, SET_SECRET)
+        yield from check_usable_key(key, secret, SET_SECRET)
     elif kind == "s3:" and not re.fullmatch(r"[^\s:]+:\S+\n", secret.get_secret_value()):
-        yield Refusal(
+        yield Violation(
             key=key,
             value=HIDDEN,
             problem="is not the login to an S3 server",
@@ -72,10 +77,14 @@ def credentials(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def password(draft: Draft) -> Iterator[Refusal]:
+def password(draft: Draft) -> Iterator[Violation]:
     """The password is stored as a secret."""
-    if draft.backup is not None and draft.backup.password is not None and "backup" not in draft.secrets:
-        yield Refusal(
+    if (
+        draft.backup is not None
+        and draft.backup.password is not None
+        and "backup" not in draft.secrets
+    ):
+        yield Violation(
             key="backup.password",
             value=HIDDEN,
             problem="is not a secret: everyone who can read the stack's file and the store can read all data",
@@ -83,27 +92,31 @@ def password(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def authority(draft: Draft) -> Iterator[Refusal]:
+def authority(draft: Draft) -> Iterator[Violation]:
     """The certificate of the authority exists."""
-    if draft.backup is None or draft.backup.ca is None or certificate(draft.backup.ca, draft.files):
+    if (
+        draft.backup is None
+        or draft.backup.ca is None
+        or read_certificates(draft.backup.ca, draft.files)
+    ):
         return
-    yield Refusal(
+    yield Violation(
         key="backup.ca",
-        value=shown(draft.backup.ca),
+        value=format_value(draft.backup.ca),
         problem="is neither a certificate in PEM format nor a file with one",
         fix="correct the path, or write the certificate with its lines BEGIN CERTIFICATE and END CERTIFICATE",
     )
 
 
-def restic(draft: Draft) -> Iterator[Refusal]:
+def restic(draft: Draft) -> Iterator[Violation]:
     """restic has exactly one source, with a checksum."""
     if draft.backup is None:
         return
     source = draft.backup.restic
     if len(source.sources) == 1:
-        yield from file_with_checksum("backup.restic", source, draft.files)
+        yield from check_archive("backup.restic", source, draft.files)
     else:
-        yield Refusal(
+        yield Violation(
             key="backup.restic",
             value=None,
             problem="has archive and url, but needs only one of them"
@@ -111,17 +124,17 @@ def restic(draft: Draft) -> Iterator[Refusal]:
             else "has no archive and no url",
             fix="set archive to upload a local file, or set url for a download",
         )
-    yield from downloadable("backup.restic", source)
+    yield from check_download("backup.restic", source)
 
 
-def certificate(written: str, files: Files) -> str:
+def read_certificates(written: str, files: Files) -> str:
     """The certificates in this text, or in the file with this name; empty if there are none."""
     text = written if "-----BEGIN" in written else files.text(written)
     found = CERTIFICATE.search(text)
     return f"{found[0]}\n" if found else ""
 
 
-def _kind(backup: Backup) -> str:
+def _kind(backup: BackupConfig) -> str:
     return next(kind for kind in KINDS if backup.store.startswith(kind))
 
 

@@ -3,25 +3,25 @@
 import re
 from collections.abc import Iterator
 
-from etcd_cluster.config.errors import Refusal, shown
+from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.files import ANOTHER_SHA512, CHECKSUMS, DAMAGED, checksum_beside
 from etcd_cluster.config.hosts import Image
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.types import WEB
 
 
-def image_for_virtual_members(draft: Draft) -> Iterator[Refusal]:
+def image_for_virtual_members(draft: Draft) -> Iterator[Violation]:
     """VMs need an image."""
-    if draft.virtual and not draft.has_image:
-        yield Refusal(
+    if draft.vm_members and not draft.has_image:
+        yield Violation(
             key="image",
             value=None,
-            problem=f"is missing, and {', '.join(sorted(draft.virtual))} need an image",
+            problem=f"is missing, and {', '.join(sorted(draft.vm_members))} need an image",
             fix="set image.source to a qcow2 file or to the https URL of a cloud image, and set image.sha256",
         )
 
 
-def image_parts(draft: Draft) -> Iterator[Refusal]:
+def image_parts(draft: Draft) -> Iterator[Violation]:
     """Either all of kernel, initrd and cmdline are set, or none."""
     image = draft.image
     if image is None:
@@ -30,7 +30,7 @@ def image_parts(draft: Draft) -> Iterator[Refusal]:
     there = [name for name, value in parts.items() if value is not None]
     for name in parts:
         if there and name not in there:
-            yield Refusal(
+            yield Violation(
                 key=f"image.{name}",
                 value=None,
                 problem=f"is missing, but {' and '.join(there)} {'is' if len(there) == 1 else 'are'} set",
@@ -38,7 +38,7 @@ def image_parts(draft: Draft) -> Iterator[Refusal]:
             )
 
 
-def image_checksums(draft: Draft) -> Iterator[Refusal]:
+def image_checksums(draft: Draft) -> Iterator[Violation]:
     """Everything that a VM boots has a checksum."""
     if draft.image is None:
         return
@@ -48,7 +48,10 @@ def image_checksums(draft: Draft) -> Iterator[Refusal]:
         remote = "://" in source
         checksum = sha256 or (None if remote else checksum_beside(source, draft.files))
         if remote and not (source.startswith("https://") and re.fullmatch(WEB, source)):
-            problem, fix = "is neither a file nor an https URL", "write the path of a file, or an https URL"
+            problem, fix = (
+                "is neither a file nor an https URL",
+                "write the path of a file, or an https URL",
+            )
         elif not remote and not draft.files.exists(source):
             problem, fix = "does not exist", "correct the path, or copy the file to this path"
         elif checksum == DAMAGED:
@@ -56,10 +59,12 @@ def image_checksums(draft: Draft) -> Iterator[Refusal]:
         elif checksum is None:
             field = "image.sha256" if name == "source" else f"image.{name}_sha256"
             problem = "has no checksum"
-            fix = f"set {field}" + ("" if remote else f", or add a {CHECKSUMS} file in the same directory")
+            fix = f"set {field}" + (
+                "" if remote else f", or add a {CHECKSUMS} file in the same directory"
+            )
         else:
             continue
-        yield Refusal(key=f"image.{name}", value=shown(source), problem=problem, fix=fix)
+        yield Violation(key=f"image.{name}", value=format_value(source), problem=problem, fix=fix)
 
 
 def image_files(image: Image) -> dict[str, tuple[str | None, str | None]]:

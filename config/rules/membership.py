@@ -3,26 +3,31 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
-from etcd_cluster.config.errors import Refusal, shown
+from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import path
+from etcd_cluster.config.schema_walk import key_path
 
 MANY = 7  # recommended by etcd: more members make every write slower, and five already survive two failures
 
 
-def no_members(draft: Draft) -> Iterator[Refusal]:
+def no_members(draft: Draft) -> Iterator[Violation]:
     """A cluster needs a member."""
     if draft.has_members and not draft.member_names:
-        yield Refusal(key="members", value=None, problem="has no members", fix="declare one, three or five members")
+        yield Violation(
+            key="members",
+            value=None,
+            problem="has no members",
+            fix="declare one, three or five members",
+        )
 
 
-def even_cluster_size(draft: Draft) -> Iterator[Refusal]:
+def even_cluster_size(draft: Draft) -> Iterator[Violation]:
     """An even number of members survives no more failures than one member less."""
     size = len(draft.member_names)
     if size and size % 2 == 0 and "even_size" not in draft.allow:
         survived = (size - 1) // 2
-        yield Refusal(
+        yield Violation(
             key="members",
             value=f"{size} members",
             problem=f"survive {_failures(survived)}, the same as {size - 1}",
@@ -31,11 +36,11 @@ def even_cluster_size(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def many_members(draft: Draft) -> Iterator[Refusal]:
+def many_members(draft: Draft) -> Iterator[Violation]:
     """Every write waits for a majority."""
     size = len(draft.member_names)
     if size > MANY and "many_members" not in draft.allow:
-        yield Refusal(
+        yield Violation(
             key="members",
             value=f"{size} members",
             problem=f"make each write wait for {size // 2 + 1} members, and five members already survive two failures",
@@ -43,59 +48,61 @@ def many_members(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def pause_among_few(draft: Draft) -> Iterator[Refusal]:
+def pause_among_few(draft: Draft) -> Iterator[Violation]:
     """The pause is for a trial of the change, which only a minority of the members runs."""
     size, asked = len(draft.member_names), draft.pause_after
     most = (size - 1) // 2
     if size and asked > most:
-        yield Refusal(
+        yield Violation(
             key="pause_after",
-            value=shown(asked),
+            value=format_value(asked),
             problem=f"must be less than half of the number of members, {size}",
             fix=f"write {most} or less, or remove pause_after" if most else "remove pause_after",
         )
 
 
-def duplicate_addresses(draft: Draft) -> Iterator[Refusal]:
+def duplicate_addresses(draft: Draft) -> Iterator[Violation]:
     """Each address belongs to one member."""
     yield from _shared({name: str(one.address) for name, one in draft.members.items()}, "address")
 
 
-def duplicate_ssh_addresses(draft: Draft) -> Iterator[Refusal]:
+def duplicate_ssh_addresses(draft: Draft) -> Iterator[Violation]:
     """Each host has its own address for SSH. With another port or jump host, the same address can be another host."""
     existing = [(name, one) for name, one in draft.members.items() if isinstance(one, SshMember)]
     taken: dict[object, str] = {}
     for name, one in sorted(existing, key=lambda named: named[1].ssh_address is not None):
         first = taken.setdefault((one.login_address, one.port, one.jump), name)
         if first != name and one.ssh_address:  # `duplicate_addresses` compares the others
-            yield Refusal(
-                key=path(("members", name, "ssh_address")),
-                value=shown(str(one.ssh_address)),
+            yield Violation(
+                key=key_path(("members", name, "ssh_address")),
+                value=format_value(str(one.ssh_address)),
                 problem=f"is also the address of {first} for SSH",
                 fix=f"write the address of {name} for SSH, or remove ssh_address",
             )
 
 
-def duplicate_macs(draft: Draft) -> Iterator[Refusal]:
+def duplicate_macs(draft: Draft) -> Iterator[Violation]:
     """Each MAC address belongs to one member."""
-    yield from _shared({name: one.mac for name, one in draft.virtual.items()}, "mac")
+    yield from _shared({name: one.mac for name, one in draft.vm_members.items()}, "mac")
 
 
-def duplicate_host_keys(draft: Draft) -> Iterator[Refusal]:
+def duplicate_host_keys(draft: Draft) -> Iterator[Violation]:
     """Two hosts with the same key are one host, or one is a copy of the other."""
-    existing = {name: one.host_key for name, one in draft.members.items() if isinstance(one, SshMember)}
+    existing = {
+        name: one.host_key for name, one in draft.members.items() if isinstance(one, SshMember)
+    }
     yield from _shared(existing, "host_key")
 
 
-def _shared(values: dict[str, str], field: str) -> Iterator[Refusal]:
+def _shared(values: dict[str, str], field: str) -> Iterator[Violation]:
     holders: dict[str, list[str]] = defaultdict(list)
     for name, value in values.items():
         holders[value].append(name)
     for value, names in holders.items():
         for name in names[1:]:
-            yield Refusal(
-                key=path(("members", name, field)),
-                value=shown(value),
+            yield Violation(
+                key=key_path(("members", name, field)),
+                value=format_value(value),
                 problem=f"is also the {field} of {names[0]}",
                 fix=f"write the {field} of {name}",
             )

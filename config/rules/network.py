@@ -3,27 +3,29 @@
 import difflib
 from collections.abc import Iterator
 
-from etcd_cluster.config.errors import Refusal, shown
+from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import path
+from etcd_cluster.config.schema_walk import key_path
 
 
-def unknown_hypervisors(draft: Draft) -> Iterator[Refusal]:
+def unknown_hypervisors(draft: Draft) -> Iterator[Violation]:
     """Every VM runs on a declared hypervisor."""
-    for name, member in draft.virtual.items():
+    for name, member in draft.vm_members.items():
         if member.hypervisor in draft.hypervisor_names:
             continue
         near = difflib.get_close_matches(member.hypervisor, draft.hypervisor_names, n=1)
         declared = ", ".join(draft.hypervisor_names) or "none"
-        yield Refusal(
-            key=path(("members", name, "hypervisor")),
-            value=shown(member.hypervisor),
+        yield Violation(
+            key=key_path(("members", name, "hypervisor")),
+            value=format_value(member.hypervisor),
             problem=f"is not declared in hypervisors (declared: {declared})",
-            fix=f"did you mean {near[0]}?" if near else "declare this hypervisor, or write the name of a declared one",
+            fix=f"did you mean {near[0]}?"
+            if near
+            else "declare this hypervisor, or write the name of a declared one",
         )
 
 
-def one_attachment(draft: Draft) -> Iterator[Refusal]:
+def one_attachment(draft: Draft) -> Iterator[Violation]:
     """VMs use either a libvirt network or a bridge."""
     for name, hypervisor in draft.hypervisors.items():
         if (hypervisor.network is None) == (hypervisor.bridge is None):
@@ -32,29 +34,33 @@ def one_attachment(draft: Draft) -> Iterator[Refusal]:
                 if hypervisor.network is None
                 else "has both a network and a bridge"
             )
-            yield Refusal(
+            yield Violation(
                 key=f"hypervisors.{name}",
-                value=shown(None if hypervisor.network is None else f"{hypervisor.network}, {hypervisor.bridge}"),
+                value=format_value(
+                    None
+                    if hypervisor.network is None
+                    else f"{hypervisor.network}, {hypervisor.bridge}"
+                ),
                 problem=f"{problem} for its VMs",
                 fix="set either network (a libvirt network) or bridge (a bridge of the host)",
             )
 
 
-def gateway_in_subnet(draft: Draft) -> Iterator[Refusal]:
+def gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
     """The gateway is in the subnet of the VMs."""
     for name, hypervisor in draft.hypervisors.items():
         if hypervisor.gateway is not None and hypervisor.gateway not in hypervisor.subnet:
-            yield Refusal(
+            yield Violation(
                 key=f"hypervisors.{name}.gateway",
-                value=shown(str(hypervisor.gateway)),
+                value=format_value(str(hypervisor.gateway)),
                 problem=f"is not in the subnet {hypervisor.subnet}",
                 fix="write the address of the gateway in this subnet, or correct the subnet",
             )
 
 
-def usable_addresses(draft: Draft) -> Iterator[Refusal]:
+def usable_addresses(draft: Draft) -> Iterator[Violation]:
     """The address of a VM is in the subnet of its hypervisor, and is not reserved."""
-    for name, member in draft.virtual.items():
+    for name, member in draft.vm_members.items():
         hypervisor = draft.hypervisors.get(member.hypervisor)
         if hypervisor is None:
             continue
@@ -68,9 +74,9 @@ def usable_addresses(draft: Draft) -> Iterator[Refusal]:
         elif member.address == hypervisor.gateway:
             problem = f"is the gateway of hypervisor {member.hypervisor}"
         if problem:
-            yield Refusal(
-                key=path(("members", name, "address")),
-                value=shown(str(member.address)),
+            yield Violation(
+                key=key_path(("members", name, "address")),
+                value=format_value(str(member.address)),
                 problem=problem,
                 fix=f"write another address in {subnet}",
             )

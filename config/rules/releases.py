@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from etcd_cluster.config.backup import Restic
-from etcd_cluster.config.errors import Refusal, shown
+from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.files import ANOTHER_SHA512, CHECKSUMS, DAMAGED, Files, checksum_beside
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.release import ReleaseSource
@@ -12,13 +12,15 @@ from etcd_cluster.etcd.versions import FLOORS, MINORS, is_below_floor, is_end_of
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 
 
-def supported_release(draft: Draft) -> Iterator[Refusal]:
+def supported_release(draft: Draft) -> Iterator[Violation]:
     """The release is supported, and has the security fixes of its minor version."""
     if draft.release is None:
         return
     version = draft.release.version
     if is_end_of_life(version):
-        problem = f"gets no security fixes, because etcd {version.minor} has reached its end of life"
+        problem = (
+            f"gets no security fixes, because etcd {version.minor} has reached its end of life"
+        )
         fix = f"choose a release of {' or '.join(MINORS)}"
     elif not is_known(version):
         problem = f"is a release of etcd {version.minor}, which this program does not support"
@@ -31,16 +33,18 @@ def supported_release(draft: Draft) -> Iterator[Refusal]:
         fix = f"choose {FLOORS[version.minor]} or a later release of {version.minor}"
     else:
         return
-    yield Refusal(key="release.version", value=shown(str(version)), problem=problem, fix=fix)
+    yield Violation(
+        key="release.version", value=format_value(str(version)), problem=problem, fix=fix
+    )
 
 
-def release_source(draft: Draft) -> Iterator[Refusal]:
+def release_source(draft: Draft) -> Iterator[Violation]:
     """The release has exactly one source."""
     release = draft.release
     if release is None:
         return
     if len(release.sources) != 1:
-        yield Refusal(
+        yield Violation(
             key="release",
             value=None,
             problem=f"has {' and '.join(release.sources)}, but needs only one of them"
@@ -51,24 +55,26 @@ def release_source(draft: Draft) -> Iterator[Refusal]:
     elif release.directory is not None:
         yield from _directory(release, release.directory, draft.files)
     else:
-        yield from file_with_checksum("release", release, draft.files)
+        yield from check_archive("release", release, draft.files)
 
 
-def file_with_checksum(key: str, source: ReleaseSource | Restic, files: Files) -> Iterator[Refusal]:
+def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Iterator[Violation]:
     """The file exists if it is local, and has a checksum."""
     if source.archive is not None and not files.exists(source.archive):
-        yield Refusal(
+        yield Violation(
             key=f"{key}.archive",
-            value=shown(source.archive),
+            value=format_value(source.archive),
             problem="does not exist",
             fix="correct the path, or copy the archive to this path",
         )
     elif (checksum := archive_checksum(source, files)) == DAMAGED:
         problem, fix = ANOTHER_SHA512
-        yield Refusal(key=f"{key}.archive", value=shown(source.archive), problem=problem, fix=fix)
+        yield Violation(
+            key=f"{key}.archive", value=format_value(source.archive), problem=problem, fix=fix
+        )
     elif checksum is None:
         beside = f", or add a {CHECKSUMS} file in the same directory" if source.archive else ""
-        yield Refusal(
+        yield Violation(
             key=f"{key}.sha256",
             value=None,
             problem=f"is missing for {source.archive or source.url}",
@@ -76,30 +82,30 @@ def file_with_checksum(key: str, source: ReleaseSource | Restic, files: Files) -
         )
 
 
-def delivery(draft: Draft) -> Iterator[Refusal]:
+def delivery(draft: Draft) -> Iterator[Violation]:
     """Hosts cannot download files from this machine."""
     if draft.release is not None:
-        yield from downloadable("release", draft.release)
+        yield from check_download("release", draft.release)
 
 
-def downloadable(key: str, source: ReleaseSource | Restic) -> Iterator[Refusal]:
+def check_download(key: str, source: ReleaseSource | Restic) -> Iterator[Violation]:
     """A file that the hosts download has a URL."""
     if source.delivery == "pull" and "url" not in source.sources:
-        yield Refusal(
+        yield Violation(
             key=f"{key}.delivery",
-            value=shown("pull"),
+            value=format_value("pull"),
             problem=f"needs {key}.url, because the hosts download it",
             fix=f"set {key}.url and {key}.sha256, or remove {key}.delivery: local files are always uploaded",
         )
 
 
-def downgrade(draft: Draft) -> Iterator[Refusal]:
+def downgrade(draft: Draft) -> Iterator[Violation]:
     """A downgrade names its minor version, so that an old entry does not allow a later downgrade."""
     release = draft.release
     if release is not None and release.downgrade not in {None, release.version.minor}:
-        yield Refusal(
+        yield Violation(
             key="release.downgrade",
-            value=shown(release.downgrade),
+            value=format_value(release.downgrade),
             problem=f"is not the minor version of release.version, {release.version}",
             fix="remove release.downgrade, which is only for a change to an earlier minor version",
         )
@@ -110,13 +116,13 @@ def archive_checksum(source: ReleaseSource | Restic, files: Files) -> str | None
     return source.sha256 or (checksum_beside(source.archive, files) if source.archive else None)
 
 
-def _directory(release: ReleaseSource, directory: str, files: Files) -> Iterator[Refusal]:
+def _directory(release: ReleaseSource, directory: str, files: Files) -> Iterator[Violation]:
     checksums = files.checksums(directory, BINARIES)
     missing = [name for name in BINARIES if name not in (checksums or {})]
     if release.sha256 is not None:
-        yield Refusal(
+        yield Violation(
             key="release.sha256",
-            value=shown(release.sha256),
+            value=format_value(release.sha256),
             problem="is the checksum of an archive, but the release is a directory",
             fix=f"remove release.sha256: the checksums of a directory are in its {CHECKSUMS} file",
         )
@@ -132,7 +138,9 @@ def _directory(release: ReleaseSource, directory: str, files: Files) -> Iterator
         problem, fix = ANOTHER_SHA512
     else:
         return
-    yield Refusal(key="release.directory", value=shown(directory), problem=problem, fix=fix)
+    yield Violation(
+        key="release.directory", value=format_value(directory), problem=problem, fix=fix
+    )
 
 
 RULES = (supported_release, release_source, delivery, downgrade)

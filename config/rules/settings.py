@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from datetime import timedelta
 
-from etcd_cluster.config.errors import Refusal, shown
+from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import path
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.quantities import SIZES, format_duration, format_size
 
 HEARTBEATS = 5  # per election timeout; etcd does not start with fewer
@@ -16,21 +16,21 @@ SNAPSHOTS = 128 * SIZES["MiB"]  # of Raft, in addition to the log
 HTTP2_SUITE = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
 
 
-def election_timeout(draft: Draft) -> Iterator[Refusal]:
+def election_timeout(draft: Draft) -> Iterator[Violation]:
     """The election timeout is within the limits of etcd."""
     if draft.settings is None:
         return
     heartbeat, election = draft.settings.heartbeat_interval, draft.settings.election_timeout
     key, value = "settings.election_timeout", format_duration(election)
     if election < HEARTBEATS * heartbeat:
-        yield Refusal(
+        yield Violation(
             key=key,
             value=value,
             problem=f"is less than {HEARTBEATS} heartbeat intervals of {format_duration(heartbeat)}",
             fix=f"write {format_duration(10 * heartbeat)} (ten of them), or shorten settings.heartbeat_interval",
         )
     if election > LONGEST_ELECTION:
-        yield Refusal(
+        yield Violation(
             key=key,
             value=value,
             problem=f"is more than {format_duration(LONGEST_ELECTION)}, and etcd does not start with such a timeout",
@@ -38,10 +38,14 @@ def election_timeout(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def large_quota(draft: Draft) -> Iterator[Refusal]:
+def large_quota(draft: Draft) -> Iterator[Violation]:
     """A large database takes long to send to a new member and to start from."""
-    if draft.settings is not None and draft.settings.quota > LARGE_QUOTA and "large_quota" not in draft.allow:
-        yield Refusal(
+    if (
+        draft.settings is not None
+        and draft.settings.quota > LARGE_QUOTA
+        and "large_quota" not in draft.allow
+    ):
+        yield Violation(
             key="settings.quota",
             value=format_size(draft.settings.quota),
             problem=f"is more than {format_size(LARGE_QUOTA)}, the maximum that etcd recommends",
@@ -49,15 +53,17 @@ def large_quota(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def quota_on_disk(draft: Draft) -> Iterator[Refusal]:
+def quota_on_disk(draft: Draft) -> Iterator[Violation]:
     """Defragmentation writes a second copy of the database, in addition to the write-ahead log."""
-    if draft.settings is None or draft.machine is None or not draft.virtual:
+    if draft.settings is None or draft.machine is None or not draft.vm_members:
         return
     quota, disk = draft.settings.quota, draft.machine.data_disk * SIZES["GiB"]
-    needed = 2 * quota + (draft.settings.max_wals + 1) * SEGMENT + SNAPSHOTS  # etcd creates one more in advance
+    needed = (
+        2 * quota + (draft.settings.max_wals + 1) * SEGMENT + SNAPSHOTS
+    )  # etcd creates one more in advance
     if disk < needed:
         whole = -(-needed // SIZES["GiB"])
-        yield Refusal(
+        yield Violation(
             key="settings.quota",
             value=format_size(quota),
             problem=f"needs {format_size(needed)} of disk space (twice the quota, and the write-ahead log), but "
@@ -66,15 +72,15 @@ def quota_on_disk(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def quota_in_memory(draft: Draft) -> Iterator[Refusal]:
+def quota_in_memory(draft: Draft) -> Iterator[Violation]:
     """etcd maps the whole database into memory."""
     if draft.settings is None or draft.machine is None or "small_memory" in draft.allow:
         return
-    for name, member in sorted(draft.virtual.items()):
+    for name, member in sorted(draft.vm_members.items()):
         memory = (member.memory or draft.machine.memory) * SIZES["MiB"]
         if memory < draft.settings.quota:
-            yield Refusal(
-                key=path(("members", name, "memory")) if member.memory else "machine.memory",
+            yield Violation(
+                key=key_path(("members", name, "memory")) if member.memory else "machine.memory",
                 value=format_size(memory),
                 problem=f"is less than settings.quota, {format_size(draft.settings.quota)}, but etcd keeps "
                 "the whole database in memory",
@@ -82,20 +88,20 @@ def quota_in_memory(draft: Draft) -> Iterator[Refusal]:
             )
 
 
-def cipher_suites(draft: Draft) -> Iterator[Refusal]:
+def cipher_suites(draft: Draft) -> Iterator[Violation]:
     """Cipher suites can be set only for TLS 1.2, and HTTP/2 requires one of them."""
     if draft.settings is None or not draft.settings.cipher_suites:
         return
-    key, value = "settings.cipher_suites", shown(", ".join(draft.settings.cipher_suites))
+    key, value = "settings.cipher_suites", format_value(", ".join(draft.settings.cipher_suites))
     if draft.settings.tls_min_version == "TLS1.3":
-        yield Refusal(
+        yield Violation(
             key=key,
             value=value,
             problem="cannot be set if settings.tls_min_version is TLS1.3",
             fix="remove one of the two keys",
         )
     elif HTTP2_SUITE not in draft.settings.cipher_suites:
-        yield Refusal(
+        yield Violation(
             key=key,
             value=value,
             problem="does not have the cipher suite that HTTP/2 requires",
@@ -103,20 +109,20 @@ def cipher_suites(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-def reachable_metrics(draft: Draft) -> Iterator[Refusal]:
+def reachable_metrics(draft: Draft) -> Iterator[Violation]:
     """Metrics are served on the address of a member if, and only if, a network can reach them."""
     if draft.settings is None:
         return
     on_member = draft.settings.metrics_listen == "member"
     if on_member and not draft.has_metrics_networks:
-        yield Refusal(
+        yield Violation(
             key="settings.metrics_listen",
             value="member",
             problem="serves metrics on the address of the member, but the firewall allows no network to reach them",
             fix="set metrics_networks, or set settings.metrics_listen to loopback",
         )
     if draft.has_metrics_networks and not on_member:
-        yield Refusal(
+        yield Violation(
             key="metrics_networks",
             value=None,
             problem="allows networks to reach metrics, but metrics are served on loopback only",
@@ -124,4 +130,11 @@ def reachable_metrics(draft: Draft) -> Iterator[Refusal]:
         )
 
 
-RULES = (election_timeout, large_quota, quota_on_disk, quota_in_memory, cipher_suites, reachable_metrics)
+RULES = (
+    election_timeout,
+    large_quota,
+    quota_on_disk,
+    quota_in_memory,
+    cipher_suites,
+    reachable_metrics,
+)

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.etcd.render import render
+from etcd_cluster.etcd.render import render_config
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import Version
 
@@ -17,10 +17,10 @@ ETCDCTL, CHECKS = "etcdctl", sorted(path.name for path in (HERE / "check").iterd
 EFFECTIVE_ON_RESTART = (CONFIG, UNIT)  # scripts are read at each run
 
 
-def files(settings: Settings, member: Member, version: Version) -> dict[str, str]:
+def settings_files(settings: Settings, member: Member, version: Version) -> dict[str, str]:
     """The files in the settings directory of a member, by name. Files that begin with `#!` are executable."""
     return {
-        CONFIG: render(settings, member, version),
+        CONFIG: render_config(settings, member, version),
         UNIT: (HERE / "etcd.service").read_text(),
         GUARD: (HERE / "guard.sh").read_text(),
         STOP: (HERE / "stop.sh").read_text(),
@@ -30,7 +30,7 @@ def files(settings: Settings, member: Member, version: Version) -> dict[str, str
     }
 
 
-def digest(plain: Mapping[str, str]) -> str:
+def settings_digest(plain: Mapping[str, str]) -> str:
     """The name of the directory with exactly these files: 16 hexadecimal digits."""
     return _digest(plain)
 
@@ -38,7 +38,9 @@ def digest(plain: Mapping[str, str]) -> str:
 def restart_digest(release: str, plain: Mapping[str, str], trust: Mapping[str, str]) -> str:
     """Changes if a member must restart: for another release, etcd.yml, unit or trust bundle."""
     effective = {name: plain[name] for name in EFFECTIVE_ON_RESTART}
-    return _digest({"release": release, **effective, **{f"trust/{name}": text for name, text in trust.items()}})
+    return _digest(
+        {"release": release, **effective, **{f"trust/{name}": text for name, text in trust.items()}}
+    )
 
 
 def _digest(texts: Mapping[str, str]) -> str:

@@ -27,7 +27,7 @@ class Networks:
     closed: bool = False
 
 
-def table(members: Iterable[Member], networks: Networks) -> str:
+def firewall_table(members: Iterable[Member], networks: Networks) -> str:
     """The input of `nft -f`. It replaces the former table in one transaction, and changes no other table.
 
     The rules apply to every packet, so an open connection is cut off when its peer is no longer allowed.
@@ -73,9 +73,16 @@ def _from(networks: Iterable[Network], ports: str) -> Iterator[str]:
     for family, kind in (("ip", IPv4Network), ("ip6", IPv6Network)):
         ranges = [network for network in known if isinstance(network, kind)]
         # nft refuses ranges that overlap.
-        distinct = [one for one in ranges if not any(one != other and one.subnet_of(other) for other in ranges)]  # type: ignore[arg-type]
+        distinct = [
+            one
+            for one in ranges
+            if not any(one != other and one.subnet_of(other) for other in ranges)  # type: ignore[arg-type]
+        ]
         if distinct:
-            written = [str(one.network_address if one.num_addresses == 1 else one) for one in dict.fromkeys(distinct)]
+            written = [
+                str(one.network_address if one.num_addresses == 1 else one)
+                for one in dict.fromkeys(distinct)
+            ]
             yield f"{family} saddr {{ {', '.join(written)} }} tcp dport {ports} accept"
 
 
@@ -95,7 +102,7 @@ class ClusterFiles:
     @cached_property
     def digest(self) -> str:
         """The result of `in_place` for a host that has exactly these texts."""
-        return in_place("\n".join([self.hosts, self.endpoints, self.firewall, self.service]))
+        return files_digest("\n".join([self.hosts, self.endpoints, self.firewall, self.service]))
 
 
 def cluster_files(members: Iterable[Member], networks: Networks) -> ClusterFiles:
@@ -109,7 +116,7 @@ def _texts(members: tuple[Member, ...], networks: Networks) -> ClusterFiles:
     return ClusterFiles(
         hosts="\n".join([BEGIN, *(f"{member.address} {member.name}" for member in named), END]),
         endpoints=",".join(member.client_url for member in named),
-        firewall=table(members, networks),
+        firewall=firewall_table(members, networks),
         service=SERVICE.read_text().rstrip("\n"),
     )
 
@@ -120,6 +127,6 @@ def members_in(text: str) -> tuple[str, ...]:
     return tuple(line.split()[1] for line in block.splitlines() if len(line.split()) > 1)
 
 
-def in_place(text: str) -> str:
+def files_digest(text: str) -> str:
     """The digest of the texts that a host reports; empty if it has none, or if its table is not loaded."""
     return hashlib.sha256(text.strip().encode()).hexdigest()[:16] if text.strip() else ""

@@ -24,7 +24,7 @@ class Kind:
     write: Callable[[Any], str] = str
 
 
-def written(parse: Callable[[object], Any]) -> PlainValidator:
+def file_validator(parse: Callable[[object], Any]) -> PlainValidator:
     """Parses a value from a file. A value from Python code already has its type."""
 
     def check(value: object, info: ValidationInfo) -> object:

@@ -5,7 +5,7 @@ from datetime import timedelta
 from fractions import Fraction
 from typing import Annotated
 
-from etcd_cluster.etcd.model import Kind, Malformed, written
+from etcd_cluster.etcd.model import Kind, Malformed, file_validator
 
 SIZES = {"B": 1, "KiB": 1024, "MiB": 1024**2, "GiB": 1024**3, "TiB": 1024**4}
 DURATIONS = {
@@ -19,9 +19,25 @@ MAXIMUM = timedelta(days=36500)
 LARGEST = 1024 * SIZES["TiB"]
 
 NUMBER = r"\d{1,16}(?:\.\d{1,2})?"  # with three decimals, 1.500 could be 1500
-BINARY = {word: unit for unit in SIZES for word in (unit.lower(), unit[:2].lower())} | {"": "B", "bytes": "B"}
-DECIMAL = {word: unit for unit in ("KiB", "MiB", "GiB", "TiB") for word in (unit[0].lower(), f"{unit[0].lower()}b")}
-TIMES = {"msec": "ms", "sec": "s", "second": "s", "min": "m", "minute": "m", "hr": "h", "hour": "h", "day": "d"}
+BINARY = {word: unit for unit in SIZES for word in (unit.lower(), unit[:2].lower())} | {
+    "": "B",
+    "bytes": "B",
+}
+DECIMAL = {
+    word: unit
+    for unit in ("KiB", "MiB", "GiB", "TiB")
+    for word in (unit[0].lower(), f"{unit[0].lower()}b")
+}
+TIMES = {
+    "msec": "ms",
+    "sec": "s",
+    "second": "s",
+    "min": "m",
+    "minute": "m",
+    "hr": "h",
+    "hour": "h",
+    "day": "d",
+}
 TIMES |= {f"{word}s": unit for word, unit in TIMES.items()} | {unit: unit for unit in DURATIONS}
 TIME = rf"({NUMBER}) *({'|'.join(TIMES)})(?![a-z]) *"
 
@@ -34,7 +50,9 @@ def parse_size(value: object, whole: str = "B") -> int:
     match = re.fullmatch(rf"({NUMBER}) *([A-Za-z]*)", _text(value))
     word = match[2].lower() if match else ""
     if match is None or word not in BINARY | DECIMAL:
-        raise Malformed("is not a size", f'write a number and a unit ({", ".join(SIZES)}), such as "2GiB"')
+        raise Malformed(
+            "is not a size", f'write a number and a unit ({", ".join(SIZES)}), such as "2GiB"'
+        )
     _refuse_two_meanings(match[1], word, whole)
     size = Fraction(match[1]) * SIZES[BINARY[word]]
     if size == 0:
@@ -42,7 +60,9 @@ def parse_size(value: object, whole: str = "B") -> int:
     if size > LARGEST:
         raise Malformed("is larger than any disk", f"write {format_size(LARGEST)} or less")
     if size % SIZES[whole]:
-        raise Malformed(f"is not a whole number of {whole}", f'write the size in {whole}, such as "4{whole}"')
+        raise Malformed(
+            f"is not a whole number of {whole}", f'write the size in {whole}, such as "4{whole}"'
+        )
     return int(size)
 
 
@@ -55,7 +75,10 @@ def _refuse_two_meanings(number: str, word: str, whole: str) -> None:
         raise Malformed(f"has two meanings, {binary} and {decimal} bytes", f"write {binary}{also}")
     if not word and 0 < Fraction(number) < SIZES["MiB"]:
         units = (unit for unit in ("B", "MiB", "GiB") if SIZES[unit] >= SIZES[whole])
-        raise Malformed("is not a size, because it has no unit", f"write {' or '.join(number + one for one in units)}")
+        raise Malformed(
+            "is not a size, because it has no unit",
+            f"write {' or '.join(number + one for one in units)}",
+        )
 
 
 def format_size(size: int) -> str:
@@ -71,9 +94,14 @@ def parse_duration(value: object) -> timedelta:
         units = " or ".join(text + unit for unit in DURATIONS)
         raise Malformed("is not a duration, because it has no unit", f"write {units}")
     if re.fullmatch(rf"({TIME})+", text) is None:
-        raise Malformed("is not a duration", f'write a number and a unit ({", ".join(DURATIONS)}), such as "8h"')
+        raise Malformed(
+            "is not a duration", f'write a number and a unit ({", ".join(DURATIONS)}), such as "8h"'
+        )
     parts = re.findall(TIME, text)
-    total = sum((Fraction(number) * milliseconds(DURATIONS[TIMES[unit]]) for number, unit in parts), Fraction(0))
+    total = sum(
+        (Fraction(number) * milliseconds(DURATIONS[TIMES[unit]]) for number, unit in parts),
+        Fraction(0),
+    )
     if total == 0:
         raise Malformed("is zero", 'write a longer duration, such as "8h"')
     if total > milliseconds(MAXIMUM):
@@ -123,7 +151,9 @@ def days(text: object) -> timedelta:
     """A duration of whole days; Malformed for anything else."""
     duration = parse_duration(text)
     if duration % DURATIONS["d"]:
-        raise Malformed("is not a whole number of days", 'write the duration in days, such as "365d"')
+        raise Malformed(
+            "is not a whole number of days", 'write the duration in days, such as "365d"'
+        )
     return duration
 
 
@@ -131,9 +161,13 @@ def _seconds(value: float) -> str:
     return format_duration(timedelta(seconds=value))
 
 
-Size = Annotated[int, written(parse_size), Kind("size", format_size)]
-Mebibytes = Annotated[int, written(mebibytes), Kind("size", lambda mib: format_size(mib * SIZES["MiB"]))]
-Gibibytes = Annotated[int, written(gibibytes), Kind("size", lambda gib: format_size(gib * SIZES["GiB"]))]
-Duration = Annotated[timedelta, written(parse_duration), Kind("duration", format_duration)]
-Days = Annotated[timedelta, written(days), Kind("duration", format_duration)]
-Seconds = Annotated[float, written(seconds), Kind("duration", _seconds)]
+Size = Annotated[int, file_validator(parse_size), Kind("size", format_size)]
+Mebibytes = Annotated[
+    int, file_validator(mebibytes), Kind("size", lambda mib: format_size(mib * SIZES["MiB"]))
+]
+Gibibytes = Annotated[
+    int, file_validator(gibibytes), Kind("size", lambda gib: format_size(gib * SIZES["GiB"]))
+]
+Duration = Annotated[timedelta, file_validator(parse_duration), Kind("duration", format_duration)]
+Days = Annotated[timedelta, file_validator(days), Kind("duration", format_duration)]
+Seconds = Annotated[float, file_validator(seconds), Kind("duration", _seconds)]

@@ -38,7 +38,7 @@ class UnknownKeys(ValueError):  # noqa: N818
     """Configuration keys that a minor version would silently ignore."""
 
 
-def render(settings: Settings, member: Member, version: Version) -> str:
+def render_config(settings: Settings, member: Member, version: Version) -> str:
     """The member's etcd.yml, without any `initial-*` key; UnknownKeys if the minor version would ignore one."""
     keys = {
         **_places(member, settings),
@@ -47,10 +47,14 @@ def render(settings: Settings, member: Member, version: Version) -> str:
         **_storage(settings),
         **_limits_and_logs(settings),
     }
-    return _yaml(known(_translated(keys, _gates(settings), version.minor), version.minor))
+    return _yaml(
+        require_supported(_translated(keys, _gates(settings), version.minor), version.minor)
+    )
 
 
-def initial(members: Iterable[Member], member: Member, *, state: Literal["new", "existing"], token: str) -> str:
+def render_initial(
+    members: Iterable[Member], member: Member, *, state: Literal["new", "existing"], token: str
+) -> str:
     """The `initial-*` keys of a member's etcd.yml, which etcd reads only while its data directory is empty."""
     return _yaml(
         {
@@ -62,14 +66,24 @@ def initial(members: Iterable[Member], member: Member, *, state: Literal["new", 
     )
 
 
-def known(keys: Mapping[str, Value], minor: str) -> Mapping[str, Value]:
+def require_supported(keys: Mapping[str, Value], minor: str) -> Mapping[str, Value]:
     """The same keys; UnknownKeys if this minor version does not support all of them."""
-    full = [*keys, *(f"{key}.{inner}" for key, value in keys.items() if isinstance(value, Mapping) for inner in value)]
+    full = [
+        *keys,
+        *(
+            f"{key}.{inner}"
+            for key, value in keys.items()
+            if isinstance(value, Mapping)
+            for inner in value
+        ),
+    ]
     gates = keys.get(GATES, "")
     full += [f"{GATES}.{gate.partition('=')[0]}" for gate in str(gates).split(",") if gate]
     unknown = [key for key in full if key not in _known_to(minor)]
     if unknown:
-        raise UnknownKeys(f"etcd {minor} does not support {', '.join(unknown)} and would silently ignore it")
+        raise UnknownKeys(
+            f"etcd {minor} does not support {', '.join(unknown)} and would silently ignore it"
+        )
     return keys
 
 
@@ -86,7 +100,9 @@ def _places(member: Member, settings: Settings) -> dict[str, Value]:
         "listen-peer-urls": member.peer_url,
         "listen-client-urls": f"{member.client_url},{member.loopback_client_url}",
         "advertise-client-urls": member.client_url,
-        "listen-metrics-urls": ",".join(url("http", address, member.ports.metrics) for address in metrics),
+        "listen-metrics-urls": ",".join(
+            url("http", address, member.ports.metrics) for address in metrics
+        ),
     }
 
 
@@ -100,8 +116,12 @@ def _tls(settings: Settings) -> dict[str, Value]:
         }
 
     return {
-        "client-transport-security": plane(paths.SERVER_CERTIFICATE, paths.SERVER_KEY, paths.CLIENT_AUTHORITIES),
-        "peer-transport-security": plane(paths.PEER_CERTIFICATE, paths.PEER_KEY, paths.PEER_AUTHORITIES),
+        "client-transport-security": plane(
+            paths.SERVER_CERTIFICATE, paths.SERVER_KEY, paths.CLIENT_AUTHORITIES
+        ),
+        "peer-transport-security": plane(
+            paths.PEER_CERTIFICATE, paths.PEER_KEY, paths.PEER_AUTHORITIES
+        ),
         "tls-min-version": settings.tls_min_version,
         **({"cipher-suites": settings.cipher_suites} if settings.cipher_suites else {}),
     }
@@ -157,16 +177,25 @@ def _gates(settings: Settings) -> dict[str, bool]:
     }
 
 
-def _translated(keys: Mapping[str, Value], gates: Mapping[str, bool], minor: str) -> dict[str, Value]:
+def _translated(
+    keys: Mapping[str, Value], gates: Mapping[str, bool], minor: str
+) -> dict[str, Value]:
     if minor != "3.5":
         return {**keys, GATES: ",".join(f"{gate}={str(on).lower()}" for gate, on in gates.items())}
-    renamed = {f"experimental-{key}" if key in EXPERIMENTAL_IN_3_5 else key: value for key, value in keys.items()}
+    renamed = {
+        f"experimental-{key}" if key in EXPERIMENTAL_IN_3_5 else key: value
+        for key, value in keys.items()
+    }
     return {**renamed, **{KEYS_OF_GATES_IN_3_5[gate]: on for gate, on in gates.items()}}
 
 
 def _go_duration(duration: timedelta) -> str:
     # Go has no unit for days, and etcd reads a number without a unit as hours.
-    return f"{milliseconds(duration)}ms" if milliseconds(duration) % 1000 else f"{milliseconds(duration) // 1000}s"
+    return (
+        f"{milliseconds(duration)}ms"
+        if milliseconds(duration) % 1000
+        else f"{milliseconds(duration) // 1000}s"
+    )
 
 
 def _yaml(keys: Mapping[str, Value]) -> str:

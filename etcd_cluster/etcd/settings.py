@@ -8,7 +8,9 @@ from pydantic import Field
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import SIZES, Duration, Size
 
-Count = Annotated[int, Field(ge=1, le=2**32 - 1)]  # etcd reads some into 32 bits: larger numbers stop it from starting
+Count = Annotated[
+    int, Field(ge=1, le=2**32 - 1)
+]  # etcd reads some into 32 bits: larger numbers stop it from starting
 
 
 class PeriodicCompaction(Strict):
@@ -58,15 +60,21 @@ class Settings(Strict):
         description="The number of entries between two Raft snapshots. If not set, the default of the release "
         "applies, which is best.",
     )
-    max_wals: Count = Field(default=5, description="The number of write-ahead log files that are kept.")
+    max_wals: Count = Field(
+        default=5, description="The number of write-ahead log files that are kept."
+    )
     auto_compaction: AutoCompaction | None = Field(
         default=None,
         description="Automatic compaction by etcd. Do not set it for Kubernetes: its API server compacts every 5 "
         "minutes.",
         examples=[{"mode": "periodic", "retention": "8h"}],
     )
-    max_request_bytes: Size = Field(default=1536 * SIZES["KiB"], description="The largest request that etcd accepts.")
-    max_txn_ops: Count = Field(default=128, description="The largest number of operations in one transaction.")
+    max_request_bytes: Size = Field(
+        default=1536 * SIZES["KiB"], description="The largest request that etcd accepts."
+    )
+    max_txn_ops: Count = Field(
+        default=128, description="The largest number of operations in one transaction."
+    )
     max_concurrent_streams: Count | None = Field(
         default=None,
         description="The largest number of streams that a client connection has at the same time. If not set, only "
@@ -85,7 +93,8 @@ class Settings(Strict):
         "differ.",
     )
     compact_hash_check_time: Duration = Field(
-        default=timedelta(minutes=1), description="Time between two comparisons of `compact_hash_check`."
+        default=timedelta(minutes=1),
+        description="Time between two comparisons of `compact_hash_check`.",
     )
     corrupt_check_time: Duration | None = Field(
         default=None,
@@ -104,13 +113,15 @@ class Settings(Strict):
         examples=["5s"],
     )
     warning_apply_duration: Duration = Field(
-        default=timedelta(milliseconds=100), description="Requests that take longer than this are logged as slow."
+        default=timedelta(milliseconds=100),
+        description="Requests that take longer than this are logged as slow.",
     )
     log_level: Literal["debug", "info", "warn", "error"] = Field(
         default="info", description="The lowest level that is logged."
     )
     metrics: Literal["basic", "extensive"] = Field(
-        default="basic", description="`extensive` adds histograms of server-side latencies, which some alerts need."
+        default="basic",
+        description="`extensive` adds histograms of server-side latencies, which some alerts need.",
     )
     metrics_listen: Literal["loopback", "member"] = Field(
         default="loopback",
@@ -121,5 +132,6 @@ class Settings(Strict):
         default="TLS1.2", description="The oldest TLS version that etcd accepts."
     )
     cipher_suites: tuple[CipherSuite, ...] = Field(
-        default=(), description="Cipher suites for TLS 1.2. If not set, those of the release apply, which is best."
+        default=(),
+        description="Cipher suites for TLS 1.2. If not set, those of the release apply, which is best.",
     )

@@ -19,19 +19,32 @@ class Obstacle:
     downgrade: bool = False  # the user has to ask for the downgrade
 
 
-def obstacle(
-    running: Mapping[str, Version], wanted: Version, *, unhealthy: Collection[str], asked: str = "", ordered: str = ""
+def upgrade_obstacle(
+    running: Mapping[str, Version],
+    wanted: Version,
+    *,
+    unhealthy: Collection[str],
+    asked: str = "",
+    ordered: str = "",
 ) -> Obstacle | None:
     """Why the members cannot change to the release `wanted` now; None if they can.
 
     `asked` is the minor version of release.downgrade in the configuration. `ordered` is the minor version of a
     downgrade that is already enabled in etcd.
     """
-    behind = {name: version for name, version in running.items() if _minor(version) < _minor(wanted)}
+    behind = {
+        name: version for name, version in running.items() if _minor(version) < _minor(wanted)
+    }
     ahead = {name: version for name, version in running.items() if _minor(version) > _minor(wanted)}
-    if far := {name: version for name, version in running.items() if abs(_minor(version) - _minor(wanted)) > 1}:
+    if far := {
+        name: version
+        for name, version in running.items()
+        if abs(_minor(version) - _minor(wanted)) > 1
+    }:
         between = min(_between(version, wanted) for version in far.values())
-        return Obstacle(f"etcd can change only one minor version at a time, but {_listed(far)}.", first=between)
+        return Obstacle(
+            f"etcd can change only one minor version at a time, but {_listed(far)}.", first=between
+        )
     if behind:
         return _upward(behind, wanted, unhealthy if len(behind) == len(running) else ())
     if ahead and len(ahead) == len(running):
@@ -39,7 +52,9 @@ def obstacle(
     return None
 
 
-def _upward(behind: Mapping[str, Version], wanted: Version, unhealthy: Collection[str]) -> Obstacle | None:
+def _upward(
+    behind: Mapping[str, Version], wanted: Version, unhealthy: Collection[str]
+) -> Obstacle | None:
     floor = REQUIRED_BEFORE.get(wanted.minor)
     if floor and (low := {name: version for name, version in behind.items() if version < floor}):
         return Obstacle(
@@ -55,7 +70,9 @@ def _upward(behind: Mapping[str, Version], wanted: Version, unhealthy: Collectio
     return None
 
 
-def _downward(ahead: Mapping[str, Version], wanted: Version, unhealthy: Collection[str], asked: str) -> Obstacle | None:
+def _downward(
+    ahead: Mapping[str, Version], wanted: Version, unhealthy: Collection[str], asked: str
+) -> Obstacle | None:
     """If all members run the later minor version, only etcd itself can downgrade their data."""
     if asked != wanted.minor:
         words = f"all members run a later minor version ({_listed(ahead)}), and {wanted} cannot read their data."

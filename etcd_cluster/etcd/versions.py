@@ -49,7 +49,10 @@ LAST_END_OF_LIFE = Version(3, 4, 0)  # 3.4 has had no fixes since 2026-06-01, ol
 
 def is_end_of_life(version: Version) -> bool:
     """Whether its minor version gets no more fixes."""
-    return (version.major, version.minor_number) <= (LAST_END_OF_LIFE.major, LAST_END_OF_LIFE.minor_number)
+    return (version.major, version.minor_number) <= (
+        LAST_END_OF_LIFE.major,
+        LAST_END_OF_LIFE.minor_number,
+    )
 
 
 def is_known(version: Version) -> bool:

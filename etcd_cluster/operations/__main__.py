@@ -10,14 +10,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import TracebackType
 
-from etcd_cluster.operations.commands import arguments
-from etcd_cluster.operations.commands.arguments import Arguments
+from etcd_cluster.operations.commands.shared import arguments
+from etcd_cluster.operations.commands.shared.arguments import Arguments
 from etcd_cluster.operations.detach import detach
 from etcd_cluster.operations.errors import OperationError, RefusalError, StoppedError
-from etcd_cluster.operations.progress import say
-from etcd_cluster.operations.stack.cache import Result, shared
-from etcd_cluster.operations.stack.no_cluster import noted
-from etcd_cluster.operations.stack.previous_output import joined, remembered
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.stack.cache import SharedResult, shared_result
+from etcd_cluster.operations.stack.no_cluster import has_no_cluster_note
+from etcd_cluster.operations.stack.previous_output import join_output, previous_text
 
 ENDS = {RefusalError.exit_code: "refused", StoppedError.exit_code: "ended"}
 
@@ -37,21 +37,23 @@ def _main(asked: Arguments) -> int:
     try:
         return _answered(asked, "" if asked.stack else sys.stdin.read())
     except OperationError as error:
-        say(f"{asked.command} {ENDS.get(error.exit_code, 'failed')}: {error}", last=True)
+        print_progress(f"{asked.command} {ENDS.get(error.exit_code, 'failed')}: {error}", last=True)
         if asked.json:
-            from etcd_cluster.operations.plan.steps import printed_error  # noqa: PLC0415  slow to import
+            from etcd_cluster.operations.plan.steps import error_json  # noqa: PLC0415  slow to import
 
-            sys.stdout.write(printed_error(error) + "\n")
+            sys.stdout.write(error_json(error) + "\n")
         return error.exit_code
     except KeyboardInterrupt:
-        say(f"{asked.command} was interrupted. Run the command again to continue", last=True)
+        print_progress(
+            f"{asked.command} was interrupted. Run the command again to continue", last=True
+        )
         return StoppedError.exit_code
 
 
 def _crashed(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
     import traceback  # noqa: PLC0415  slow to import, and rarely needed
 
-    say("".join(traceback.format_exception(kind, error, trace)), last=True)
+    print_progress("".join(traceback.format_exception(kind, error, trace)), last=True)
 
 
 @contextmanager
@@ -67,31 +69,35 @@ def _answered(asked: Arguments, wanted: str) -> int:
     code, result = 0, _known(asked, wanted)
     if result is None:
         with _importing():
-            from etcd_cluster.operations.commands.run import run  # noqa: PLC0415
+            from etcd_cluster.operations.commands.shared.on_hosts import run  # noqa: PLC0415
         answer = run(asked, wanted)
-        code, result = answer.code, Result("", answer.text)
+        code, result = answer.code, SharedResult("", answer.text)
     if result.words:
-        say(result.words)
-    sys.stdout.write((joined(asked.machine) if asked.command == "join" else result.text) + "\n")
+        print_progress(result.words)
+    sys.stdout.write(
+        (join_output(asked.machine) if asked.command == "join" else result.text) + "\n"
+    )
     return code
 
 
-def _known(asked: Arguments, wanted: str) -> Result | None:
+def _known(asked: Arguments, wanted: str) -> SharedResult | None:
     """The result, if it is known already or shared with the commands of other members; otherwise None."""
-    if asked.command == "join" and asked.machine and remembered("machine") == asked.machine:
-        return Result("", "")
-    if asked.command == "join" and noted(wanted):
-        return Result(f"no host has a member yet, so {asked.member} has no cluster to join", "")
+    if asked.command == "join" and asked.machine and previous_text("machine") == asked.machine:
+        return SharedResult("", "")
+    if asked.command == "join" and has_no_cluster_note(wanted):
+        return SharedResult(
+            f"no host has a member yet, so {asked.member} has no cluster to join", ""
+        )
     if asked.command != "preflight" or asked.member is None or asked.stack:
         return None
 
-    def find() -> dict[str, Result]:
+    def find() -> dict[str, SharedResult]:
         with _importing():
             from etcd_cluster.operations.commands.preflight import found  # noqa: PLC0415
         return found(asked, wanted)
 
     question = " ".join([asked.command, *(["again"] if asked.again else [])])
-    return shared(question, wanted, asked.member, find)
+    return shared_result(question, wanted, asked.member, find)
 
 
 if __name__ == "__main__":

@@ -21,7 +21,9 @@ def detach(work: Callable[[], int]) -> NoReturn:
     child = os.fork()
     if child:
         os.close(alive)
-        os._exit(_forward_signals(child, mine))  # this process has printed nothing, and needs no cleanup
+        os._exit(
+            _forward_signals(child, mine)
+        )  # this process has printed nothing, and needs no cleanup
     os.close(mine)
     os.setsid()  # a terminal interrupts the whole process group
     Thread(target=_stop_without_parent, args=[alive], daemon=True).start()
@@ -32,7 +34,9 @@ def detach(work: Callable[[], int]) -> NoReturn:
 def _forward_signals(child: int, mine: int) -> int:
     def forward(number: int, _: object) -> None:
         with suppress(OSError):  # the child has just ended
-            os.write(mine, b".")  # Pulumi kills this process after an interrupt: that must not count as a second one
+            os.write(
+                mine, b"."
+            )  # Pulumi kills this process after an interrupt: that must not count as a second one
             os.kill(child, number)
 
     for number in SIGNALS:

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from etcd_cluster.operations.sentences import advised
+from etcd_cluster.operations.sentences import problem_with_fix
 
 if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.fixes import Way
@@ -29,7 +29,7 @@ class OperationError(Exception):
     exit_code = 1
 
     def __init__(self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = ()) -> None:
-        super().__init__(advised(problem, fix))
+        super().__init__(problem_with_fix(problem, fix))
         self.problem, self.fix, self.issues = problem, fix, tuple(issues)
 
 
@@ -39,7 +39,11 @@ class RefusalError(OperationError):
     exit_code = 3
 
     def __init__(
-        self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = (), retryable: bool = False
+        self,
+        problem: str,
+        *fix: "Way",
+        issues: Iterable["HealthIssue"] = (),
+        retryable: bool = False,
     ) -> None:
         super().__init__(problem, *fix, issues=issues)
         self.retryable = retryable  # another operation of the same run may remove the cause
@@ -54,8 +58,12 @@ class InvalidInputError(OperationError):
 class UnreachableError(OperationError):
     """A host is unreachable, or its connection broke."""
 
-    def __init__(self, name: str, reason: str, *, refused: bool = False, exists: bool = False) -> None:
-        super().__init__(f"{name}: {'no access to the host' if refused else 'the host is unreachable'}: {reason}")
+    def __init__(
+        self, name: str, reason: str, *, refused: bool = False, exists: bool = False
+    ) -> None:
+        super().__init__(
+            f"{name}: {'no access to the host' if refused else 'the host is unreachable'}: {reason}"
+        )
         self.name = name
         self.reason = reason
         self.refused = refused  # the host answers, but rejects the login or sudo
@@ -66,7 +74,11 @@ class NotHealthyError(OperationError):
     """A step was done, but its result did not come in time; `unhealthy` has the names of unhealthy members."""
 
     def __init__(
-        self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = (), unhealthy: Iterable[str] = ()
+        self,
+        problem: str,
+        *fix: "Way",
+        issues: Iterable["HealthIssue"] = (),
+        unhealthy: Iterable[str] = (),
     ) -> None:
         super().__init__(problem, *fix, issues=issues)
         self.unhealthy = frozenset(unhealthy)
@@ -84,7 +96,9 @@ class ScriptError(OperationError):
     """A script on a host failed; `code` is its exit code, `stderr` the end of its error output."""
 
     def __init__(self, name: str, script: str, code: int, stderr: str) -> None:
-        super().__init__(f"{name}: {script} failed on the host (exit code {code}): {stderr or 'no error output'}")
+        super().__init__(
+            f"{name}: {script} failed on the host (exit code {code}): {stderr or 'no error output'}"
+        )
         self.name = name
         self.code = code
         self.stderr = stderr

@@ -15,13 +15,13 @@ TOTAL = 80_000  # bytes of all progress lines of a process
 _printed = 0
 
 
-def say(words: str, *, last: bool = False) -> None:
+def print_progress(words: str, *, last: bool = False) -> None:
     """Prints the seconds since the start, then the words. A closed standard error does not interrupt a step.
 
     The last message is also printed after TOTAL bytes, because it has the reason of a failure.
     """
     global _printed  # noqa: PLW0603
-    line = f"{time.monotonic() - STARTED:5.1f}s  {shortened(words)}\n"
+    line = f"{time.monotonic() - STARTED:5.1f}s  {bounded_text(words)}\n"
     if not last:
         if _printed > TOTAL:
             return
@@ -33,13 +33,17 @@ def say(words: str, *, last: bool = False) -> None:
         sys.stderr.flush()
 
 
-def shortened(words: str) -> str:
+def bounded_text(words: str) -> str:
     """The words without the end of very long lines, and without the middle of a very long text."""
     lines = [
-        f"{one[:LINE]} [{len(one) - LINE} more characters]" if len(one) > LINE else one for one in words.split("\n")
+        f"{one[:LINE]} [{len(one) - LINE} more characters]" if len(one) > LINE else one
+        for one in words.split("\n")
     ]
     text = "\n".join(lines).encode(errors="replace")
     if len(text) <= TEXT:
         return text.decode()
-    start, end = text[: TEXT // 2].decode(errors="ignore"), text[-TEXT // 2 :].decode(errors="ignore")
+    start, end = (
+        text[: TEXT // 2].decode(errors="ignore"),
+        text[-TEXT // 2 :].decode(errors="ignore"),
+    )
     return f"{start}\n[{len(text) - TEXT} more bytes]\n{end}"

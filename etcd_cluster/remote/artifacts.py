@@ -16,36 +16,38 @@ import pulumi
 
 SECONDS = 60  # without data from a server
 FASTEST = 1  # level of gzip, which already halves the upload
-_DOWNLOADING = Lock()  # several hypervisors need the same image at the same time: it is downloaded once
+_DOWNLOADING = (
+    Lock()
+)  # several hypervisors need the same image at the same time: it is downloaded once
 
 
 class ArtifactError(Exception):
     """A file that is not available, with the reason."""
 
 
-def digest(path: Path) -> str:
+def file_sha256(path: Path) -> str:
     """The SHA-256 of a file."""
     with path.open("rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
-def shown(url: str) -> str:
+def url_without_secrets(url: str) -> str:
     """The URL with its host and file name only: the other parts may contain a token."""
     parts = urllib.parse.urlsplit(url)
     above, _, file = parts.path.rpartition("/")
     return f"{parts.scheme}://{parts.netloc}/{'.../' if above else ''}{file}"
 
 
-def local(path: Path, sha256: str) -> Path:
+def verify_file(path: Path, sha256: str) -> Path:
     """The file; ArtifactError if it has another checksum."""
     _check(path, sha256, str(path))
     return path
 
 
-def downloaded(url: str, sha256: str, target: Path) -> Path:
+def download_file(url: str, sha256: str, target: Path) -> Path:
     """The file, downloaded if it is missing; ArtifactError if that fails or if it has another checksum."""
 
-    source = shown(url)
+    source = url_without_secrets(url)
 
     def fetch(new: Path) -> None:
         pulumi.log.info(f"downloading {source}")
@@ -53,14 +55,18 @@ def downloaded(url: str, sha256: str, target: Path) -> Path:
             with urllib.request.urlopen(url, timeout=SECONDS) as answer, new.open("wb") as file:  # noqa: S310  http(s)
                 shutil.copyfileobj(answer, file)
         except (OSError, urllib.error.URLError) as error:
-            raise ArtifactError(f"could not download {source} to this machine: {error}; nothing was changed") from None
+            raise ArtifactError(
+                f"could not download {source} to this machine: {error}; nothing was changed"
+            ) from None
         _check(new, sha256, source)
 
     with _DOWNLOADING:
-        return target if target.exists() and digest(target) == sha256 else _created(target, fetch)
+        return (
+            target if target.exists() and file_sha256(target) == sha256 else _created(target, fetch)
+        )
 
 
-def packed(directory: Path, checksums: Mapping[str, str], target: Path) -> Path:
+def pack_directory(directory: Path, checksums: Mapping[str, str], target: Path) -> Path:
     """The files of a directory as a compressed archive; ArtifactError if one has another checksum.
 
     The same files give the same archive, because it is an input of uploads.
@@ -75,14 +81,16 @@ def packed(directory: Path, checksums: Mapping[str, str], target: Path) -> Path:
             tarfile.open(fileobj=stream, mode="w") as archive,
         ):
             for name, sha256 in sorted(checksums.items()):
-                _add(archive, local(directory / name, sha256))
+                _add(archive, verify_file(directory / name, sha256))
 
     return _created(target, pack)
 
 
 def _check(path: Path, sha256: str, source: str) -> None:
-    if (got := digest(path)) != sha256:
-        raise ArtifactError(f"{source} has the SHA-256 checksum {got}, but {sha256} is expected; nothing was changed")
+    if (got := file_sha256(path)) != sha256:
+        raise ArtifactError(
+            f"{source} has the SHA-256 checksum {got}, but {sha256} is expected; nothing was changed"
+        )
 
 
 def _add(archive: tarfile.TarFile, path: Path) -> None:

@@ -36,5 +36,8 @@ def pack(files: Mapping[str, File]) -> str:
 def pack_public(texts: Mapping[str, str]) -> str:
     """The same for files without secrets. Files that begin with `#!` are executable."""
     return pack(
-        {name: File(content=text, mode="0755" if text.startswith("#!") else "0644") for name, text in texts.items()}
+        {
+            name: File(content=text, mode="0755" if text.startswith("#!") else "0644")
+            for name, text in texts.items()
+        }
     )

@@ -10,13 +10,13 @@ from pathlib import Path
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.remote.host import Host, Jump
+from etcd_cluster.remote.host import JumpTarget, SshTarget
 
 SCRIPTS = Path(__file__).parent / "scripts"
 DIAL_SECONDS = 15
 
 
-def connection(host: Host) -> command.remote.ConnectionArgs:
+def connection_args(host: SshTarget) -> command.remote.ConnectionArgs:
     """The connection of pulumi-command to a host, and to its jump host if it has one. The host keys are pinned."""
     return command.remote.ConnectionArgs(
         host=host.address,
@@ -30,7 +30,7 @@ def connection(host: Host) -> command.remote.ConnectionArgs:
     )
 
 
-def _proxy(host: Host, jump: Jump) -> command.remote.ProxyConnectionArgs:
+def _proxy(host: SshTarget, jump: JumpTarget) -> command.remote.ProxyConnectionArgs:
     return command.remote.ProxyConnectionArgs(
         host=jump.address,
         port=float(jump.port),
@@ -42,23 +42,27 @@ def _proxy(host: Host, jump: Jump) -> command.remote.ProxyConnectionArgs:
     )
 
 
-def _options(host: Host, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
+def _options(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
     """The options of a resource that connects to a host. If its connection cannot work, a hook reports the reason.
 
     pulumi-command connects to the SSH agent of its environment even if the host has a private key, and the environment
     of a plugin cannot be changed from here. Without uploads, a missing agent does no harm.
     """
-    words = missing_agent(os.environ.get("SSH_AUTH_SOCK", ""))
+    words = agent_problem(os.environ.get("SSH_AUTH_SOCK", ""))
 
     async def refuse(_: pulumi.ResourceHookArgs) -> None:
         raise ConnectionError(words)
 
-    before: list[pulumi.ResourceHook | pulumi.ResourceHookFunction] = [refuse] if words else [*host.before_write]
+    before: list[pulumi.ResourceHook | pulumi.ResourceHookFunction] = (
+        [refuse] if words else [*host.before_write]
+    )
     hooks = pulumi.ResourceHookBinding(before_create=before, before_update=before)
-    return pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(delete_before_replace=True, hooks=hooks))
+    return pulumi.ResourceOptions.merge(
+        opts, pulumi.ResourceOptions(delete_before_replace=True, hooks=hooks)
+    )
 
 
-def missing_agent(path: str) -> str:
+def agent_problem(path: str) -> str:
     """Why Pulumi cannot connect to hosts, if no SSH agent answers at this path; otherwise empty."""
     try:
         with socket.socket(socket.AF_UNIX) as agent:
@@ -74,13 +78,13 @@ def missing_agent(path: str) -> str:
     return ""
 
 
-def text(*names: str, **values: str) -> str:
+def script_text(*names: str, **values: str) -> str:
     """One script: first the values as shell variables, then `lib.sh`, then the named scripts."""
     given = (f"{name}={shlex.quote(value)}" for name, value in values.items())
     return "\n".join([*given, *((SCRIPTS / name).read_text() for name in ("lib.sh", *names))])
 
 
-def sent(script: str, data: str) -> str:
+def shell_input(script: str, data: str) -> str:
     """The standard input of a shell: the script, which is read completely before it runs, then the script's input.
 
     `head` reads the script, because a shell reads a pipe byte by byte.
@@ -92,12 +96,14 @@ def sent(script: str, data: str) -> str:
 def command_line(user: str, arguments: Sequence[str]) -> str:
     """The command for the login shell of `user`: runs a script that is `sent`, as root. `~/` is the user's home."""
     sudo = "" if user == "root" else "sudo -n "
-    quoted = [f'"$HOME"/{shlex.quote(a[2:])}' if a.startswith("~/") else shlex.quote(a) for a in arguments]
+    quoted = [
+        f'"$HOME"/{shlex.quote(a[2:])}' if a.startswith("~/") else shlex.quote(a) for a in arguments
+    ]
     return " ".join([f"{sudo}bash -s --", *quoted])
 
 
 @dataclass(frozen=True, kw_only=True)
-class Script:
+class InstallScript:
     """A script for a host. Previews and errors print its arguments, so the arguments are short."""
 
     text: pulumi.Input[str]
@@ -105,10 +111,10 @@ class Script:
     stdin: pulumi.Input[str]
 
 
-def run(
+def run_script(
     name: str,
-    host: Host,
-    script: Script,
+    host: SshTarget,
+    script: InstallScript,
     *,
     trigger: pulumi.Input[str],
     shown: bool = False,
@@ -122,9 +128,11 @@ def run(
     """
     return command.remote.Command(
         name,
-        connection=connection(host),
-        create=pulumi.Output.all(*script.arguments).apply(lambda known: command_line(host.user, known)),
-        stdin=pulumi.Output.all(script.text, script.stdin).apply(lambda known: sent(*known)),
+        connection=connection_args(host),
+        create=pulumi.Output.all(*script.arguments).apply(
+            lambda known: command_line(host.user, known)
+        ),
+        stdin=pulumi.Output.all(script.text, script.stdin).apply(lambda known: shell_input(*known)),
         triggers=[trigger],
         add_previous_output_in_env=False,
         logging=command.remote.Logging.STDERR if shown else command.remote.Logging.NONE,
@@ -132,13 +140,19 @@ def run(
     )
 
 
-def upload(
-    name: str, host: Host, file: Path, remote_path: str, *, trigger: pulumi.Input[str], opts: pulumi.ResourceOptions
+def upload_file(
+    name: str,
+    host: SshTarget,
+    file: Path,
+    remote_path: str,
+    *,
+    trigger: pulumi.Input[str],
+    opts: pulumi.ResourceOptions,
 ) -> command.remote.CopyToRemote:
     """Uploads a local file to a path on the host, relative to the home of its user. Another trigger repeats this."""
     return command.remote.CopyToRemote(
         name,
-        connection=connection(host),
+        connection=connection_args(host),
         source=pulumi.FileAsset(str(file)),
         remote_path=remote_path,
         triggers=[trigger],

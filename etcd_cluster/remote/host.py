@@ -9,7 +9,7 @@ SECONDS_PER_DIAL = 5  # each later attempt
 
 
 @dataclass(frozen=True, kw_only=True)
-class Jump:
+class JumpTarget:
     """A jump host. The login uses the private key of the host behind it."""
 
     address: str
@@ -19,7 +19,7 @@ class Jump:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Host:
+class SshTarget:
     """The SSH access to a host, and its identity. Only components/hosts/ knows the kind of a host."""
 
     name: str
@@ -29,13 +29,15 @@ class Host:
     port: int = 22
     member_address: str = ""  # for etcd; empty: the same
     private_key: pulumi.Input[str] | None = None  # None: the SSH agent provides the key
-    jump: Jump | None = None
+    jump: JumpTarget | None = None
     identity: pulumi.Input[str]  # changes when the machine was rebuilt
     data_identity: pulumi.Input[str]  # changes when the data directory starts empty
     data_device: str = ""  # the block device of the data directory, if it has its own
     patience: int = 60  # seconds until the host must answer
     resources: tuple[pulumi.Resource, ...] = field(default=())  # resources that must exist first
-    before_write: tuple[pulumi.ResourceHook, ...] = ()  # each of them can refuse an upload or a script
+    before_write: tuple[
+        pulumi.ResourceHook, ...
+    ] = ()  # each of them can refuse an upload or a script
 
     @property
     def dial_error_limit(self) -> int:

@@ -5,7 +5,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.private_files import Gate
+from etcd_cluster.components.private_files import WriteGate
 
 RELEASE = {"version": "3.6.16", "url": "https://example.org/etcd-v3.6.16-linux-amd64.tar.gz", "sha256": "ab" * 32}
 
@@ -41,7 +41,7 @@ def virtual(*names: str) -> dict[str, Any]:
     }
 
 
-def rollout_gate(*, has_cluster: bool, is_refused: bool) -> Gate:
+def rollout_gate(*, has_cluster: bool, is_refused: bool) -> WriteGate:
     """The gate of a run. The ID of the cluster never becomes known in a run whose rollout is refused."""
     cluster_id = pulumi.Output.from_input(pulumi.UNKNOWN if is_refused else "c1")
-    return Gate(has_cluster=has_cluster, cluster_id=cluster_id)
+    return WriteGate(has_cluster=has_cluster, cluster_id=cluster_id)

@@ -9,10 +9,10 @@ from cryptography import x509
 
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import bundle
-from etcd_cluster.components.pki.pki import due
+from etcd_cluster.components.pki.pki import expiry_warning
 from etcd_cluster.components.pki.recorded import KEY
-from etcd_cluster.components.pki.renewal import recorded
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.components.pki.rotation import phase_after_run
+from etcd_cluster.operations.state.authorities import Rotation
 from tests.components.stacks import RELEASE, existing
 from tests.forged import forged, stranger
 from tests.program import Program, run
@@ -121,16 +121,16 @@ def test_members_trust_both_authorities_again_after_an_unfinished_run_that_cance
 @pytest.mark.parametrize("result", [{"applied": False}, {"waiting": ["m2"]}, {}])
 def test_an_incomplete_phase_is_not_recorded(result: dict[str, Any]) -> None:
     """The last case is a search for clients that did not take place."""
-    last = Renewal(generation=2, phase="sign")
-    assert recorded(last, Renewal(generation=2, phase="check", attempt=1), DONE | result) == last
+    last = Rotation(generation=2, phase="sign")
+    assert phase_after_run(last, Rotation(generation=2, phase="check", attempt=1), DONE | result) == last
 
 
 def test_a_completed_phase_is_recorded_with_the_clients_that_it_found() -> None:
-    now = Renewal(generation=2, phase="check", attempt=1)
-    assert recorded(Renewal(), now, DONE | {"refused": ["192.0.2.9: x"]}).refused == ("192.0.2.9: x",)
-    assert recorded(Renewal(), now, DONE | {"refused": [], "accepted": []}).has_passed_check
-    assert not recorded(Renewal(), now, DONE | {"refused": []}).has_passed_check, "a rollout of version 0.2.0"
-    assert recorded(Renewal(), Renewal(generation=2, phase="trust"), DONE).phase == "trust"
+    now = Rotation(generation=2, phase="check", attempt=1)
+    assert phase_after_run(Rotation(), now, DONE | {"refused": ["192.0.2.9: x"]}).refused == ("192.0.2.9: x",)
+    assert phase_after_run(Rotation(), now, DONE | {"refused": [], "accepted": []}).has_passed_check
+    assert not phase_after_run(Rotation(), now, DONE | {"refused": []}).has_passed_check, "a rollout of version 0.2.0"
+    assert phase_after_run(Rotation(), Rotation(generation=2, phase="trust"), DONE).phase == "trust"
 
 
 @pytest.mark.parametrize("end", ["", "\n", "\n\n", " \r\n"])
@@ -151,8 +151,8 @@ def test_a_bundle_does_not_need_a_certificate_that_a_run_with_other_targets_has_
 
 
 def test_the_warning_before_an_authority_expires_names_the_next_generation() -> None:
-    soon = due("peer", "2036-01-01T00:00:00Z", 2, outlived=True)
+    soon = expiry_warning("peer", "2036-01-01T00:00:00Z", 2, outlived=True)
     assert "the peer authority expires on 2036-01-01" in soon
     assert "set certificates.authority.generation to 2, then run 'pulumi up'" in soon
     assert "also end on this date" in soon
-    assert "also end" not in due("peer", "2036-01-01T00:00:00Z", 2, outlived=False)
+    assert "also end" not in expiry_warning("peer", "2036-01-01T00:00:00Z", 2, outlived=False)

@@ -7,8 +7,8 @@ import pytest
 
 from etcd_cluster.components.pki import copies
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.state.authorities import Renewal
-from etcd_cluster.operations.state.client_copies import OUTPUT, expiries
+from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT, expiry_warnings
 from etcd_cluster.operations.state.fixes import UP
 from tests.components.stacks import RELEASE, existing
 from tests.operations.targets import desired
@@ -19,11 +19,11 @@ CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
 EARLIER_VERSION = {"certificates": {"client-apiserver": FIRST, "client-admin": FIRST}}
 
 
-def up(last: dict[str, Any], end: str, phase: Renewal | None = None, **certificates: object) -> dict[str, Any]:
+def up(last: dict[str, Any], end: str, phase: Rotation | None = None, **certificates: object) -> dict[str, Any]:
     """The outputs after a run in which all clients have certificates with this end."""
     spec = parse(CONFIG | {"certificates": certificates})
     current = dict.fromkeys(spec.certificates.client_names, end)
-    return {OUTPUT: copies.as_output(copies.after_run(spec, last, phase or Renewal(), current))}
+    return {COPIES_OUTPUT: copies.copies_output(copies.in_use_after_run(spec, last, phase or Rotation(), current))}
 
 
 def test_every_run_warns_until_the_copies_are_confirmed(capsys: pytest.CaptureFixture[str]) -> None:
@@ -31,31 +31,31 @@ def test_every_run_warns_until_the_copies_are_confirmed(capsys: pytest.CaptureFi
     assert not capsys.readouterr().err
     for _ in range(2):
         last = up(last, SECOND)
-        assert last[OUTPUT] == {"admin": {"1": SECOND}, "apiserver": {"1": FIRST}}
+        assert last[COPIES_OUTPUT] == {"admin": {"1": SECOND}, "apiserver": {"1": FIRST}}
         assert 'set certificates.copied.apiserver to "2027-01-01"' in capsys.readouterr().err
     last = up(last, SECOND, copied={"apiserver": "2027-01-01"})
-    assert up(last, SECOND)[OUTPUT]["apiserver"] == {"1": SECOND}
+    assert up(last, SECOND)[COPIES_OUTPUT]["apiserver"] == {"1": SECOND}
     assert not capsys.readouterr().err
 
 
 @pytest.mark.parametrize("day", ["2027-01-01", "2099-01-01"])
 def test_a_confirmation_of_another_certificate_does_not_count(day: str) -> None:
-    assert up(up({}, SECOND), THIRD, copied={"apiserver": day})[OUTPUT]["apiserver"] == {"1": SECOND}
+    assert up(up({}, SECOND), THIRD, copied={"apiserver": day})[COPIES_OUTPUT]["apiserver"] == {"1": SECOND}
 
 
 def test_a_date_without_quotes_confirms_although_pulumi_adds_a_time() -> None:
     copied = {"apiserver": "2027-01-01 00:00:00 +0000 UTC"}
-    assert up(up({}, FIRST), SECOND, copied=copied)[OUTPUT]["apiserver"] == {"1": SECOND}
+    assert up(up({}, FIRST), SECOND, copied=copied)[COPIES_OUTPUT]["apiserver"] == {"1": SECOND}
 
 
 def test_admin_has_copies_if_it_is_the_client_of_kubernetes() -> None:
-    assert up(EARLIER_VERSION, SECOND, clients=[])[OUTPUT] == {"admin": {"1": FIRST}}
+    assert up(EARLIER_VERSION, SECOND, clients=[])[COPIES_OUTPUT] == {"admin": {"1": FIRST}}
 
 
 def test_copies_of_the_former_authority_count_until_members_refuse_them() -> None:
-    signed = up(up({}, FIRST), SECOND, Renewal(generation=2, phase="sign"))
-    assert signed[OUTPUT]["apiserver"] == {"1": FIRST, "2": SECOND}
-    assert up(signed, SECOND, Renewal(generation=2))[OUTPUT]["apiserver"] == {"2": SECOND}
+    signed = up(up({}, FIRST), SECOND, Rotation(generation=2, phase="sign"))
+    assert signed[COPIES_OUTPUT]["apiserver"] == {"1": FIRST, "2": SECOND}
+    assert up(signed, SECOND, Rotation(generation=2))[COPIES_OUTPUT]["apiserver"] == {"2": SECOND}
 
 
 def test_hosts_report_the_date_of_the_copies_and_the_confirmation_changes_only_their_installation() -> None:
@@ -73,7 +73,7 @@ def test_status_warns_before_the_renewal_and_after_it() -> None:
     known = {"clients": {"a": first}, "client_copies": {"a": first}, "renew_clients": timedelta(days=60)}
     before = desired(3).model_copy(update=known)
     due = (first - timedelta(days=60)).timestamp()
-    assert expiries(before, due - 1) == ()
-    assert [one.fix[0].actions for one in expiries(before, due)] == [(UP,)]
-    [former] = expiries(before.model_copy(update={"clients": {"a": second}}), due)
+    assert expiry_warnings(before, due - 1) == ()
+    assert [one.fix[0].actions for one in expiry_warnings(before, due)] == [(UP,)]
+    [former] = expiry_warnings(before.model_copy(update={"clients": {"a": second}}), due)
     assert "copies of the former one are valid only until 2026-01-01" in former.words

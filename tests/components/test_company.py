@@ -65,7 +65,7 @@ def signed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     ],
 )
 def test_only_an_intermediate_authority_for_the_request_is_accepted(signed: Path, name: str, words: str) -> None:
-    found = company.fault((signed / f"{name}.crt").read_text(), (signed / "own.csr").read_text())
+    found = company.certificate_fault((signed / f"{name}.crt").read_text(), (signed / "own.csr").read_text())
     assert found.startswith(words)
     assert bool(found) == bool(words)
 
@@ -83,7 +83,7 @@ def test_clients_that_trust_an_accepted_authority_also_trust_members_of_the_next
     openssl(tmp_path, "x509 -req -in m1.csr -CA g3.crt -CAkey g3.key -set_serial 1 -out m1.crt")
     verify = f"openssl verify -purpose sslclient -partial_chain -trusted {signed / name}.crt -untrusted g3.crt m1.crt"
     done = subprocess.run(shlex.split(verify), cwd=tmp_path, capture_output=True)
-    fault = company.fault((signed / f"{name}.crt").read_text(), (signed / "own.csr").read_text())
+    fault = company.certificate_fault((signed / f"{name}.crt").read_text(), (signed / "own.csr").read_text())
     assert (done.returncode == 0) == (fault == ""), done.stderr
 
 
@@ -130,7 +130,7 @@ def test_a_cluster_does_not_change_to_other_authorities_if_the_certificates_of_t
 def test_a_folder_that_cannot_be_used_is_named_without_a_traceback(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     with pytest.raises(pulumi.RunError, match=r"company_folder: .*peer-g2\.csr cannot be written: Not a directory"):
-        company.write(str(tmp_path / "file/folder"), "peer", 2, "request")
+        company.write_request(str(tmp_path / "file/folder"), "peer", 2, "request")
     (tmp_path / "peer-g2.crt").mkdir()
     with pytest.raises(pulumi.RunError, match=r"company_folder: .*peer-g2\.crt cannot be read: Is a directory"):
         company.has_signed(str(tmp_path), 2)

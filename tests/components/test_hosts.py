@@ -2,7 +2,7 @@
 
 import json
 
-from etcd_cluster.components.hosts.libvirt.conflicts import same_owner
+from etcd_cluster.components.hosts.libvirt.conflicts import has_same_owner
 from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, virtual
 from tests.components.test_recorded import FORMER
 from tests.program import PUBLIC_KEY, Program, run
@@ -53,7 +53,7 @@ def test_another_network_configuration_gives_a_vm_another_instance_id_and_replac
     before, after = instance(), instance(nameservers=["192.0.2.1"])
     assert before[0] != after[0]
     assert before[1] != after[1]
-    assert same_owner(before[1], after[1])
+    assert has_same_owner(before[1], after[1])
 
 
 def test_the_preflight_of_a_host_does_not_wait_for_other_machines(on_vms: Program) -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.components.hosts.libvirt.image import ensure, local_path
+from etcd_cluster.components.hosts.libvirt.image import ensure_image, local_path
 from etcd_cluster.remote.artifacts import ArtifactError
 
 CONTENT = b"image" * 1000
@@ -48,11 +48,11 @@ def url(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[str]:
 
 def test_an_image_for_several_hypervisors_at_the_same_time_is_downloaded_once(url: str) -> None:
     with ThreadPoolExecutor() as hypervisors:
-        list(hypervisors.map(lambda _: ensure(url, SHA256), range(3)))
+        list(hypervisors.map(lambda _: ensure_image(url, SHA256), range(3)))
     assert local_path(url, SHA256).read_bytes() == CONTENT
     assert requests == ["/image.qcow2"]
 
 
 def test_a_missing_image_is_an_error_with_its_path(tmp_path: Path) -> None:
     with pytest.raises(ArtifactError, match=f"{tmp_path}/none could not be read: .*No such file"):
-        ensure(str(tmp_path / "none"), SHA256)
+        ensure_image(str(tmp_path / "none"), SHA256)

@@ -7,9 +7,11 @@ import pytest
 
 from etcd_cluster.components.hosts import installed
 from etcd_cluster.operations.state.inventory import Inventory
-from etcd_cluster.remote.host import Host
+from etcd_cluster.remote.host import SshTarget
 
-HOST = Host(name="m1", address="192.0.2.1", user="root", host_key="key", identity="machine", data_identity="machine")
+HOST = SshTarget(
+    name="m1", address="192.0.2.1", user="root", host_key="key", identity="machine", data_identity="machine"
+)
 RELEASE, SETTINGS = "/opt/etcd/releases/3.6.16-0c5e1f2a", "/opt/etcd/settings/00000000000000aa"
 CREDENTIALS = "/opt/etcd/credentials/00000000000000bb"
 COMMAND = f"bash -s -- '' '' {RELEASE} \"$HOME\"/upload '' {SETTINGS} '==> etcd.yml 0644\n' /opt/etcd/credentials"
@@ -27,24 +29,24 @@ EMPTY = {"stores": frozenset(), "has_list": False, "has_user": False, "has_membe
 SAME, AGAIN = "machine", "machine (repeated 1)"
 
 
-def recorded(trigger: str = SAME, *, stdin: str = STDIN, probe: bool = True) -> installed.Installed:
+def recorded(trigger: str = SAME, *, stdin: str = STDIN, probe: bool = True) -> installed.HostInstallation:
     outputs = {"triggers": [trigger], "create": COMMAND, "stdin": stdin, "remotePath": "upload"}
     resources = dict.fromkeys(("c-m1-preflight", "c-m1-upload", "c-m1-install"), outputs)
-    return installed.Installed("c-m1", HOST, resources, probe=probe)
+    return installed.HostInstallation("c-m1", HOST, resources, probe=probe)
 
 
 @pytest.fixture
 def host_has(monkeypatch: pytest.MonkeyPatch):
     def change(**fields: object) -> None:
-        async def inventory(_: Host) -> Inventory:
+        async def inventory(_: SshTarget) -> Inventory:
             return COMPLETE.model_copy(update=fields)
 
-        monkeypatch.setattr(installed, "inventory", inventory)
+        monkeypatch.setattr(installed, "read_inventory", inventory)
 
     return change
 
 
-def triggers(of: installed.Installed) -> list[str]:
+def triggers(of: installed.HostInstallation) -> list[str]:
     """Of the preflight, the upload and `install`."""
 
     async def known() -> list[str]:
@@ -86,7 +88,7 @@ def test_a_host_of_an_earlier_release_needs_no_list_of_its_files(host_has) -> No
 
 
 def test_no_host_is_checked_for_another_machine_or_without_probe(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.delattr(installed, "inventory")
+    monkeypatch.delattr(installed, "read_inventory")
     assert triggers(recorded("former machine (repeated 3)")) == triggers(recorded(probe=False)) == [SAME] * 3
 
 

@@ -12,12 +12,12 @@ from etcd_cluster.components import stack_state
 from etcd_cluster.components.pki import kept_keys, recorded
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.authorities import Rotation
 from tests.forged import stranger
 
 LEAF = "urn::etcd:pki:Pki$etcd:pki:Leaf$"
 RENEWED, EARLIER, SAME_RUN = "2027-03-01T10:00:00.123456789Z", "2027-02-01T10:00:00Z", "2027-03-01T09:59:58Z"
-DONE = Renewal(generation=2)
+DONE = Rotation(generation=2)
 
 
 class State:
@@ -44,7 +44,7 @@ def state(monkeypatch: pytest.MonkeyPatch) -> State:
     made = State()
     monkeypatch.setattr(stack_state, "recorded_resources", lambda: made.resources)
     monkeypatch.setattr(stack_state, "own_name", lambda: "organization/project/stack")
-    monkeypatch.setattr(export, "exported", lambda *_, **__: {"deployment": {"resources": made.exported}})
+    monkeypatch.setattr(export, "export_stack", lambda *_, **__: {"deployment": {"resources": made.exported}})
     monkeypatch.setattr(pulumi.log, "warn", made.warnings.append)
     return made
 
@@ -63,14 +63,14 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
 @pytest.mark.parametrize(
     ("renewal", "fix"),
     [
-        (Renewal(generation=2, phase="sign", revoked=True), "renewal is done. Then set certificates.authority"),
+        (Rotation(generation=2, phase="sign", revoked=True), "renewal is done. Then set certificates.authority"),
         (DONE, "Set certificates.authority.generation to 3, with revoke_former: now"),
-        (Renewal(generation=3, phase="check"), "Run 'pulumi up' until this renewal is done"),
-        (Renewal(generation=3, phase="trust", revoked=True), ""),
-        (Renewal(generation=3), ""),
+        (Rotation(generation=3, phase="check"), "Run 'pulumi up' until this renewal is done"),
+        (Rotation(generation=3, phase="trust", revoked=True), ""),
+        (Rotation(generation=3), ""),
     ],
 )
-def test_the_warning_stays_until_members_refuse_that_generation(state: State, renewal: Renewal, fix: str) -> None:
+def test_the_warning_stays_until_members_refuse_that_generation(state: State, renewal: Rotation, fix: str) -> None:
     state.resources["urn::c-pki"] = {"type": recorded.PKI, "outputs": {kept_keys.OUTPUT: {"2": ["client-admin"]}}}
     assert kept_keys.warn_of_kept_keys("c", renewal) == ({"2": ["client-admin"]} if fix else {})
     assert [fix in warning for warning in state.warnings] == ([True] if fix else [])

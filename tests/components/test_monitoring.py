@@ -4,7 +4,7 @@ import re
 
 import yaml
 
-from etcd_cluster.components.monitoring import for_prometheus
+from etcd_cluster.components.monitoring import prometheus_outputs
 from etcd_cluster.config.parse import parse
 from tests.components.stacks import RELEASE, existing
 
@@ -14,11 +14,11 @@ OPEN = {"settings": {"metrics_listen": "member"}, "metrics_networks": ["192.0.2.
 
 
 def test_a_stack_whose_metrics_nobody_can_reach_has_no_new_outputs() -> None:
-    assert for_prometheus(parse(CONFIG)) == {}
+    assert prometheus_outputs(parse(CONFIG)) == {}
 
 
 def test_prometheus_gets_each_member_by_name() -> None:
-    assert for_prometheus(parse(CONFIG | OPEN))["prometheus_targets"] == [
+    assert prometheus_outputs(parse(CONFIG | OPEN))["prometheus_targets"] == [
         {"targets": ["192.0.2.21:2381"], "labels": {"cluster": "prod", "instance": "m1"}},
         {"targets": ["192.0.2.22:2381"], "labels": {"cluster": "prod", "instance": "on"}},
     ]
@@ -26,7 +26,7 @@ def test_prometheus_gets_each_member_by_name() -> None:
 
 def test_the_values_for_helm_name_each_member_and_send_no_token() -> None:
     members = {"m1": MEMBERS["m1"] | {"address": "2001:db8::1"}, "on": MEMBERS["on"]}
-    values = yaml.safe_load(for_prometheus(parse(CONFIG | OPEN | {"members": members}))["kube_prometheus_stack"])
+    values = yaml.safe_load(prometheus_outputs(parse(CONFIG | OPEN | {"members": members}))["kube_prometheus_stack"])
     etcd = values["kubeEtcd"]
     assert etcd["endpoints"] == ["2001:db8::1", "192.0.2.22"]
     assert etcd["serviceMonitor"]["bearerTokenFile"] == ""

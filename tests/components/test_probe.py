@@ -6,10 +6,10 @@ import pulumi
 import pytest
 
 from etcd_cluster.components.cluster import probe
-from etcd_cluster.components.cluster.preview import Look
+from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.state.backups import Attempt, HostBackups
+from etcd_cluster.operations.state.backups import BackupAttempt, HostBackups
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import confirmed
@@ -18,9 +18,9 @@ from tests.operations.plan.test_preview import DOWN, unreachable, with_settings
 from tests.operations.targets import desired
 
 
-def look() -> probe.Seen | None:
-    async def looked() -> probe.Seen | None:
-        return await probe.look(pulumi.Output.from_input(desired(3).model_dump()))
+def look() -> probe.ProbeResult | None:
+    async def looked() -> probe.ProbeResult | None:
+        return await probe.probe_hosts(pulumi.Output.from_input(desired(3).model_dump()))
 
     return asyncio.run(looked())
 
@@ -55,7 +55,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     seen, wanted = confirmed()
-    failed = Attempt(time="2026-12-23T10:00:00Z", ended="failed", reason="the store does not answer")
+    failed = BackupAttempt(time="2026-12-23T10:00:00Z", ended="failed", reason="the store does not answer")
 
     async def observed(_: Desired, __: Connections) -> Observation:
         return changed(seen, "m2", backups=HostBackups(every=60, backup=failed))
@@ -63,7 +63,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     monkeypatch.setattr(probe, "observe", observed)
 
     async def up(*, rolled_out: bool) -> str:
-        check = Look(wanted.model_dump(), wanted.model_dump()["members"], probe=True)
+        check = ClusterCheck(wanted.model_dump(), wanted.model_dump()["members"], probe=True)
         looked = await check.seen()
         assert looked
         assert not differs(looked.observation, wanted)
@@ -88,7 +88,7 @@ def test_hosts_without_a_route_are_not_blamed_on_the_login(monkeypatch, capsys) 
 
 
 def differs(seen: Observation, wanted: Desired, *recreated: str) -> bool:
-    return probe.differs(probe.Seen(desired=wanted, recreated=frozenset(recreated), observation=seen))
+    return probe.is_repair_needed(probe.ProbeResult(desired=wanted, recreated=frozenset(recreated), observation=seen))
 
 
 def test_up_runs_the_rollout_if_the_cluster_differs_from_the_configuration() -> None:
@@ -116,10 +116,10 @@ def test_a_refusal_does_not_stop_the_preview_if_up_installs_lost_files_first(
     seen, wanted = confirmed()
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, **DOWN, data=False, missing=("/opt/etcd/releases/1",))
-    looked = probe.Seen(desired=wanted, recreated=frozenset(), observation=seen)
+    looked = probe.ProbeResult(desired=wanted, recreated=frozenset(), observation=seen)
     with pytest.raises(pulumi.RunError, match="refused"):
-        probe.report(looked, "c1", [])
-    probe.report(looked, "c1", [], ["m2"])
+        probe.print_preview(looked, "c1", [])
+    probe.print_preview(looked, "c1", [], ["m2"])
     assert "plan: install the missing files on m2; after that" in capsys.readouterr().err
 
 
@@ -143,8 +143,8 @@ def test_a_host_that_hangs_is_an_issue_of_the_other_stack(monkeypatch: pytest.Mo
 
     monkeypatch.setattr(probe, "observe", hangs)
     monkeypatch.setattr(probe, "SECONDS", 0.01)
-    monkeypatch.setattr(probe.export, "read", lambda _: wanted)
-    [issue], unread = asyncio.run(probe.issues("staging"))
+    monkeypatch.setattr(probe.export, "read_desired", lambda _: wanted)
+    [issue], unread = asyncio.run(probe.issues_of_stack("staging"))
     assert issue.startswith("m2: ")
     assert not unread
 
@@ -158,5 +158,7 @@ def test_a_high_limit_does_not_make_a_member_without_quorum_too_slow_for_the_pre
         raise ScriptError(name, script.name, 1, "")
 
     monkeypatch.setattr(Connections, "run", run)
-    asyncio.run(probe.observed(wanted.model_copy(update={"limits": wanted.limits.model_copy(update={"observe": 90})})))
+    asyncio.run(
+        probe.observe_now(wanted.model_copy(update={"limits": wanted.limits.model_copy(update={"observe": 90})}))
+    )
     assert waits == [3] * len(seen.hosts)

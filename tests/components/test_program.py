@@ -94,6 +94,6 @@ def test_an_archive_is_checked_once_for_all_uploads(tmp_path) -> None:
     archive, main = tmp_path / "etcd.tar.gz", tmp_path / "main.py"
     archive.write_text("etcd")
     main.write_text(COUNTS_CHECKS)
-    release = {"version": "3.6.16", "archive": str(archive), "sha256": artifacts.digest(archive)}
+    release = {"version": "3.6.16", "archive": str(archive), "sha256": artifacts.file_sha256(archive)}
     program = run({"name": "c", "release": release, "members": existing("m1", "m2", "m3")}, program=main)
     assert {f"c-m{n}-software-upload" for n in (1, 2, 3)} <= set(program)

@@ -14,7 +14,7 @@ import pytest
 from etcd_cluster.components import promotion
 from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.environments.history import timestamp
-from etcd_cluster.operations.environments.values import values
+from etcd_cluster.operations.environments.values import comparable_values
 from tests.components.stacks import RELEASE, existing
 from tests.config.fixtures import FakeFiles, base
 from tests.program import Program, run
@@ -72,7 +72,7 @@ def test_the_state_shows_a_setting_that_the_second_release_did_not_record(
     monkeypatch.setenv("PATH", str(tmp_path))  # without pulumi, the engine gives the program its state
     fast = CONFIG | {"profile": "kubernetes"}
     slow = fast | {"settings": {"watch_progress_notify_interval": "10m"}}
-    runs = {"release": values(parse(fast))["release"], "profile": "kubernetes"}
+    runs = {"release": comparable_values(parse(fast))["release"], "profile": "kubernetes"}
     history = {key: {"2026-12-01T08:00:00Z": value} for key, value in runs.items()}
     for running, other in [(fast, slow), (slow, fast)]:
         install = {"type": "command:remote:Command", "outputs": run(running)["c-m1-install"].inputs}
@@ -106,7 +106,7 @@ def test_a_stack_that_cannot_be_followed_is_refused(source: str, reason: str) ->
 
 @pytest.mark.parametrize("source", ["test", "none.json"])
 def test_a_stack_that_cannot_be_followed_holds_up_only_changes(source: str) -> None:
-    release = values(parse(base() | {"release": RELEASE}, files=FakeFiles()))["release"]
+    release = comparable_values(parse(base() | {"release": RELEASE}, files=FakeFiles()))["release"]
     outputs = {"cluster_id": "c1", "healthy_since": {"release": {"2026-12-01T08:00:00Z": release}}}
     assert last(outputs, CONFIG | {"promotion": {"from": source}})["c-rollout"]
 
@@ -114,7 +114,7 @@ def test_a_stack_that_cannot_be_followed_holds_up_only_changes(source: str) -> N
 def test_a_change_that_the_other_stack_has_run_passes_with_its_outputs_in_a_file(tmp_path: Path) -> None:
     file = tmp_path / "staging.json"
     config = CHANGED | {"promotion": {"from": str(file)}}
-    new = values(parse(base() | {"release": CHANGED["release"]}, files=FakeFiles()))
+    new = comparable_values(parse(base() | {"release": CHANGED["release"]}, files=FakeFiles()))
     file.write_text(
         json.dumps({"healthy_since": {"release": {timestamp(datetime.now(UTC) - timedelta(days=2)): new["release"]}}}),
         "utf-16",
@@ -156,7 +156,7 @@ def recorded(
     async def run() -> dict[str, Any]:
         known = {"cluster_id": "c1", "waiting": [], "applied": True} | (rollout or {})
         cluster = SimpleNamespace(**{name: pulumi.Output.from_input(value) for name, value in known.items()})
-        promotion.record(parse(base() | change, files=FakeFiles()), last, cluster)
+        promotion.record_history(parse(base() | change, files=FakeFiles()), last, cluster)
         return {name: await output.future() for name, output in exported.items()}
 
     return asyncio.run(run())

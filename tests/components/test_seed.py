@@ -17,7 +17,9 @@ CLOUD_INIT_DISK = "libvirt:index/cloudInitDisk:CloudInitDisk"
 async def written(folder):
     """Runs the hook before the upload of a seed. Returns the hook after it."""
     texts = {"meta_data": "instance-id: a\n", "network_config": "version: 2\n"}
-    made = seed.Documents(digest=pulumi.Output.from_input("1"), user_data=pulumi.Output.secret("the key\n"), **texts)
+    made = seed.SeedDocuments(
+        digest=pulumi.Output.from_input("1"), user_data=pulumi.Output.secret("the key\n"), **texts
+    )
     bound = seed._hooks(folder / "seed.iso", made)
     await bound.before_create[0](None)
     return bound.after_create[0]

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from etcd_cluster.components.hosts.libvirt.volumes import close, closed
+from etcd_cluster.components.hosts.libvirt.volumes import close_volumes, private_mode_xml
 
 
 @pytest.fixture
@@ -39,23 +39,23 @@ def modes(disks):
 
 
 def test_a_new_volume_is_created_closed_if_xsltproc_is_installed(disks) -> None:
-    assert closed() is None
+    assert private_mode_xml() is None
     xsltproc = disks[0].parent / "bin/xsltproc"
     xsltproc.write_text("#!/bin/sh\n")
     xsltproc.chmod(0o755)
-    made = closed()
+    made = private_mode_xml()
     assert made
     assert '<xsl:template match="permissions/mode/text()">600<' in str(made.xslt)
 
 
 def test_an_open_volume_on_this_machine_is_closed(disks, capsys) -> None:
-    asyncio.run(close("qemu:///system", [str(path) for path in disks]))
+    asyncio.run(close_volumes("qemu:///system", [str(path) for path in disks]))
     assert modes(disks) == [0o600, 0o600]
     assert capsys.readouterr().err == ""
 
 
 def test_if_the_login_to_the_hypervisor_fails_the_warning_has_the_command(disks, capsys) -> None:
-    asyncio.run(close("qemu+ssh://root@hv1.example/system", [str(path) for path in disks]))
+    asyncio.run(close_volumes("qemu+ssh://root@hv1.example/system", [str(path) for path in disks]))
     assert modes(disks) == [0o644, 0o600]
     assert "root@hv1.example" in (disks[0].parent / "asked").read_text()
     assert f"Run on the hypervisor, as root: chmod 600 {disks[0]}" in capsys.readouterr().err

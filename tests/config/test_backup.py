@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.config.errors import Refused
+from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import BackupSpec
 from tests.config.fixtures import CERTIFICATE, SHA256, FakeFiles, base
@@ -64,7 +64,7 @@ def test_credentials_are_never_printed() -> None:
     ["", "/", "backups", "s3:https://s3.example.org", "s3://bucket/path", "sftp:store:/srv", "sftp:a@b:srv", "/a b"],
 )
 def test_a_store_that_restic_would_read_in_another_way_is_refused(store: str) -> None:
-    with pytest.raises(Refused, match="is not a store for backups"):
+    with pytest.raises(InvalidConfigError, match="is not a store for backups"):
         backup(store=store)
 
 
@@ -85,7 +85,7 @@ def test_the_password_of_a_lost_stack_is_accepted_as_people_copy_it(typed: str) 
 )
 def test_a_wrong_or_readable_password_is_refused_and_not_printed(password, secrets, problem) -> None:
     written = {"store": "/srv/backups", "restic": RESTIC, "password": password}
-    with pytest.raises(Refused, match=problem) as refused:
+    with pytest.raises(InvalidConfigError, match=problem) as refused:
         parse(base() | {"backup": written}, secrets=secrets, files=FakeFiles())
     assert SHA256[:15] not in str(refused.value)
 
@@ -93,18 +93,20 @@ def test_a_wrong_or_readable_password_is_refused_and_not_printed(password, secre
 @pytest.mark.parametrize("key", [{"region": "eu-1"}, {"bucket_lookup": "dns"}, {"proxy": "http://proxy:3128"}])
 def test_region_bucket_lookup_and_proxy_are_only_for_an_s3_server(key: dict[str, str]) -> None:
     backup(**S3, **key)
-    with pytest.raises(Refused, match="cannot be used, because the store is an SFTP server"):
+    with pytest.raises(InvalidConfigError, match="cannot be used, because the store is an SFTP server"):
         backup(**SFTP, **key)
 
 
 @pytest.mark.parametrize("proxy", ["proxy:3128", "ftp://proxy", "http://proxy/path"])
 def test_a_proxy_that_restic_would_not_understand_is_refused(proxy: str) -> None:
-    with pytest.raises(Refused, match="is not the URL of a proxy"):
+    with pytest.raises(InvalidConfigError, match="is not the URL of a proxy"):
         backup(**S3, proxy=proxy)
 
 
 def test_a_proxy_with_a_login_is_refused_and_its_password_is_not_printed() -> None:
     written = S3 | {"restic": RESTIC, "proxy": "http://me:hush@proxy:3128"}
-    with pytest.raises(Refused, match="has a login, but restic takes a proxy only from its environment") as refused:
+    with pytest.raises(
+        InvalidConfigError, match="has a login, but restic takes a proxy only from its environment"
+    ) as refused:
         parse(base() | {"backup": written}, files=FakeFiles())
     assert "hush" not in str(refused.value)

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.config.errors import Refused
+from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.ssh.auth import options
-from etcd_cluster.operations.state.desired import Access
+from etcd_cluster.operations.ssh.auth import connect_options
+from etcd_cluster.operations.state.desired import SshAccess
 from tests.config.fixtures import FakeFiles, base, changed
 
 
@@ -33,15 +33,15 @@ def test_a_key_that_hosts_in_fips_mode_have_is_accepted_and_used_for_connections
 ) -> None:
     key = created(tmp_path, *kind)
     assert stored(key) == " ".join(key.split()[:2])
-    access = Access(address="192.0.2.1", user="root", host_key=stored(key))
-    assert options(access)["server_host_key_algs"] == [key.split()[0]]
+    access = SshAccess(address="192.0.2.1", user="root", host_key=stored(key))
+    assert connect_options(access)["server_host_key_algs"] == [key.split()[0]]
 
 
 def test_an_rsa_key_is_an_error_because_new_versions_of_openssh_refuse_it(tmp_path: Path) -> None:
-    with pytest.raises(Refused, match="is a host key of type ssh-rsa"):
+    with pytest.raises(InvalidConfigError, match="is a host key of type ssh-rsa"):
         stored(created(tmp_path, "rsa"))
 
 
 def test_a_key_with_the_type_of_another_key_is_an_error(tmp_path: Path) -> None:
-    with pytest.raises(Refused, match="is not an SSH host key"):
+    with pytest.raises(InvalidConfigError, match="is not an SSH host key"):
         stored(created(tmp_path, "ecdsa", "-b", "256").replace("nistp256", "nistp384"))

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.config.errors import Refused
-from etcd_cluster.config.parse import keys, parse
+from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.config.parse import decode_config, parse
 from etcd_cluster.config.reference import reference
 from tests.config.fixtures import CERTIFICATE, SHA256, FakeFiles, base, changed
 
@@ -32,7 +32,7 @@ BACKUP = {
     ids=["text", "secret", "entry of a list", "name", "path", "certificates", "name of a member", "unknown key"],
 )
 def test_what_is_too_long_is_refused_without_being_printed(change: dict[str, Any], key: str, message: str) -> None:
-    with pytest.raises(Refused, match=message) as caught:
+    with pytest.raises(InvalidConfigError, match=message) as caught:
         parse(changed(base(), change), secrets=["ssh", "backup"], files=FakeFiles())
     assert [(one.key, one.value) for one in caught.value.refusals] == [(f"etcd-cluster:{key}", None)]
 
@@ -52,13 +52,13 @@ def test_a_long_text_that_can_work_is_accepted(change: dict[str, Any]) -> None:
 
 
 def test_a_file_name_that_linux_cannot_open_is_an_error_of_its_key() -> None:
-    with pytest.raises(Refused, match=r"etcd-cluster:release\.directory"):
+    with pytest.raises(InvalidConfigError, match=r"etcd-cluster:release\.directory"):
         parse(changed(base(), {"release": {"directory": "x" * 300}}))
 
 
 def test_a_text_that_python_cannot_read_as_json_is_an_error_of_its_key() -> None:
-    with pytest.raises(Refused, match="etcd-cluster:settings"):
-        parse(base() | keys({"settings": "[" * 60_000}), files=FakeFiles())
+    with pytest.raises(InvalidConfigError, match="etcd-cluster:settings"):
+        parse(base() | decode_config({"settings": "[" * 60_000}), files=FakeFiles())
 
 
 def test_the_reference_has_the_limits() -> None:

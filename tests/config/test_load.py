@@ -8,9 +8,9 @@ import pulumi
 import pytest
 from pulumi.runtime import config as source
 
-from etcd_cluster.config.errors import Refused
-from etcd_cluster.config.load import load
-from etcd_cluster.config.parse import decoded
+from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.config.load import load_spec
+from etcd_cluster.config.parse import decode_value
 from tests.config.fixtures import HERE, base, read
 
 SECRET = "-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n"
@@ -33,10 +33,10 @@ def pass_on(raw: Mapping[str, object], secrets: Sequence[str] = ()) -> None:
     source.set_all_config(ours | {"libvirt:uri": "qemu:///system"}, list(secrets))
 
 
-def refused() -> Refused:
+def refused() -> InvalidConfigError:
     with pytest.raises(pulumi.RunError) as caught:
-        load()
-    assert isinstance(caught.value.__cause__, Refused)
+        load_spec()
+    assert isinstance(caught.value.__cause__, InvalidConfigError)
     assert str(caught.value) == str(caught.value.__cause__)
     return caught.value.__cause__
 
@@ -82,5 +82,5 @@ def test_a_name_that_looks_like_a_number_stays_text() -> None:
 
 
 def test_text_that_is_not_json_stays_text() -> None:
-    assert decoded("m1") == "m1"
-    assert decoded('{"a": 1}') == {"a": 1}
+    assert decode_value("m1") == "m1"
+    assert decode_value('{"a": 1}') == {"a": 1}

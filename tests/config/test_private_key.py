@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.config.errors import Refused
+from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from tests.config.fixtures import FakeFiles, base, changed
 
@@ -25,5 +25,5 @@ def test_a_key_without_a_passphrase_is_accepted(tmp_path: Path, form: list[str])
 
 @pytest.mark.parametrize("form", FORMS)
 def test_a_key_with_a_passphrase_is_an_error_that_suggests_the_ssh_agent(tmp_path: Path, form: list[str]) -> None:
-    with pytest.raises(Refused, match=r"has a passphrase.*`ssh-add`"):
+    with pytest.raises(InvalidConfigError, match=r"has a passphrase.*`ssh-add`"):
         configured(tmp_path, form, "open sesame")

@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from etcd_cluster.config.parse import parse
-from etcd_cluster.config.profile import VALUES
+from etcd_cluster.config.profile import PROFILE_VALUES
 from etcd_cluster.etcd.settings import Settings
 from tests.config.fixtures import HERE, FakeFiles, base
 
@@ -31,4 +31,4 @@ def test_the_configuration_alone_decides_nothing_without_a_profile(config: dict[
 
 def test_the_documentation_has_every_value() -> None:
     page = (HERE.parents[1] / "docs/kubernetes.md").read_text()
-    assert all(f"| `{name}` |" in page for name in VALUES["kubernetes"])
+    assert all(f"| `{name}` |" in page for name in PROFILE_VALUES["kubernetes"])

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.config.errors import Refused
+from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from tests.config.fixtures import HERE, FakeFiles, base, changed, read
 
@@ -12,10 +12,10 @@ CASES = sorted((HERE / "refused").glob("*.yaml"))
 JARGON = ("pydantic", "Input should", "Field required", "Extra inputs", "https://errors", "Value error")
 
 
-def refused(path: Path) -> tuple[Refused, list[dict[str, str]]]:
+def refused(path: Path) -> tuple[InvalidConfigError, list[dict[str, str]]]:
     case = read(path)
     files = FakeFiles(absent=frozenset(case.get("absent", ())), sums=case.get("checksums", {}))
-    with pytest.raises(Refused) as caught:
+    with pytest.raises(InvalidConfigError) as caught:
         parse(changed(base(), case["change"]), stack="dev", secrets=case.get("secrets", ()), files=files)
     return caught.value, case["want"]
 
@@ -41,7 +41,7 @@ def test_an_error_has_the_file_the_key_the_problem_and_the_fix_without_jargon(pa
 
 def test_a_key_with_nothing_behind_its_colon_has_no_value() -> None:
     raw = base() | {"settings": {"quota": None, "heartbeat_interval": None}, "name": None, "members": None}
-    with pytest.raises(Refused) as caught:
+    with pytest.raises(InvalidConfigError) as caught:
         parse(raw, files=FakeFiles())
     assert {one.problem for one in caught.value.refusals} == {"has no value"}
 

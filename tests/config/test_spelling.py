@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from etcd_cluster.config.parse import parse
-from etcd_cluster.etcd.files import files
+from etcd_cluster.etcd.files import settings_files
 from tests.config.fixtures import HERE, FakeFiles, stack_file
 
 FULL = stack_file(HERE / "accepted" / "six_on_two_hypervisors.yaml")
@@ -57,7 +57,7 @@ def with_value(raw: dict[str, Any], key: str, value: object) -> dict[str, Any]:
 
 def rendered(raw: dict[str, Any]) -> list[dict[str, str]]:
     spec = parse(raw, files=FakeFiles())
-    return [files(spec.settings, member, spec.version) for member in spec.etcd_members]
+    return [settings_files(spec.settings, member, spec.version) for member in spec.etcd_members]
 
 
 @pytest.mark.parametrize(

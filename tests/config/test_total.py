@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as some
 
-from etcd_cluster.config.errors import Refused
+from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from tests.config.fixtures import HERE, FakeFiles, base, changed, read, stack_file
 
@@ -48,7 +48,7 @@ def test_any_value_of_any_key_is_valid_or_an_error_with_its_own_text(
 ) -> None:
     try:
         parse(put(FULL, place, value), files=FakeFiles())
-    except Refused as refused:
+    except InvalidConfigError as refused:
         for one in refused.refusals:
             assert one.key.startswith("etcd-cluster:")
             assert one.problem != "cannot be used here", f"{one} has no text of its own"
@@ -57,7 +57,7 @@ def test_any_value_of_any_key_is_valid_or_an_error_with_its_own_text(
 @settings(max_examples=50, deadline=None)
 @given(some.dictionaries(some.sampled_from(sorted(FULL)) | some.text(max_size=8), VALUES, max_size=5))
 def test_any_incomplete_configuration_is_an_error(raw: dict[str, object]) -> None:
-    with pytest.raises(Refused):
+    with pytest.raises(InvalidConfigError):
         parse(raw, files=FakeFiles())
 
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from etcd_cluster.operations.stack.export import recorded
+from etcd_cluster.operations.stack.export import require_desired
 from etcd_cluster.operations.state.desired import Desired
 from tests.engine.conftest import Machines
 from tests.engine.stack import PROJECT, Stack
@@ -43,7 +43,7 @@ class Breakable:
 
     def desired(self, *, step: float) -> DesiredState:
         """The desired state that the stack recorded, with `step` as limits.step in seconds."""
-        state = recorded(self.stack.name, self.exported()).model_copy(update={"known_cluster": ""})
+        state = require_desired(self.stack.name, self.exported()).model_copy(update={"known_cluster": ""})
         return _with_keys(state, self.machines.key) | {"limits": {"step": step}}
 
     def with_changed_copy(

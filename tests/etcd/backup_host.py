@@ -70,7 +70,7 @@ class Host:
             folder.mkdir(parents=True)
         (path / "current/settings/checksum.sh").symlink_to(SCRIPTS.parent / "checksum.sh")
         (path / "backup/bin").mkdir()
-        (path / "backup/bin/causes").write_text(store_causes.table())
+        (path / "backup/bin/causes").write_text(store_causes.causes_table())
         self.identity()
         (path / "endpoints").write_text("https://192.0.2.1:2379,https://192.0.2.2:2379,https://192.0.2.3:2379")
         self.program(self.bin / "etcdctl", ETCDCTL)

@@ -10,14 +10,24 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.etcd import paths
-from etcd_cluster.etcd.files import CHECKS, ETCDCTL, GUARD, HERE, STOP, UNIT, digest, files, restart_digest
+from etcd_cluster.etcd.files import (
+    CHECKS,
+    ETCDCTL,
+    GUARD,
+    HERE,
+    STOP,
+    UNIT,
+    restart_digest,
+    settings_digest,
+    settings_files,
+)
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import Version
 
 V3_6 = Version.parse("3.6.16")
 MEMBER = Member(name="m1", address="192.0.2.11")
-PLAIN = files(Settings(), MEMBER, V3_6)
+PLAIN = settings_files(Settings(), MEMBER, V3_6)
 TRUST = {"peer-ca.crt": "one", "client-ca.crt": "two"}
 
 
@@ -127,14 +137,14 @@ def test_the_guard_refuses_a_member_that_lost_its_data_and_prints_the_fix(tmp_pa
 
 
 def test_a_digest_belongs_to_exactly_these_files() -> None:
-    assert re.fullmatch("[0-9a-f]{16}", digest(PLAIN))
-    assert digest(PLAIN) == digest(dict(reversed(PLAIN.items())))
+    assert re.fullmatch("[0-9a-f]{16}", settings_digest(PLAIN))
+    assert settings_digest(PLAIN) == settings_digest(dict(reversed(PLAIN.items())))
     others = [
         {**PLAIN, GUARD: "x"},
         {name: text for name, text in PLAIN.items() if name != GUARD},
         {"a": "bc", "d": ""},
     ]
-    assert len({digest(one) for one in [PLAIN, *others, {"ab": "c", "d": ""}]}) == 5
+    assert len({settings_digest(one) for one in [PLAIN, *others, {"ab": "c", "d": ""}]}) == 5
 
 
 def test_only_files_that_etcd_reads_at_its_start_require_a_restart() -> None:

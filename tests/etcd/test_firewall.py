@@ -2,7 +2,7 @@
 
 import pytest
 
-from etcd_cluster.etcd.firewall import ClusterFiles, Networks, cluster_files, in_place
+from etcd_cluster.etcd.firewall import ClusterFiles, Networks, cluster_files, files_digest
 from etcd_cluster.etcd.members import Member, Ports
 from tests.etcd.test_render import GOLDEN, agrees_with
 
@@ -42,6 +42,6 @@ def test_the_firewall_never_blocks_ssh_or_other_ports() -> None:
 
 
 def test_the_digest_is_empty_without_files_and_changes_with_the_members() -> None:
-    assert in_place("\n") == ""
+    assert files_digest("\n") == ""
     assert cluster_files(THREE, Networks()).digest == cluster_files(reversed(THREE), Networks()).digest
     assert cluster_files(THREE[:2], Networks()).digest != CASES["open"].digest

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.etcd.render import UnknownKeys, initial, known, render
+from etcd_cluster.etcd.render import UnknownKeys, render_config, render_initial, require_supported
 from etcd_cluster.etcd.settings import PeriodicCompaction, Settings
 from etcd_cluster.etcd.versions import Version
 from tests.etcd.cases import CASES, CUSTOMISED, RELEASES, TYPICAL
@@ -24,7 +24,7 @@ def agrees_with(path: Path, text: str) -> bool:
 
 
 def rendered(settings: Settings, release: str = "3.6.16", member: Member = TYPICAL[1]) -> dict[str, object]:
-    loaded: dict[str, object] = yaml.safe_load(render(settings, member, Version.parse(release)))
+    loaded: dict[str, object] = yaml.safe_load(render_config(settings, member, Version.parse(release)))
     return loaded
 
 
@@ -32,34 +32,36 @@ def rendered(settings: Settings, release: str = "3.6.16", member: Member = TYPIC
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_configuration_matches_its_golden_file(release: str, case: str) -> None:
     version = Version.parse(release)
-    assert agrees_with(GOLDEN / version.minor / f"{case}.yml", render(*CASES[case], version))
+    assert agrees_with(GOLDEN / version.minor / f"{case}.yml", render_config(*CASES[case], version))
 
 
 def test_the_text_is_the_same_every_time() -> None:
-    assert render(*CUSTOMISED, V3_6) == render(*CUSTOMISED, V3_6)
+    assert render_config(*CUSTOMISED, V3_6) == render_config(*CUSTOMISED, V3_6)
 
 
 @pytest.mark.parametrize("release", RELEASES)
 @pytest.mark.parametrize("case", CASES)
 def test_keys_of_a_bootstrap_are_not_in_the_file(release: str, case: str) -> None:
-    assert "initial-" not in render(*CASES[case], Version.parse(release)).replace("experimental-initial-corrupt", "")
+    assert "initial-" not in render_config(*CASES[case], Version.parse(release)).replace(
+        "experimental-initial-corrupt", ""
+    )
 
 
 @pytest.mark.parametrize("key", ["quota-backend-byte", "experimental-initial-corrupt-check", "initial-corrupt-check"])
 def test_a_key_that_the_minor_version_ignores_is_an_error(key: str) -> None:
     with pytest.raises(UnknownKeys, match=rf"etcd 3\.7 does not support {key} and would silently ignore it"):
-        known({"name": "m1", key: True}, "3.7")
+        require_supported({"name": "m1", key: True}, "3.7")
 
 
 def test_an_ignored_key_in_a_section_is_an_error() -> None:
     with pytest.raises(UnknownKeys, match=r"peer-transport-security\.crl-file"):
-        known({"peer-transport-security": {"cert-file": "a", "crl-file": "b"}}, "3.6")
+        require_supported({"peer-transport-security": {"cert-file": "a", "crl-file": "b"}}, "3.6")
 
 
 def test_a_feature_gate_of_another_minor_version_is_an_error() -> None:
-    assert known({"feature-gates": "PriorityRequest=true"}, "3.7")
+    assert require_supported({"feature-gates": "PriorityRequest=true"}, "3.7")
     with pytest.raises(UnknownKeys, match=r"feature-gates\.PriorityRequest"):
-        known({"feature-gates": "PriorityRequest=true"}, "3.6")
+        require_supported({"feature-gates": "PriorityRequest=true"}, "3.6")
 
 
 def test_every_minor_version_gets_all_settings() -> None:
@@ -105,14 +107,14 @@ def test_metrics_are_only_on_loopback_by_default() -> None:
 @pytest.mark.parametrize("state", ["new", "existing"])
 def test_a_member_without_data_gets_the_initial_keys_of_its_cluster(state: str) -> None:
     members = [Member(name=f"m{number}", address=f"192.0.2.{number + 10}") for number in (3, 1, 2)]
-    text = initial(members, members[0], state="new" if state == "new" else "existing", token="dev-4f2a")
+    text = render_initial(members, members[0], state="new" if state == "new" else "existing", token="dev-4f2a")
     assert agrees_with(GOLDEN / f"initial-{state}.yml", text)
 
 
 def test_every_minor_version_supports_the_initial_keys_and_they_are_not_in_the_file() -> None:
     members = [TYPICAL[1]]
-    added = yaml.safe_load(initial(members, members[0], state="new", token="t"))
+    added = yaml.safe_load(render_initial(members, members[0], state="new", token="t"))
     for release in RELEASES:
         minor = Version.parse(release).minor
-        assert known(added, minor)
+        assert require_supported(added, minor)
         assert not set(added) & set(rendered(Settings(), release))

@@ -16,7 +16,7 @@ import pytest
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import Member, Ports
-from etcd_cluster.etcd.render import initial, render
+from etcd_cluster.etcd.render import render_config, render_initial
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import Version
 from tests.etcd.authority import write_credentials
@@ -71,7 +71,9 @@ def running(version: str, settings: Settings, home: Path) -> Iterator[Running]:
     member = Member(name="y", address=ADDRESS, ports=free_ports())
     binaries = release(version)
     write_credentials(home / "ssl", [ADDRESS, "127.0.0.1"])
-    text = render(settings, member, Version.parse(version)) + initial([member], member, state="new", token="t")
+    text = render_config(settings, member, Version.parse(version)) + render_initial(
+        [member], member, state="new", token="t"
+    )
     (home / "etcd.yml").write_text(text.replace(str(paths.ROOT), str(home)))
     with (home / "log").open("w") as log:
         process = subprocess.Popen([binaries / "etcd", "--config-file", home / "etcd.yml"], stderr=log, env=clean())

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.state.store_causes import CAUSES, named_in, separated
+from etcd_cluster.operations.state.store_causes import CAUSES, cause_named_in, split_advice
 from tests.etcd.backup_host import Host
 from tests.etcd.drill_host import Drilled
 from tests.etcd.real_store import RESTICS, RealStore, data, flip_a_bit_at
@@ -79,7 +79,7 @@ def host(tmp_path: Path) -> Host:
 def cause_of(done: subprocess.CompletedProcess[str]) -> str:
     """The name of the cause, which the program has printed in one line with its fix."""
     [line] = done.stderr.splitlines()
-    cause = named_in(line)
+    cause = cause_named_in(line)
     assert done.returncode
     assert cause, line
     assert line.endswith(f". {cause.advice}")
@@ -95,7 +95,7 @@ def test_a_known_cause_is_named_with_its_fix(host: Host, name: str, answer: str)
     (host.store / "error").write_text(f"{answer}\n")
     done = host.run("list")
     assert cause_of(done) == name
-    problem, fix = separated(done.stderr)
+    problem, fix = split_advice(done.stderr)
     assert fix == KNOWN[name].fix
     assert KNOWN[name].advice not in problem
 

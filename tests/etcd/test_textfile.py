@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.components.members.timers import bundles
+from etcd_cluster.components.members.timers import timer_bundles
 from etcd_cluster.config.parse import parse
-from etcd_cluster.remote.commands import text
+from etcd_cluster.remote.commands import script_text
 from tests.components.stacks import RELEASE, existing
 from tests.operations.directory import GERMAN_SHA256SUM
 
@@ -56,7 +56,7 @@ class Host:
 
     def install(self, **configuration: object) -> None:
         spec = parse(CONFIG | {"defrag": False} | configuration)
-        script = text("timers.sh", **bundles(spec, spec.etcd_members[0], {"apiserver": EXPIRES})).replace(
+        script = script_text("timers.sh", **timer_bundles(spec, spec.etcd_members[0], {"apiserver": EXPIRES})).replace(
             "/opt/etcd/", f"{self.root}/"
         )
         self.run("bash", "-c", script.replace("/etc/systemd/system", f"{self.path}/units"))

@@ -2,13 +2,13 @@
 
 import pytest
 
-from etcd_cluster.etcd.upgrades import obstacle
+from etcd_cluster.etcd.upgrades import upgrade_obstacle
 from etcd_cluster.etcd.versions import Version
 
 
 def reason(running: str, wanted: str, *, unhealthy: tuple[str, ...] = (), asked: str = "", ordered: str = "") -> str:
     versions = {f"m{number}": Version.parse(text) for number, text in enumerate(running.split(), 1)}
-    found = obstacle(versions, Version.parse(wanted), unhealthy=unhealthy, asked=asked, ordered=ordered)
+    found = upgrade_obstacle(versions, Version.parse(wanted), unhealthy=unhealthy, asked=asked, ordered=ordered)
     return repr(found) if found else ""
 
 

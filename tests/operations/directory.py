@@ -68,7 +68,7 @@ class Place:
         self.upload(f"settings/{digest}/etcd.service", "[Service]\n")
 
     def run(self, name: str, *parts: str, **values: str) -> subprocess.CompletedProcess[str]:
-        text = Script(name, self.values | values, parts=parts).sent
+        text = Script(name, self.values | values, parts=parts).shell_input
         done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, env=self.environment)
         done.stdout, done.stderr = done.stdout.removeprefix(BEGUN), done.stderr.removeprefix(BEGUN)
         return done

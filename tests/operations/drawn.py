@@ -7,12 +7,12 @@ from etcd_cluster.etcd.firewall import Networks, cluster_files
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import (
+    EndpointStatus,
     Entry,
-    Host,
     Identity,
-    Initial,
+    InitialSettings,
     Observation,
-    Status,
+    ObservedHost,
     Unit,
     Unreachable,
 )
@@ -57,8 +57,8 @@ def drawn_entries(draw: Draw, wanted: Desired) -> tuple[Entry, ...]:
     return tuple(listed[1:] if odd == "fewer" else listed)
 
 
-def drawn_status(draw: Draw, member_id: str) -> Status:
-    return Status(
+def drawn_status(draw: Draw, member_id: str) -> EndpointStatus:
+    return EndpointStatus(
         cluster_id=draw.of(CLUSTERS),
         member_id=member_id,
         leader=draw.of(["0", member_id, "another"]),
@@ -74,12 +74,12 @@ def drawn_status(draw: Draw, member_id: str) -> Status:
     )
 
 
-def drawn_host(draw: Draw, wanted: Desired, name: str) -> Host | Unreachable:
+def drawn_host(draw: Draw, wanted: Desired, name: str) -> ObservedHost | Unreachable:
     if draw.of(range(9)) == 1:
         return Unreachable(name=name, reason="off")
     member_id, block = f"id-{wanted.member(name).peer_url}", initial_cluster(wanted.voters)
     state, cluster = draw.of(["new", "existing"]), draw.of([block, block, block, "m1=x"])
-    return Host(
+    return ObservedHost(
         name=name,
         unit=draw.of(UNITS),
         journal="",
@@ -88,7 +88,7 @@ def drawn_host(draw: Draw, wanted: Desired, name: str) -> Host | Unreachable:
         running=draw.of(REVISIONS),
         restart=draw.of([None, "3.6.16-plain", "3.6.16-other"]),
         identity=draw.maybe(lambda: Identity(cluster_id=draw.of(CLUSTERS), member_id=member_id, token=draw.of(TOKENS))),
-        initial=draw.maybe(lambda: Initial(state=state, token=draw.of(TOKENS), cluster=cluster)),
+        initial=draw.maybe(lambda: InitialSettings(state=state, token=draw.of(TOKENS), cluster=cluster)),
         data=draw.of([True, True, True, False]),
         files=draw.of(["", *[firewall_for(wanted)] * 3]),
         status=draw.maybe(lambda: drawn_status(draw, member_id)),
@@ -132,7 +132,7 @@ def situation(numbers: list[int], kind: str) -> tuple[Observation, Desired]:
         "bootstrap": {"identity": None},
         "bare": {"identity": None, "data": False},
     }
-    reached = tuple(host.model_copy(update=less[kind]) for host in seen if isinstance(host, Host))
+    reached = tuple(host.model_copy(update=less[kind]) for host in seen if isinstance(host, ObservedHost))
     return Observation(hosts=reached, unreachable=tuple(host for host in seen if isinstance(host, Unreachable))), wanted
 
 
@@ -143,9 +143,9 @@ def confirmed(size: int = 3) -> tuple[Observation, Desired]:
         Entry(id=f"{n}", name=m.name, peer_url=m.peer_url, client_url=m.client_url, learner=False)
         for n, m in enumerate(wanted.voters, 1)
     )
-    ours = Initial(state="existing", token="t1", cluster=initial_cluster(wanted.voters))
+    ours = InitialSettings(state="existing", token="t1", cluster=initial_cluster(wanted.voters))
     seen = [
-        Host(
+        ObservedHost(
             name=entry.name,
             unit=UNITS[0],
             journal="",
@@ -157,7 +157,7 @@ def confirmed(size: int = 3) -> tuple[Observation, Desired]:
             initial=ours,
             data=True,
             files=firewall_for(wanted),
-            status=Status(member_id=entry.id, **HEALTHY),
+            status=EndpointStatus(member_id=entry.id, **HEALTHY),
             entries=listed,
             complaint="",
             **FACTS,

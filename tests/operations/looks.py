@@ -1,9 +1,9 @@
 """The facts of three hosts. Tests change the facts of the first one."""
 
-from etcd_cluster.operations.preflight.evaluate import findings
-from etcd_cluster.operations.preflight.facts import Facts, Look, Reach, Unreachable, read
+from etcd_cluster.operations.preflight.evaluate import all_findings
+from etcd_cluster.operations.preflight.facts import Facts, HostVisit, Reach, UnreachableHost, parse_facts
 from etcd_cluster.operations.preflight.finding import Finding
-from etcd_cluster.operations.state.desired import Desired, Preflight
+from etcd_cluster.operations.state.desired import Desired, DesiredPreflight
 from tests.operations.targets import desired
 
 GIB = 1024**3
@@ -22,21 +22,21 @@ write 9.8e-05
 
 
 def facts(name: str = "m1", *more: str) -> Facts:
-    return read(PRINTED.format(name=name, address=f"192.0.2.{name[1:]}") + "\n".join(more))
+    return parse_facts(PRINTED.format(name=name, address=f"192.0.2.{name[1:]}") + "\n".join(more))
 
 
 def wanted(skip: tuple[str, ...] = (), existing: tuple[str, ...] = ("m1", "m2", "m3")) -> Desired:
-    asked = Preflight.model_validate({"quota": 2 * GIB, "max_wals": 5, "skip": skip, "existing": existing})
+    asked = DesiredPreflight.model_validate({"quota": 2 * GIB, "max_wals": 5, "skip": skip, "existing": existing})
     return desired(3).model_copy(update={"preflight": asked})
 
 
 def look(
     *one: str, reaches: tuple[Reach, ...] = (), clocks: dict[str, tuple[float, float]] | None = None, **changed: object
-) -> Look:
+) -> HostVisit:
     """Three hosts. The first one has more output lines, or other facts."""
     hosts = {name: facts(name) for name in ("m1", "m2", "m3")}
     hosts["m1"] = facts("m1", *one).model_copy(update=changed)
-    return Look(
+    return HostVisit(
         began=0.0,
         ended=1.0,
         gathered_by="m1",
@@ -49,13 +49,13 @@ def look(
     )
 
 
-def bad(seen: Look, **given: tuple[str, ...]) -> list[Finding]:
-    return [one for one in findings(wanted(**given), seen) if one.level != "ok"]
+def bad(seen: HostVisit, **given: tuple[str, ...]) -> list[Finding]:
+    return [one for one in all_findings(wanted(**given), seen) if one.level != "ok"]
 
 
-def unreachable(*, refuses: bool = False) -> Look:
+def unreachable(*, refuses: bool = False) -> HostVisit:
     """The same without facts of m1."""
     hosts = {name: facts(name) for name in ("m2", "m3")}
     return look().model_copy(
-        update={"hosts": hosts, "unreachable": {"m1": Unreachable(why="the host is unreachable", refuses=refuses)}}
+        update={"hosts": hosts, "unreachable": {"m1": UnreachableHost(why="the host is unreachable", refuses=refuses)}}
     )

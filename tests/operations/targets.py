@@ -2,7 +2,7 @@
 
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan import steps
-from etcd_cluster.operations.state.desired import Access, Desired, DesiredMember, Limits, Revision
+from etcd_cluster.operations.state.desired import Desired, DesiredLimits, DesiredMember, Revision, SshAccess
 
 COME_IN = (steps.StartLearner, steps.PromoteLearner, steps.RecordNewMember)  # the steps of a member that was added
 JOIN = (steps.AddLearner, *COME_IN)
@@ -23,11 +23,11 @@ def desired(size: int, wanted: Revision | None = None) -> Desired:
         DesiredMember(
             name=f"m{number}",
             address=f"192.0.2.{number}",
-            host=Access(address=f"192.0.2.{number}", user="root", host_key=HOST_KEY),
+            host=SshAccess(address=f"192.0.2.{number}", user="root", host_key=HOST_KEY),
             host_identity="one",
             revision=wanted or revision(),
         )
         for number in range(1, size + 1)
     )
-    limits = Limits(connect=1, observe=5, bootstrap=6, step=6)
+    limits = DesiredLimits(connect=1, observe=5, bootstrap=6, step=6)
     return Desired(cluster="c", stack="organization/p/s", members=members, limits=limits)

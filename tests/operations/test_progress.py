@@ -7,7 +7,7 @@ from textwrap import dedent
 
 import pytest
 
-from etcd_cluster.operations.progress import shortened
+from etcd_cluster.operations.progress import bounded_text
 
 PROJECT = Path(__file__).parents[2]
 LONGEST_LINE = 64 * 1024  # bytes, of pulumi-command
@@ -32,7 +32,7 @@ def test_one_long_line_is_cut_and_keeps_its_beginning(character: str) -> None:
 
 
 def test_a_long_text_keeps_its_beginning_and_its_end() -> None:
-    text = shortened("\n".join(["m1 failed", *["└ a line"] * 20_000, "run the command again"]))
+    text = bounded_text("\n".join(["m1 failed", *["└ a line"] * 20_000, "run the command again"]))
     assert text.startswith("m1 failed\n")
     assert text.endswith("\nrun the command again")
 
@@ -46,7 +46,7 @@ def test_after_many_progress_lines_the_reason_of_a_failure_is_still_printed() ->
 
 def test_usual_messages_are_printed_as_they_are() -> None:
     table = "\n".join(["│ m1   │ disk │ " + " " * 130 + "│"] * 60)
-    assert shortened(table) == table
+    assert bounded_text(table) == table
 
 
 def test_the_traceback_of_an_unexpected_error_is_cut_too() -> None:

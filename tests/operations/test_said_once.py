@@ -6,15 +6,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from etcd_cluster.operations.commands.status import judged
-from etcd_cluster.operations.commands.table import table
+from etcd_cluster.operations.commands.status.model import build_status
+from etcd_cluster.operations.commands.status.table import status_table
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import ArchiveData
-from etcd_cluster.operations.state.desired import Limits
+from etcd_cluster.operations.state.desired import DesiredLimits
 from etcd_cluster.operations.state.health import HealthIssue
-from etcd_cluster.operations.state.service import Unit
+from etcd_cluster.operations.state.observed import Unit
 from tests.operations.drawn import confirmed
 from tests.operations.plan.test_leave import BARE
 from tests.operations.plan.test_planner import changed
@@ -22,14 +22,14 @@ from tests.operations.state.test_causes import MISMATCH, crashed
 
 
 def test_status_has_a_cause_once_although_it_is_also_the_reason_of_the_refusal() -> None:
-    assert table(judged(crashed(MISMATCH), {}, confirmed()[1])).count("are damaged") == 1
+    assert status_table(build_status(crashed(MISMATCH), {}, confirmed()[1])).count("are damaged") == 1
 
 
 def test_status_has_one_line_for_members_without_quorum() -> None:
     seen, wanted = confirmed()
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, entries=None)
-    assert table(judged(seen, {}, wanted)).count("etcd reports no leader") == 1
+    assert status_table(build_status(seen, {}, wanted)).count("etcd reports no leader") == 1
 
 
 def test_a_wait_prints_no_line_twice_although_the_unit_changes_its_state(capsys: pytest.CaptureFixture[str]) -> None:
@@ -41,7 +41,7 @@ def test_a_wait_prints_no_line_twice_although_the_unit_changes_its_state(capsys:
 
     hosts = SimpleNamespace(clock=lambda: next(seconds), sleep=lambda _: asyncio.sleep(0))
     with pytest.raises(NotHealthyError):
-        asyncio.run(wait_until(look, hosts, Limits(step=300), "step"))
+        asyncio.run(wait_until(look, hosts, DesiredLimits(step=300), "step"))
     lines = [line.split("s  ", 1)[1] for line in capsys.readouterr().err.splitlines()]
     assert lines[0].startswith("waiting: m1, m2: etcd does not answer")
     assert all(line.startswith("still waiting") for line in lines[1:])

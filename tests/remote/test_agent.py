@@ -3,19 +3,19 @@
 import socket
 from pathlib import Path
 
-from etcd_cluster.remote.commands import missing_agent
+from etcd_cluster.remote.commands import agent_problem
 
 
 def test_a_missing_agent_is_named_with_a_fix(tmp_path: Path) -> None:
     path = tmp_path / "agent"
-    assert f"no SSH agent answers at {path}, the value of SSH_AUTH_SOCK (No such file" in missing_agent(str(path))
+    assert f"no SSH agent answers at {path}, the value of SSH_AUTH_SOCK (No such file" in agent_problem(str(path))
     with socket.socket(socket.AF_UNIX) as agent:
         agent.bind(str(path))
-        assert "(Connection refused)" in missing_agent(str(path))
-        assert "Run 'unset SSH_AUTH_SOCK'" in missing_agent(str(path))
+        assert "(Connection refused)" in agent_problem(str(path))
+        assert "Run 'unset SSH_AUTH_SOCK'" in agent_problem(str(path))
         agent.listen()
-        assert missing_agent(str(path)) == ""
+        assert agent_problem(str(path)) == ""
 
 
 def test_no_agent_is_needed_if_none_is_configured() -> None:
-    assert missing_agent("") == ""
+    assert agent_problem("") == ""

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.remote.artifacts import ArtifactError, downloaded, packed
+from etcd_cluster.remote.artifacts import ArtifactError, download_file, pack_directory
 
 CONTENT = b"etcd" * 1000
 SHA256 = hashlib.sha256(CONTENT).hexdigest()
@@ -39,27 +39,27 @@ def cache(tmp_path: Path) -> Path:
 
 
 def test_a_release_is_downloaded_once(mirror: str, cache: Path, tmp_path: Path) -> None:
-    first = downloaded(f"{mirror}/etcd.tar.gz", SHA256, cache / "a")
+    first = download_file(f"{mirror}/etcd.tar.gz", SHA256, cache / "a")
     (tmp_path / "etcd.tar.gz").unlink()
-    assert downloaded(f"{mirror}/etcd.tar.gz", SHA256, cache / "a") == first
+    assert download_file(f"{mirror}/etcd.tar.gz", SHA256, cache / "a") == first
     assert first.read_bytes() == CONTENT
 
 
 def test_a_download_with_another_checksum_is_an_error_with_both_and_leaves_no_file(mirror: str, cache: Path) -> None:
     with pytest.raises(ArtifactError, match=f"has the SHA-256 checksum {SHA256}, but {'b' * 64} is expected"):
-        downloaded(f"{mirror}/etcd.tar.gz", "b" * 64, cache / "a")
+        download_file(f"{mirror}/etcd.tar.gz", "b" * 64, cache / "a")
     assert list(cache.iterdir()) == []
 
 
 def test_a_missing_release_is_an_error_with_its_url(mirror: str, cache: Path) -> None:
     with pytest.raises(ArtifactError, match=f"could not download {mirror}/gone to this machine: .*404"):
-        downloaded(f"{mirror}/gone", SHA256, cache / "a")
+        download_file(f"{mirror}/gone", SHA256, cache / "a")
 
 
 def test_a_damaged_file_in_the_cache_is_downloaded_again(mirror: str, cache: Path) -> None:
     cache.mkdir()
     (cache / "a").write_bytes(CONTENT[:100])
-    assert downloaded(f"{mirror}/etcd.tar.gz", SHA256, cache / "a").read_bytes() == CONTENT
+    assert download_file(f"{mirror}/etcd.tar.gz", SHA256, cache / "a").read_bytes() == CONTENT
 
 
 def test_the_same_files_always_give_the_same_archive(tmp_path: Path, cache: Path) -> None:
@@ -68,7 +68,7 @@ def test_the_same_files_always_give_the_same_archive(tmp_path: Path, cache: Path
         (tmp_path / name).mkdir()
         (tmp_path / name / "etcd").write_bytes(CONTENT)
         os.utime(tmp_path / name / "etcd", (age, age))
-        made.append(packed(tmp_path / name, {"etcd": SHA256}, cache / name).read_bytes())
+        made.append(pack_directory(tmp_path / name, {"etcd": SHA256}, cache / name).read_bytes())
     assert made[0] == made[1]
     with tarfile.open(cache / "one") as archive:
         assert [(one.name, one.mode) for one in archive] == [("etcd", 0o755)]
@@ -77,5 +77,5 @@ def test_the_same_files_always_give_the_same_archive(tmp_path: Path, cache: Path
 def test_files_with_another_checksum_are_not_packed(tmp_path: Path, cache: Path) -> None:
     (tmp_path / "etcd").write_bytes(b"other")
     with pytest.raises(ArtifactError, match=f"has the SHA-256 checksum [0-9a-f]{{64}}, but {SHA256} is expected"):
-        packed(tmp_path, {"etcd": SHA256}, cache / "a")
+        pack_directory(tmp_path, {"etcd": SHA256}, cache / "a")
     assert list(cache.iterdir()) == []

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.remote.bundle import File, pack
-from etcd_cluster.remote.commands import text
+from etcd_cluster.remote.commands import script_text
 
 OURS = "# Put here by etcd-cluster\n"
 UNITS = ("etcd-backup.service", "etcd-backup.timer", "etcd-drill.service", "etcd-drill.timer")
@@ -36,7 +36,7 @@ def run(
     host: Path, script: str, arguments: list[str], stdin: str, **variables: str
 ) -> subprocess.CompletedProcess[str]:
     listed = '\nprintf "%s\\n" "${INSTALLED[@]}" >/opt/etcd/installed'  # as store.sh does
-    whole = (text("release.sh", script, **variables) + listed).replace("/opt/etcd", f"{host}/etcd")
+    whole = (script_text("release.sh", script, **variables) + listed).replace("/opt/etcd", f"{host}/etcd")
     argv = ["bash", "-c", whole.replace("/etc/systemd/system", f"{host}/units"), "test", f"{host}/etcd/releases/etcd"]
     environment = {"PATH": f"{host}/bin:/usr/bin:/bin"}
     return subprocess.run(

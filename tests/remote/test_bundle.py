@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.remote.bundle import File, pack
-from etcd_cluster.remote.commands import command_line, sent, text
+from etcd_cluster.remote.commands import command_line, script_text, shell_input
 
 CREDENTIALS = {"peer.crt": File(content="public\n"), "peer.key": File(content="secret\n", mode="0600")}
 
@@ -14,10 +14,10 @@ def store(bundle: str, destination: Path, stdin: str, common: str = "") -> subpr
     """Unpacks both bundles at the destination, and standard input into `credentials` in the same directory."""
     credentials = destination.parent / "credentials"
     credentials.mkdir(parents=True, exist_ok=True)
-    script = text("store.sh", COMMON=common).replace("chown -R", ": chown -R")  # the tests may run without root
+    script = script_text("store.sh", COMMON=common).replace("chown -R", ": chown -R")  # the tests may run without root
     script = script.replace("/opt/etcd/", f"{destination.parent}/")
     argv = ["bash", "-s", "--", str(destination), bundle, str(credentials)]
-    return subprocess.run(argv, input=sent(script, stdin), text=True, capture_output=True)
+    return subprocess.run(argv, input=shell_input(script, stdin), text=True, capture_output=True)
 
 
 def unpacked(bundle: str, destination: Path, common: str = "") -> Path:
@@ -107,7 +107,10 @@ def test_files_that_the_shell_cannot_unpack_are_an_error(name: str, content: str
 
 def test_arguments_and_input_arrive_unchanged(tmp_path: Path) -> None:
     arguments = ["", "a b", "$(touch no)", "it's", "~/x"]
-    line, script = command_line("root", arguments), sent('printf "%s\\n" "$@"; cat # 東京', "what it reads\nitself")
+    line, script = (
+        command_line("root", arguments),
+        shell_input('printf "%s\\n" "$@"; cat # 東京', "what it reads\nitself"),
+    )
     home = {"HOME": str(tmp_path)}
     done = subprocess.run(["sh", "-c", line], input=script, capture_output=True, text=True, check=True, env=home)
     assert done.stdout.split("\n") == ["", "a b", "$(touch no)", "it's", f"{tmp_path}/x", "what it reads", "itself"]

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.remote.artifacts import packed
-from etcd_cluster.remote.commands import text
+from etcd_cluster.remote.artifacts import pack_directory
+from etcd_cluster.remote.commands import script_text
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 
@@ -41,7 +41,7 @@ def install(store: Path, source: Path, sha256: str = "", checksums: str = "") ->
 
 
 def run(given: list[str], *, url: str, path: str = "/usr/bin:/bin") -> subprocess.CompletedProcess[str]:
-    argv = ["bash", "-c", text("release.sh"), "etcd-cluster", *given]
+    argv = ["bash", "-c", script_text("release.sh"), "etcd-cluster", *given]
     return subprocess.run(argv, input=f"{url}\n", capture_output=True, text=True, env={"PATH": path})
 
 
@@ -50,7 +50,7 @@ def lines(checksums: dict[str, str]) -> str:
 
 
 def test_a_directory_is_installed_unchanged_and_the_upload_is_deleted(tmp_path: Path, built: Path, store: Path) -> None:
-    upload = packed(built, sums(built), tmp_path / "upload")
+    upload = pack_directory(built, sums(built), tmp_path / "upload")
     done = install(store, upload, checksums=lines(sums(built)))
     assert done.returncode == 0, done.stderr
     assert sorted(path.name for path in store.iterdir()) == [".sums", *BINARIES]
@@ -60,7 +60,7 @@ def test_a_directory_is_installed_unchanged_and_the_upload_is_deleted(tmp_path: 
 
 
 def test_an_installed_release_is_not_changed(tmp_path: Path, built: Path, store: Path) -> None:
-    install(store, packed(built, sums(built), tmp_path / "upload"), checksums=lines(sums(built)))
+    install(store, pack_directory(built, sums(built), tmp_path / "upload"), checksums=lines(sums(built)))
     before = {path: path.stat().st_ino for path in store.iterdir()}
     assert install(store, tmp_path / "gone", checksums=lines(sums(built))).returncode == 0
     assert {path: path.stat().st_ino for path in store.iterdir()} == before
@@ -70,10 +70,10 @@ def test_an_installed_release_is_not_changed(tmp_path: Path, built: Path, store:
 def test_a_release_gets_a_lost_file_again_and_keeps_the_others(
     tmp_path: Path, built: Path, store: Path, lost: str
 ) -> None:
-    install(store, packed(built, sums(built), tmp_path / "upload"), checksums=lines(sums(built)))
+    install(store, pack_directory(built, sums(built), tmp_path / "upload"), checksums=lines(sums(built)))
     running = (store / "etcd").stat().st_ino
     (store / lost).unlink()
-    done = install(store, packed(built, sums(built), tmp_path / "again"), checksums=lines(sums(built)))
+    done = install(store, pack_directory(built, sums(built), tmp_path / "again"), checksums=lines(sums(built)))
     assert done.returncode == 0, done.stderr
     assert (sums(store), (store / ".sums").read_text()) == (sums(built), lines(sums(built)))
     assert (store / "etcd").stat().st_ino == running
@@ -81,7 +81,7 @@ def test_a_release_gets_a_lost_file_again_and_keeps_the_others(
 
 
 def test_an_incomplete_upload_is_not_installed(tmp_path: Path, built: Path, store: Path) -> None:
-    upload = packed(built, sums(built), tmp_path / "upload")
+    upload = pack_directory(built, sums(built), tmp_path / "upload")
     upload.write_bytes(upload.read_bytes()[:-40])
     done = install(store, upload, checksums=lines(sums(built)))
     assert done.returncode != 0
@@ -90,14 +90,14 @@ def test_an_incomplete_upload_is_not_installed(tmp_path: Path, built: Path, stor
 
 
 def test_programs_with_other_checksums_are_not_installed(tmp_path: Path, built: Path, store: Path) -> None:
-    upload = packed(built, sums(built), tmp_path / "upload")
+    upload = pack_directory(built, sums(built), tmp_path / "upload")
     done = install(store, upload, checksums=lines(sums(built) | {"etcd": "a" * 64}))
     assert "have other checksums than those of the release; nothing was changed" in done.stderr
     assert list(store.parent.iterdir()) == []
 
 
 def test_an_archive_with_another_checksum_is_an_error_with_both(tmp_path: Path, built: Path, store: Path) -> None:
-    upload = packed(built, sums(built), tmp_path / "upload")
+    upload = pack_directory(built, sums(built), tmp_path / "upload")
     done = install(store, upload, sha256="a" * 64)
     real = hashlib.sha256(upload.read_bytes()).hexdigest()
     assert f"has the SHA-256 checksum {real}, but {'a' * 64} is expected" in done.stderr
@@ -106,7 +106,7 @@ def test_an_archive_with_another_checksum_is_an_error_with_both(tmp_path: Path, 
 
 def test_another_version_than_the_configured_one_is_not_installed(tmp_path: Path, built: Path, store: Path) -> None:
     (built / "etcd").write_text("#!/bin/sh\necho etcd Version: 3.5.30\n")
-    upload = packed(built, sums(built), tmp_path / "upload")
+    upload = pack_directory(built, sums(built), tmp_path / "upload")
     done = install(store, upload, checksums=lines(sums(built)))
     assert "contains etcd 3.5.30, but release.version is 3.6.16; nothing was changed" in done.stderr
     assert list(store.parent.iterdir()) == []
@@ -114,7 +114,7 @@ def test_another_version_than_the_configured_one_is_not_installed(tmp_path: Path
 
 def test_a_program_that_does_not_run_on_the_host_is_not_installed(tmp_path: Path, built: Path, store: Path) -> None:
     (built / "etcd").write_bytes(b"\x7fELF of another machine")
-    upload = packed(built, sums(built), tmp_path / "upload")
+    upload = pack_directory(built, sums(built), tmp_path / "upload")
     done = install(store, upload, checksums=lines(sums(built)))
     assert "does not run on this host" in done.stderr
     assert list(store.parent.iterdir()) == []

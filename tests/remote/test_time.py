@@ -3,7 +3,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.remote.commands import text
+from etcd_cluster.remote.commands import script_text
 
 FAKE = '#!/bin/bash\necho "${0##*/} $*" >>"${0%/*}/log"\n[[ ! -e "${0%/*}/idle" || "$*" != is-active* ]]\n'
 
@@ -21,7 +21,7 @@ def host(tmp_path: Path) -> Path:
 
 
 def follow(host: Path, *servers: str) -> subprocess.CompletedProcess[str]:
-    script = text("time.sh").replace("/etc/chrony", f"{host}/chrony")
+    script = script_text("time.sh").replace("/etc/chrony", f"{host}/chrony")
     environment = {"PATH": f"{host}/bin:/usr/bin:/bin"}
     return subprocess.run(
         ["bash", "-c", script, "test", " ".join(servers)], capture_output=True, text=True, env=environment

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from etcd_cluster.remote.bundle import pack_public
-from etcd_cluster.remote.commands import text
+from etcd_cluster.remote.commands import script_text
 
 OURS = "# Put here by etcd-cluster\n"
 
@@ -21,7 +21,7 @@ def host(tmp_path):
 
 def install(host, program="#!/bin/sh\n"):
     bundle = program and pack_public({"run": program, "etcd-defrag.service": OURS, "etcd-defrag.timer": OURS})
-    script = text("timers.sh", DEFRAG=bundle, TEXTFILE="")
+    script = script_text("timers.sh", DEFRAG=bundle, TEXTFILE="")
     script = script.replace("/opt/etcd", f"{host}/opt").replace("/etc/systemd/system", f"{host}/units")
     return subprocess.run(["bash", "-c", script], capture_output=True, text=True, env={"PATH": f"{host}:/usr/bin:/bin"})
 

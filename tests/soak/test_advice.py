@@ -4,7 +4,7 @@ from textwrap import indent
 
 import pytest
 
-from etcd_cluster.operations.sentences import advised
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, Way, way
 from tests.soak.administrator import with_options
@@ -21,7 +21,7 @@ ACTIONS = (
     fixes.SwitchOff(members=("m1",)),
     fixes.Repair(members=BOTH),
     fixes.SetKey(key="restored_cluster", value="cdf818194e3a8c32"),
-    fixes.rebuild("m1"),
+    fixes.rebuild_action("m1"),
     fixes.RemoveKey(key="pause_after"),
     fixes.RevertKeys(),
     fixes.RevertKeys(keys=("release", "ports.peer")),
@@ -35,7 +35,9 @@ ACTIONS = (
 
 
 def read(*ways: Way) -> list[tuple[Action, ...]]:
-    output = f"Diagnostics:\n{indent(advised('refused: m1 is down', ways), '    ')}\n\n    error: update failed\n"
+    output = (
+        f"Diagnostics:\n{indent(problem_with_fix('refused: m1 is down', ways), '    ')}\n\n    error: update failed\n"
+    )
     return [found.actions for found in ways_in(output)]
 
 

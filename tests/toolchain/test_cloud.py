@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.environments.values import values
+from etcd_cluster.operations.environments.values import comparable_values
 from tests.components.stacks import RELEASE, existing
 from tests.toolchain.cloud import USER, Cloud
 from tests.toolchain.stack import CHECKOUT, PROJECT, SECONDS, Run
@@ -68,7 +68,7 @@ class Project:
 
     def has_run(self, stack: str, config: dict[str, Any], **outputs: Any) -> None:
         """Gives the stack the outputs of a cluster that has run this configuration for years."""
-        history = {key: {"2020-01-01T00:00:00Z": value} for key, value in values(parse(config)).items()}
+        history = {key: {"2020-01-01T00:00:00Z": value} for key, value in comparable_values(parse(config)).items()}
         name = stack.rpartition("/")[2]
         root = {
             "urn": f"urn:pulumi:{name}::test::pulumi:pulumi:Stack::test-{name}",

@@ -36,7 +36,7 @@ LONG_OUTPUT = """
     from pulumi_command import local
     from etcd_cluster.components import long_output
     if {recovers}:
-        long_output.leave_out()
+        long_output.omit_long_outputs()
     it = local.Command("it", create={command!r}, logging=local.Logging.NONE, add_previous_output_in_env=True,
                        stdin=pulumi.Output.secret("key"))
     pulumi.export("said", it.stdout)

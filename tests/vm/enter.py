@@ -5,13 +5,16 @@ import sys
 
 import asyncssh
 
-from etcd_cluster.operations.ssh.auth import keys, options
+from etcd_cluster.operations.ssh.auth import connect_options, login_keys
 from etcd_cluster.operations.stack import export
 
 
 async def _output(member: str, command: str, stack: str = "dev") -> str:
-    access = export.read(stack).target(member).host
-    async with keys(access) as offered, asyncssh.connect(**options(access), client_keys=offered) as connection:
+    access = export.read_desired(stack).target(member).host
+    async with (
+        login_keys(access) as offered,
+        asyncssh.connect(**connect_options(access), client_keys=offered) as connection,
+    ):
         return str((await connection.run(command, check=True)).stdout)
 
 

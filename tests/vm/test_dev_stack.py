@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.remote.artifacts import digest
+from etcd_cluster.remote.artifacts import file_sha256
 from tests.released import checkout
 from tests.vm.dev import (
     PROJECT,
@@ -170,7 +170,7 @@ def test_members_stay_the_same_when_their_vms_are_resized(copied_image: Path, fi
     before, ids = machines(), member_ids()
     resized = {name for name in first if first[name] == before[name]}
     assert resized
-    configure(image__source=str(copied_image), image__sha256=digest(copied_image))
+    configure(image__source=str(copied_image), image__sha256=file_sha256(copied_image))
     configure(**{f"members__{name}__memory": "900MiB" for name in resized}, machine__protect_data="false")
     up()
     after = machines()

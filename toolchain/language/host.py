@@ -40,7 +40,9 @@ class LanguageHost(LanguageServer):
         """Return an empty response: every `Run` has the address of the engine."""
         return messages.LanguageHandshakeResponse()
 
-    def GetPluginInfo(self, request: object, context: grpc.ServicerContext) -> plugin_pb2.PluginInfo:
+    def GetPluginInfo(
+        self, request: object, context: grpc.ServicerContext
+    ) -> plugin_pb2.PluginInfo:
         """Return the version of the SDK that runs the program."""
         return plugin_pb2.PluginInfo(version=metadata.version("pulumi"))
 
@@ -60,12 +62,18 @@ class LanguageHost(LanguageServer):
         self, request: messages.GetProgramDependenciesRequest, context: grpc.ServicerContext
     ) -> messages.GetProgramDependenciesResponse:
         """Return all packages of the virtual environment."""
-        installed = sorted((found.metadata["Name"], found.version) for found in metadata.distributions())
+        installed = sorted(
+            (found.metadata["Name"], found.version) for found in metadata.distributions()
+        )
         return messages.GetProgramDependenciesResponse(
-            dependencies=[messages.DependencyInfo(name=name, version=version) for name, version in installed]
+            dependencies=[
+                messages.DependencyInfo(name=name, version=version) for name, version in installed
+            ]
         )
 
-    def Run(self, request: messages.RunRequest, context: grpc.ServicerContext) -> messages.RunResponse:
+    def Run(
+        self, request: messages.RunRequest, context: grpc.ServicerContext
+    ) -> messages.RunResponse:
         """Return when the program has registered all resources. Errors of the program are logged before.
 
         As with the official host, the engine adds a message of its own to a RunError, but not to other exceptions.
@@ -81,7 +89,10 @@ class LanguageHost(LanguageServer):
 
 def entry_point(request: messages.RunRequest) -> Path:
     """Return the absolute path of the file to run: the entry point, or `__main__.py` in it if it is a directory."""
-    asked = Path(request.info.program_directory or request.pwd, request.info.entry_point or request.program or ".")
+    asked = Path(
+        request.info.program_directory or request.pwd,
+        request.info.entry_point or request.program or ".",
+    )
     return (asked / "__main__.py" if asked.is_dir() else asked).resolve()
 
 
@@ -92,7 +103,9 @@ def run_program(entry: Path, directory: Path) -> None:
     if sys.path[0] != str(entry.parent):
         sys.path.insert(0, str(entry.parent))
     if not entry.is_file():
-        raise RunError(f"the program {entry} does not exist: create it, or correct `main` in Pulumi.yaml")
+        raise RunError(
+            f"the program {entry} does not exist: create it, or correct `main` in Pulumi.yaml"
+        )
     try:
         runpy.run_path(str(entry), run_name="__main__")
     except RunError:
@@ -134,7 +147,10 @@ def leave_with_parent(parent: int) -> None:
 def main() -> None:
     """Serve the engine on a loopback port. The first line of the output is the number of this port."""
     gc.disable()  # collections take a tenth of the CPU time of a run, and this process ends with the run
-    for farewell in (signal.SIGINT, signal.SIGTERM):  # the engine stops plugins with SIGINT, and waits 5 s
+    for farewell in (
+        signal.SIGINT,
+        signal.SIGTERM,
+    ):  # the engine stops plugins with SIGINT, and waits 5 s
         signal.signal(farewell, lambda *_: os._exit(0))
     threading.Thread(target=leave_with_parent, args=(os.getppid(),), daemon=True).start()
     server = grpc.server(ThreadPoolExecutor(max_workers=4), options=UNLIMITED)

@@ -58,7 +58,7 @@ def user_data(login: Login, host_key: HostKey) -> str:
     return "#cloud-config\n" + yaml.safe_dump(document, sort_keys=True, width=1000)
 
 
-def instance(name: str, user: str, interface: Interface) -> str:
+def instance_id(name: str, user: str, interface: Interface) -> str:
     """An ID that changes with the user and the network of a VM: only then does cloud-init run again."""
     digest = hashlib.sha256(f"{user}\n{network_config(interface)}".encode()).hexdigest()
     return f"{name}-{digest[:DIGITS]}"
@@ -78,7 +78,9 @@ def network_config(interface: Interface) -> str:
         "addresses": [interface.address],
     }
     if interface.gateway and ":" in interface.gateway:
-        ethernet["gateway6"] = interface.gateway  # cloud-init of Debian 12 writes a wrong route to ::/0
+        ethernet["gateway6"] = (
+            interface.gateway
+        )  # cloud-init of Debian 12 writes a wrong route to ::/0
     elif interface.gateway:
         ethernet["routes"] = [{"to": "0.0.0.0/0", "via": interface.gateway}]
     if interface.nameservers:

@@ -28,13 +28,21 @@ async def virsh(uri: str, *arguments: str) -> tuple[int, str, str]:
             stderr=asyncio.subprocess.PIPE,
         )
     except FileNotFoundError:
-        raise HypervisorError("virsh is not on PATH: install libvirt-clients on this machine") from None
+        raise HypervisorError(
+            "virsh is not on PATH: install libvirt-clients on this machine"
+        ) from None
     try:
         output, errors = await asyncio.wait_for(process.communicate(), SECONDS)
     except TimeoutError:
         process.kill()
-        raise HypervisorError(f"{uri} did not answer 'virsh {arguments[0]}' within {SECONDS} s") from None
-    return process.returncode or 0, output.decode(errors="replace"), errors.decode(errors="replace").strip()
+        raise HypervisorError(
+            f"{uri} did not answer 'virsh {arguments[0]}' within {SECONDS} s"
+        ) from None
+    return (
+        process.returncode or 0,
+        output.decode(errors="replace"),
+        errors.decode(errors="replace").strip(),
+    )
 
 
 def description_of(domain_xml: str) -> str:
@@ -43,7 +51,7 @@ def description_of(domain_xml: str) -> str:
     return (found or "").strip()
 
 
-def same_owner(one: str, other: str) -> bool:
+def has_same_owner(one: str, other: str) -> bool:
     """Whether two descriptions have the same member of the same cluster, on any network."""
     return one.partition(" on ")[0] == other.partition(" on ")[0]
 
@@ -56,12 +64,14 @@ async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
     missing, xml, _ = await virsh(uri, "dumpxml", domain)
     if missing:
         return
-    if not same_owner(description_of(xml), description):
+    if not has_same_owner(description_of(xml), description):
         raise HypervisorError(
             f"{uri} has a domain {domain} that this stack did not create: "
             "rename the cluster, or remove the domain by hand"
         )
-    pulumi.log.warn(f"a killed run left the domain {domain} on {uri}: it is created again, and its disks are kept")
+    pulumi.log.warn(
+        f"a killed run left the domain {domain} on {uri}: it is created again, and its disks are kept"
+    )
     await virsh(uri, "destroy", domain)  # fails if it is not running; the next command decides
     failed, _, reason = await virsh(uri, "undefine", domain, "--nvram")
     if failed:
@@ -71,14 +81,19 @@ async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
 def macs_of(domain_xml: str) -> frozenset[str]:
     """The MAC addresses of a domain, in lower case."""
     domain = ElementTree.fromstring(domain_xml)  # noqa: S314  written by the hypervisor
-    return frozenset(mac.get("address", "").lower() for mac in domain.iterfind("devices/interface/mac"))
+    return frozenset(
+        mac.get("address", "").lower() for mac in domain.iterfind("devices/interface/mac")
+    )
 
 
 async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> None:
     """HypervisorError if another member's domain has this MAC address: it was renamed or is being replaced."""
     _, names, *_ = await virsh(uri, "list", "--all", "--name")
     for name in names.split():
-        if not (name.startswith(f"{prefix}-") and name.endswith("-vm")) or name == f"{prefix}-{member}-vm":
+        if (
+            not (name.startswith(f"{prefix}-") and name.endswith("-vm"))
+            or name == f"{prefix}-{member}-vm"
+        ):
             continue
         gone, xml, *_ = await virsh(uri, "dumpxml", name)
         if not gone and mac.lower() in macs_of(xml):
@@ -109,7 +124,7 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
             )
 
 
-def before_create(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
+def domain_hooks(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
     """The hook before a domain is created."""
 
     async def hook(arguments: pulumi.ResourceHookArgs) -> None:
@@ -121,7 +136,7 @@ def before_create(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding
     return pulumi.ResourceHookBinding(before_create=[hook])
 
 
-def before_data(uri: str, member: str, network: str, mac: str) -> pulumi.ResourceHookBinding:
+def data_volume_hooks(uri: str, member: str, network: str, mac: str) -> pulumi.ResourceHookBinding:
     """The hook before a data volume is created: if the domain failed later, the protected volume would have to stay."""
 
     async def hook(arguments: pulumi.ResourceHookArgs) -> None:

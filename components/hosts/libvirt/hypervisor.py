@@ -13,7 +13,7 @@ SHORT = 12  # hex digits of a checksum in a volume's name
 
 
 @dataclass(frozen=True, kw_only=True)
-class Base:
+class BaseVolumes:
     """The volume IDs that VMs on one hypervisor start from. Without a kernel, the image has a boot loader."""
 
     image: pulumi.Output[str]
@@ -26,7 +26,7 @@ class Hypervisor(Component):
     """A libvirt connection, and one base volume for each file of the image."""
 
     provider: libvirt.Provider
-    base: Base
+    base: BaseVolumes
     last_stored: list[pulumi.Resource]  # the next volume waits for these
 
     def __init__(
@@ -43,9 +43,17 @@ class Hypervisor(Component):
         self.prefix = prefix
         self.provider = libvirt.Provider(name, uri=spec.uri, opts=self.child())
         disk = self._volume(f"{name}-image", source.source, source.checksum, "qcow2")
-        kernel = self._volume(f"{name}-kernel", source.kernel, source.kernel_checksum) if source.kernel else None
-        initrd = self._volume(f"{name}-initrd", source.initrd, source.initrd_checksum) if source.initrd else None
-        self.base = Base(
+        kernel = (
+            self._volume(f"{name}-kernel", source.kernel, source.kernel_checksum)
+            if source.kernel
+            else None
+        )
+        initrd = (
+            self._volume(f"{name}-initrd", source.initrd, source.initrd_checksum)
+            if source.initrd
+            else None
+        )
+        self.base = BaseVolumes(
             image=disk.id,
             kernel=kernel.id if kernel else None,
             initrd=initrd.id if initrd else None,
@@ -54,7 +62,9 @@ class Hypervisor(Component):
         self.last_stored = [volume for volume in (disk, kernel, initrd) if volume]
         self.register_outputs({"uri": spec.uri})
 
-    def _volume(self, name: str, source: str, sha256: str, volume_format: str = "raw") -> libvirt.Volume:
+    def _volume(
+        self, name: str, source: str, sha256: str, volume_format: str = "raw"
+    ) -> libvirt.Volume:
         # Another image is another resource: a replacement of this one would first delete all VMs that use it. So
         # another source of the same image is ignored. The name of the volume has the name of the hypervisor, because
         # the provider adopts an existing volume, and one of two resources would delete the volume of the other.
@@ -68,6 +78,6 @@ class Hypervisor(Component):
                 provider=self.provider,
                 delete_before_replace=True,
                 ignore_changes=["source", "name"],
-                hooks=image.before_create(source, sha256),
+                hooks=image.image_hooks(source, sha256),
             ),
         )

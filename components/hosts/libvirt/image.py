@@ -20,22 +20,22 @@ def local_path(source: str, sha256: str) -> Path:
     return DOWNLOADS / sha256 if is_url(source) else Path(source)
 
 
-def ensure(source: str, sha256: str) -> None:
+def ensure_image(source: str, sha256: str) -> None:
     """Downloads the file if necessary, and checks it; ArtifactError if that fails."""
     path = local_path(source, sha256)
     try:
         if is_url(source):
-            artifacts.downloaded(source, sha256, path)
+            artifacts.download_file(source, sha256, path)
         else:
-            artifacts.local(path, sha256)
+            artifacts.verify_file(path, sha256)
     except OSError as problem:
         raise artifacts.ArtifactError(f"{source} could not be read: {problem}") from None
 
 
-def before_create(source: str, sha256: str) -> pulumi.ResourceHookBinding:
+def image_hooks(source: str, sha256: str) -> pulumi.ResourceHookBinding:
     """The hook before a volume is created from the image."""
 
     async def hook(_: pulumi.ResourceHookArgs) -> None:
-        await asyncio.to_thread(ensure, source, sha256)
+        await asyncio.to_thread(ensure_image, source, sha256)
 
     return pulumi.ResourceHookBinding(before_create=[hook])

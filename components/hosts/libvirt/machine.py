@@ -7,9 +7,9 @@ import pulumi_tls as tls
 from etcd_cluster.components.component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, seed
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
-from etcd_cluster.components.hosts.libvirt.volumes import closed
+from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
-from etcd_cluster.remote.host import Host
+from etcd_cluster.remote.host import SshTarget
 
 GIB = 1 << 30
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk, in the order of `disks`
@@ -19,9 +19,11 @@ CPU_MODE = {"kvm": "host-passthrough", "qemu": "maximum"}
 class Machine(Component):
     """One VM on one hypervisor. The UUID of its domain is its identity."""
 
-    host: Host
+    host: SshTarget
     volumes: list[pulumi.Output[str]]  # the files of its disks on the hypervisor
-    former_seed: pulumi.Output[str]  # the member, if the VM still reads the seed of an earlier release
+    former_seed: pulumi.Output[
+        str
+    ]  # the member, if the VM still reads the seed of an earlier release
 
     def __init__(
         self,
@@ -50,7 +52,7 @@ class Machine(Component):
         domain = self._domain(root, data, first)
         self.volumes = [volume.id for volume in (data, root, first)]
         self.former_seed = self._former_seed(domain, first, documents)
-        self.host = Host(
+        self.host = SshTarget(
             name=member,
             address=str(declared.address),
             user=spec.machine.user,
@@ -70,7 +72,9 @@ class Machine(Component):
         A replaced root volume keeps its ID. So the values that replace it are added.
         """
         assert self.spec.image is not None  # noqa: S101  configuration refuses VMs without an image
-        generation = f"{self.spec.image.checksum[:8]}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
+        generation = (
+            f"{self.spec.image.checksum[:8]}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
+        )
         return pulumi.Output.concat(data.id, " ", root.id, " ", generation)
 
     def _owned(self, **options: object) -> pulumi.ResourceOptions:
@@ -91,9 +95,11 @@ class Machine(Component):
                 protect=self.spec.machine.protect_data,
                 depends_on=after,
                 ignore_changes=["xml"],
-                hooks=conflicts.before_data(self.hypervisor.spec.uri, self.member, self._network, self.declared.mac),
+                hooks=conflicts.data_volume_hooks(
+                    self.hypervisor.spec.uri, self.member, self._network, self.declared.mac
+                ),
             ),
-            xml=closed(),
+            xml=private_mode_xml(),
         )
 
     def _root(self, after: list[pulumi.Resource]) -> libvirt.Volume:
@@ -105,37 +111,43 @@ class Machine(Component):
             base_volume_id=self.hypervisor.base.image,
             size=self.spec.machine.root_disk * GIB,
             format="qcow2",
-            xml=closed(),
+            xml=private_mode_xml(),
             opts=self._owned(depends_on=after, ignore_changes=["xml"]),
         )
 
-    def _documents(self, host_key: tls.PrivateKey) -> seed.Documents:
+    def _documents(self, host_key: tls.PrivateKey) -> seed.SeedDocuments:
         login = self.operator.public_key_openssh.apply(
             lambda key: cloud_init.Login(user=self.spec.machine.user, authorized_key=key.strip())
         )
         keys = pulumi.Output.all(host_key.private_key_openssh, host_key.public_key_openssh).apply(
             lambda pair: cloud_init.HostKey(private=pair[0], public=pair[1].strip())
         )
-        user_data: pulumi.Output[str] = pulumi.Output.all(login, keys).apply(lambda b: cloud_init.user_data(b[0], b[1]))
+        user_data: pulumi.Output[str] = pulumi.Output.all(login, keys).apply(
+            lambda b: cloud_init.user_data(b[0], b[1])
+        )
         public = pulumi.Output.all(host_key.public_key_openssh, self.operator.public_key_openssh)
-        return seed.Documents(
+        return seed.SeedDocuments(
             digest=public.apply(lambda known: seed.digest(self._instance, known)),
             meta_data=cloud_init.meta_data(self._instance, self.member),
             network_config=cloud_init.network_config(self._interface),
             user_data=pulumi.Output.secret(user_data),
         )
 
-    def _seed(self, documents: seed.Documents, after: list[pulumi.Resource]) -> libvirt.Volume:
+    def _seed(self, documents: seed.SeedDocuments, after: list[pulumi.Resource]) -> libvirt.Volume:
         there, pool = self._volume_name("seed"), self.hypervisor.spec.pool
-        return seed.volume(self.name, there, pool, documents, opts=self._owned(depends_on=after))
+        return seed.create_volume(
+            self.name, there, pool, documents, opts=self._owned(depends_on=after)
+        )
 
     def _former_seed(
-        self, domain: libvirt.Domain, first: libvirt.Volume, documents: seed.Documents
+        self, domain: libvirt.Domain, first: libvirt.Volume, documents: seed.SeedDocuments
     ) -> pulumi.Output[str]:
         def kept(cloudinit: str, volume_id: str) -> str:
             if seed.is_attached(cloudinit, volume_id):
                 return ""
-            return seed.keep_former(self.name, self.member, self.hypervisor.spec.pool, documents, self._owned())
+            return seed.keep_former_seed(
+                self.name, self.member, self.hypervisor.spec.pool, documents, self._owned()
+            )
 
         return pulumi.Output.all(domain.cloudinit, first.id).apply(lambda known: kept(*known))
 
@@ -155,9 +167,13 @@ class Machine(Component):
 
     @property
     def _instance(self) -> str:
-        return cloud_init.instance(f"{self.spec.name}-{self.member}", self.spec.machine.user, self._interface)
+        return cloud_init.instance_id(
+            f"{self.spec.name}-{self.member}", self.spec.machine.user, self._interface
+        )
 
-    def _domain(self, root: libvirt.Volume, data: libvirt.Volume, first: libvirt.Volume) -> libvirt.Domain:
+    def _domain(
+        self, root: libvirt.Volume, data: libvirt.Volume, first: libvirt.Volume
+    ) -> libvirt.Domain:
         network, base = self.hypervisor.spec, self.hypervisor.base
         return libvirt.Domain(
             f"{self.name}-domain",
@@ -174,14 +190,19 @@ class Machine(Component):
             vcpu=self.declared.vcpus or self.spec.machine.vcpus,
             memory=self.declared.memory or self.spec.machine.memory,
             autostart=True,
-            disks=[libvirt.DomainDiskArgs(volume_id=root.id), libvirt.DomainDiskArgs(volume_id=data.id)],
-            cloudinit=first.id.apply(seed.attached),
+            disks=[
+                libvirt.DomainDiskArgs(volume_id=root.id),
+                libvirt.DomainDiskArgs(volume_id=data.id),
+            ],
+            cloudinit=first.id.apply(seed.cloudinit_input),
             kernel=base.kernel,
             initrd=base.initrd,
             cmdlines=base.cmdlines,
             network_interfaces=[
                 libvirt.DomainNetworkInterfaceArgs(
-                    network_name=network.network, bridge=network.bridge, mac=self.declared.mac.upper()
+                    network_name=network.network,
+                    bridge=network.bridge,
+                    mac=self.declared.mac.upper(),
                 )
             ],
             # SPICE, the default of the provider, is not in the QEMU of every distribution. Every account of the
@@ -192,7 +213,7 @@ class Machine(Component):
                 # None of these replaces a running VM. A VM that is replaced gets the new values.
                 ignore_changes=["cloudinit", "graphics"],
                 replace_with=[first],
-                hooks=conflicts.before_create(network.uri, self.member, self.declared.mac),
+                hooks=conflicts.domain_hooks(network.uri, self.member, self.declared.mac),
                 replace_on_changes=["kernel", "initrd", "networkInterfaces[*].mac"],
             ),
         )

@@ -10,15 +10,17 @@ import pulumi
 import pulumi_libvirt as libvirt
 
 from etcd_cluster.components.hosts.libvirt.conflicts import HypervisorError
-from etcd_cluster.components.hosts.libvirt.volumes import closed
+from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 
 FOLDER = Path(".cache/seeds")  # relative, as state outlives a checkout
-SAFE_REFRESH = "pulumi refresh --target '**libvirt:index/domain**' --target '**libvirt:index/volume**'"
+SAFE_REFRESH = (
+    "pulumi refresh --target '**libvirt:index/domain**' --target '**libvirt:index/volume**'"
+)
 DIGITS = 8
 
 
 @dataclass(frozen=True, kw_only=True)
-class Documents:
+class SeedDocuments:
     """The documents of cloud-init. The user data hold the private SSH host key of the VM."""
 
     digest: pulumi.Output[str]
@@ -32,35 +34,44 @@ def digest(instance: str, keys: list[str]) -> str:
     return hashlib.sha256("\n".join([instance, *keys]).encode()).hexdigest()[:DIGITS]
 
 
-def volume(
-    name: str, there: pulumi.Output[str], pool: str, documents: Documents, *, opts: pulumi.ResourceOptions
+def create_volume(
+    name: str,
+    there: pulumi.Output[str],
+    pool: str,
+    documents: SeedDocuments,
+    *,
+    opts: pulumi.ResourceOptions,
 ) -> libvirt.Volume:
     """The volume of the VM `name`; `there` begins its name on the hypervisor."""
     image = FOLDER / pulumi.get_stack() / name / "seed.iso"  # exists during the upload only
     # libvirt reads the format from the content and reports `iso`, which is a change for the provider.
-    more = pulumi.ResourceOptions(ignore_changes=["format", "source", "xml"], hooks=_hooks(image, documents))
+    more = pulumi.ResourceOptions(
+        ignore_changes=["format", "source", "xml"], hooks=_hooks(image, documents)
+    )
     return libvirt.Volume(
         f"{name}-seed",
         name=pulumi.Output.concat(there, "-", documents.digest),
         pool=pool,
         source=str(image),
         format="raw",
-        xml=closed(),
+        xml=private_mode_xml(),
         opts=pulumi.ResourceOptions.merge(opts, more),
     )
 
 
-def attached(volume_id: str) -> str:
+def cloudinit_input(volume_id: str) -> str:
     """The input of the domain: the provider expects the ID of a CloudInitDisk, and uses the part before `;`."""
     return f"{volume_id};seed"
 
 
 def is_attached(cloudinit: str, volume_id: str) -> bool:
     """Whether the domain reads this volume. Otherwise it reads the CloudInitDisk of an earlier release."""
-    return cloudinit == attached(volume_id)
+    return cloudinit == cloudinit_input(volume_id)
 
 
-def keep_former(name: str, member: str, pool: str, documents: Documents, opts: pulumi.ResourceOptions) -> str:
+def keep_former_seed(
+    name: str, member: str, pool: str, documents: SeedDocuments, opts: pulumi.ResourceOptions
+) -> str:
     """Keeps the CloudInitDisk, which the VM needs at each boot until the VM is replaced. Returns the member."""
     libvirt.CloudInitDisk(
         f"{name}-seed",
@@ -73,7 +84,7 @@ def keep_former(name: str, member: str, pool: str, documents: Documents, opts: p
     return member
 
 
-def _hooks(path: Path, documents: Documents) -> pulumi.ResourceHookBinding:
+def _hooks(path: Path, documents: SeedDocuments) -> pulumi.ResourceHookBinding:
     """The hooks write the image before the upload, and remove it afterwards."""
     if not pulumi.runtime.is_dry_run():
         shutil.rmtree(path.parent, ignore_errors=True)  # left by a killed run
@@ -88,7 +99,7 @@ def _hooks(path: Path, documents: Documents) -> pulumi.ResourceHookBinding:
     return pulumi.ResourceHookBinding(before_create=[write], after_create=[remove])
 
 
-async def _write(path: Path, documents: Documents) -> None:
+async def _write(path: Path, documents: SeedDocuments) -> None:
     texts = {
         "meta-data": documents.meta_data,
         "network-config": documents.network_config,
@@ -102,10 +113,14 @@ async def _write(path: Path, documents: Documents) -> None:
             "mkisofs", *arguments, cwd=path.parent, stderr=asyncio.subprocess.PIPE
         )
     except FileNotFoundError:
-        raise HypervisorError("mkisofs is not on PATH: install genisoimage on this machine") from None
+        raise HypervisorError(
+            "mkisofs is not on PATH: install genisoimage on this machine"
+        ) from None
     _, errors = await process.communicate()
     if process.returncode:
-        raise HypervisorError(f"mkisofs could not write {path}: {errors.decode(errors='replace').strip()}")
+        raise HypervisorError(
+            f"mkisofs could not write {path}: {errors.decode(errors='replace').strip()}"
+        )
 
 
 def warn_of_refresh(members: list[str]) -> None:

@@ -22,7 +22,7 @@ OTHERS = 0o007  # the bits of a mode for all accounts
 SECONDS = 30
 
 
-def closed() -> libvirt.VolumeXmlArgs | None:
+def private_mode_xml() -> libvirt.VolumeXmlArgs | None:
     """Creates a new volume with this mode. The default of the provider is 644, and it needs xsltproc for another mode.
 
     Without xsltproc, `close` changes the mode after the volume was created.
@@ -30,7 +30,7 @@ def closed() -> libvirt.VolumeXmlArgs | None:
     return libvirt.VolumeXmlArgs(xslt=XSLT) if shutil.which("xsltproc") else None
 
 
-async def close(uri: str, volumes: list[str]) -> None:
+async def close_volumes(uri: str, volumes: list[str]) -> None:
     """Closes volumes that every account of the hypervisor can read, mostly of earlier releases. Warns if that fails."""
     if not (exposed := await _exposed(uri, volumes)):
         return
@@ -43,7 +43,9 @@ async def close(uri: str, volumes: list[str]) -> None:
 
 
 async def _exposed(uri: str, volumes: list[str]) -> list[str]:
-    _, printed, _ = await virsh(uri, "; ".join(f"vol-dumpxml {shlex.quote(volume)}" for volume in volumes))
+    _, printed, _ = await virsh(
+        uri, "; ".join(f"vol-dumpxml {shlex.quote(volume)}" for volume in volumes)
+    )
     found = ElementTree.fromstring(f"<volumes>{printed}</volumes>").iterfind("volume/target")  # noqa: S314  libvirt's
     modes = {one.findtext("path", ""): one.findtext("permissions/mode", "0") for one in found}
     return sorted(path for path, mode in modes.items() if int(mode, 8) & OTHERS)
@@ -54,10 +56,15 @@ async def _run(uri: str, command: str) -> str:
     place = urlsplit(uri)
     login = f"{place.username}@{place.hostname}" if place.username else str(place.hostname)
     as_root = f'if [ "$(id -u)" = 0 ]; then {command}; else sudo -n {command}; fi'
-    argv = ["ssh", "-o", "BatchMode=yes", login, as_root] if place.hostname else ["sh", "-c", as_root]
+    argv = (
+        ["ssh", "-o", "BatchMode=yes", login, as_root] if place.hostname else ["sh", "-c", as_root]
+    )
     try:
         process = await asyncio.create_subprocess_exec(
-            *argv, stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.DEVNULL, stderr=asyncio.subprocess.PIPE
+            *argv,
+            stdin=asyncio.subprocess.DEVNULL,
+            stdout=asyncio.subprocess.DEVNULL,
+            stderr=asyncio.subprocess.PIPE,
         )
         _, errors = await asyncio.wait_for(process.communicate(), SECONDS)
     except (OSError, TimeoutError) as error:

@@ -3,7 +3,7 @@
 from etcd_cluster.etcd.firewall import ClusterFiles
 
 
-def values(texts: ClusterFiles) -> dict[str, str]:
+def firewall_variables(texts: ClusterFiles) -> dict[str, str]:
     """The variables of the script."""
     return {
         "HOSTS_BLOCK": texts.hosts,

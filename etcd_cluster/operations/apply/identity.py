@@ -3,16 +3,18 @@
 import json
 
 from etcd_cluster.etcd.members import initial_cluster
-from etcd_cluster.etcd.render import initial
+from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.operations.errors import ChangedError
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import is_outdated
-from etcd_cluster.operations.state.observed import Host, Identity, Initial
+from etcd_cluster.operations.state.observed import Identity, InitialSettings, ObservedHost
 from etcd_cluster.operations.state.restores import Origin
 
 
-def record(desired: Desired, host: Host, origin: Origin | None = None) -> tuple[Script, Host]:
+def record_member(
+    desired: Desired, host: ObservedHost, origin: Origin | None = None
+) -> tuple[Script, ObservedHost]:
     """The script that records a healthy member with its IDs as `existing`, and its host as it is after that.
 
     `origin` is that of the other members: a new member has to know it too, because it can be the last one that is left.
@@ -31,8 +33,14 @@ def record(desired: Desired, host: Host, origin: Origin | None = None) -> tuple[
         origin=(host.identity and host.identity.origin) or origin,
     )
     last_good = host.last_good if is_outdated(host, desired.target(host.name)) else host.current
-    block = initial(desired.voters, desired.member(host.name), state="existing", token=token)
-    values = {"INITIAL": block, "IDENTITY": json.dumps(identity.model_dump()), "LAST_GOOD": last_good or ""}
-    existing = Initial(state="existing", token=token, cluster=initial_cluster(desired.voters))
+    block = render_initial(desired.voters, desired.member(host.name), state="existing", token=token)
+    values = {
+        "INITIAL": block,
+        "IDENTITY": json.dumps(identity.model_dump()),
+        "LAST_GOOD": last_good or "",
+    }
+    existing = InitialSettings(
+        state="existing", token=token, cluster=initial_cluster(desired.voters)
+    )
     after = {"identity": identity, "initial": existing, "last_good": last_good}
     return Script("record_member", values), host.model_copy(update=after)

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from etcd_cluster.operations.detach import SIGNALS
 from etcd_cluster.operations.errors import NotHealthyError, StoppedError
-from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.fixes import AGAIN, way
 
@@ -48,7 +48,9 @@ class Interrupts:
                 run.cancel()
                 return
             self.requested = True
-            say("interrupted: the run stops after the current step. A second interrupt stops this command at once")
+            print_progress(
+                "interrupted: the run stops after the current step. A second interrupt stops this command at once"
+            )
 
         former = {number: signal.getsignal(number) for number in SIGNALS}
         for number in SIGNALS:
@@ -58,8 +60,12 @@ class Interrupts:
         except asyncio.CancelledError:
             if self._idle:
                 raise StoppedError("the run was interrupted while it waited.", CONTINUE) from None
-            raise StoppedError("the run was interrupted in the middle of a step.", CONTINUE) from None
+            raise StoppedError(
+                "the run was interrupted in the middle of a step.", CONTINUE
+            ) from None
         finally:
             for number, handler in former.items():
-                loop.remove_signal_handler(number)  # then SIGTERM would end the process without any cleanup
+                loop.remove_signal_handler(
+                    number
+                )  # then SIGTERM would end the process without any cleanup
                 signal.signal(number, handler or signal.SIG_DFL)

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from itertools import count
 
 from etcd_cluster.operations.apply.interrupt import Interrupts
-from etcd_cluster.operations.apply.step import act
+from etcd_cluster.operations.apply.step import apply_step
 from etcd_cluster.operations.errors import (
     ChangedError,
     NotHealthyError,
@@ -14,40 +14,58 @@ from etcd_cluster.operations.errors import (
     UnreachableError,
 )
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.plan.grown import reminders
 from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
-from etcd_cluster.operations.plan.summary import described, in_words, waiting, warnings
-from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.plan.summary import (
+    describe_cluster,
+    describe_steps,
+    pause_message,
+    warnings,
+)
+from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
-SURPRISES = 3  # how often the cluster may change unexpectedly during a run before this is an error
-PAUSE = 2.0  # seconds until the next observation after such a change
+MAX_SURPRISES = (
+    3  # how often the cluster may change unexpectedly during a run before this is an error
+)
+SURPRISE_PAUSE = 2.0  # seconds until the next observation after such a change
 ENDLESS = "the plan is not empty after more steps than a change needs. Run the command again, and report this bug."
-EACH, MORE = 4, 8  # the most steps of a run: EACH for every member, leaving members included, and MORE
+EACH, MORE = (
+    4,
+    8,
+)  # the most steps of a run: EACH for every member, leaving members included, and MORE
 
 
 Planner = Callable[[Observation, Desired], Plan | Refusal]
 
 
-async def converge(desired: Desired, hosts: Hosts, warn: Callable[[str], None] = say) -> str:
+async def converge(
+    desired: Desired, hosts: Hosts, warn: Callable[[str], None] = print_progress
+) -> str:
     """The IDs of the changed cluster as JSON; an OperationError has the reason if the cluster cannot be changed."""
     done: list[Step] = []
     try:
-        seen = await follow(plan, desired, hosts, done)
+        seen = await follow_plan(plan, desired, hosts, done)
     except NotHealthyError as error:
         raise await _with_way_out(error, desired, hosts) from None
-    for warning in (*warnings(seen, desired), *reminders(done, seen, desired)):
+    for warning in (*warnings(seen, desired), *endpoint_reminders(done, seen, desired)):
         warn(warning)
-    paused = tuple(name for step in plan(seen, desired) if isinstance(step, Pause) for name in step.members)
+    paused = tuple(
+        name for step in plan(seen, desired) if isinstance(step, Pause) for name in step.members
+    )
     size = len(desired.members)
-    members = f"all {size} members are healthy and match" if size > 1 else "the member is healthy and matches"
+    members = (
+        f"all {size} members are healthy and match"
+        if size > 1
+        else "the member is healthy and matches"
+    )
     healthy = f"{desired.cluster}: {members} the configuration"
-    say(waiting(desired, paused) if paused else healthy)
-    return outcome(seen, desired, paused)
+    print_progress(pause_message(desired, paused) if paused else healthy)
+    return outcome_json(seen, desired, paused)
 
 
 async def _with_way_out(error: NotHealthyError, desired: Desired, hosts: Hosts) -> NotHealthyError:
@@ -61,7 +79,9 @@ async def _with_way_out(error: NotHealthyError, desired: Desired, hosts: Hosts) 
     return NotHealthyError(f"{error.problem.rstrip()}\n{now.problem}", *now.fix, issues=now.issues)
 
 
-async def follow(planner: Planner, desired: Desired, hosts: Hosts, done: list[Step] | None = None) -> Observation:
+async def follow_plan(
+    planner: Planner, desired: Desired, hosts: Hosts, done: list[Step] | None = None
+) -> Observation:
     """The last observation, when the plan is empty; an OperationError has the reason if a step cannot be done.
 
     Each finished step is added to `done`.
@@ -86,9 +106,11 @@ async def _follow(
         steps = planner(seen, desired)
         if isinstance(steps, Refusal):
             surprises += 1
-            if not started or surprises > SURPRISES:
+            if not started or surprises > MAX_SURPRISES:
                 raise steps.error()
-            seen = await _again(desired, hosts)  # a single missing answer must not leave the change unfinished
+            seen = await _again(
+                desired, hosts
+            )  # a single missing answer must not leave the change unfinished
             continue
         if not steps or isinstance(steps[0], Pause):
             return seen
@@ -99,27 +121,31 @@ async def _follow(
             if await hosts.lock(seen.reached):
                 seen = None  # another run may have changed these hosts after the observation
                 continue
-        say(str(steps[0]))
+        print_progress(str(steps[0]))
         started = True
         try:
-            seen = await act(steps[0], seen, desired, hosts)
+            seen = await apply_step(steps[0], seen, desired, hosts)
             done.append(steps[0])
         except (UnreachableError, ScriptError, ChangedError) as error:
             surprises += 1
-            if surprises > SURPRISES or not _changed(error):
+            if surprises > MAX_SURPRISES or not _changed(error):
                 raise
-            say(f"{error.cause if isinstance(error, ChangedError) else error}; checking the cluster again")
-            seen = await _again(desired, hosts)  # never repeat a step without a new observation: it may be done
+            print_progress(
+                f"{error.cause if isinstance(error, ChangedError) else error}; checking the cluster again"
+            )
+            seen = await _again(
+                desired, hosts
+            )  # never repeat a step without a new observation: it may be done
     raise NotHealthyError(f"{desired.cluster}: {ENDLESS}")
 
 
 def _announce(steps: Plan, seen: Observation, desired: Desired) -> None:
-    say(described(seen, desired))
-    say(f"plan: {in_words(steps, len(desired.members))}")
+    print_progress(describe_cluster(seen, desired))
+    print_progress(f"plan: {describe_steps(steps, len(desired.members))}")
 
 
 async def _again(desired: Desired, hosts: Hosts) -> Observation:
-    await hosts.sleep(PAUSE)
+    await hosts.sleep(SURPRISE_PAUSE)
     return await observe(desired, hosts)
 
 
@@ -127,9 +153,11 @@ def _changed(error: OperationError) -> bool:
     return not isinstance(error, ScriptError) or error.code == CHANGED or error.retryable
 
 
-def outcome(seen: Observation, desired: Desired, paused: tuple[str, ...] = ()) -> str:
+def outcome_json(seen: Observation, desired: Desired, paused: tuple[str, ...] = ()) -> str:
     """The IDs of the cluster and its members, which never change, and the members that wait for `pause_after`."""
     identities = {host.name: host.identity for host in seen.hosts if host.identity}
     [cluster_id] = {identity.cluster_id for identity in identities.values()}
     members = {target.name: identities[target.name].member_id for target in desired.members}
-    return json.dumps({"cluster_id": cluster_id, "members": members, "waiting": paused}, sort_keys=True)
+    return json.dumps(
+        {"cluster_id": cluster_id, "members": members, "waiting": paused}, sort_keys=True
+    )

@@ -4,27 +4,31 @@ from urllib.parse import urlsplit
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.plan.stop import can_stop
-from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh import etcdctl
-from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
+from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Entry, Host, Observation
+from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
 
 
-async def remove(entry: Entry, through: Host, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def remove_member(
+    entry: Entry, through: ObservedHost, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
     """Removes the member through the host of another one. Moves leadership and stops the member first, if possible."""
     endpoint = desired.member(through.name).loopback_client_url
     if through.status and through.status.leader == entry.id:
-        say(f"move leadership from {entry.name} to {through.name}")
+        print_progress(f"move leadership from {entry.name} to {through.name}")
         await etcdctl.move_leader(through.name, entry.client_url, through.status.member_id, hosts)
     name = _host(entry, seen, desired, hosts)
     stopped = name != "" and await _stop(name, entry, through.name, seen, desired, hosts)
     if not stopped:
         rest = [host.name for host in seen.hosts if host.status and host.name != name]
-        await side_by_side(hosts, rest, lambda _: Script("disconnect", {"PEER": urlsplit(entry.peer_url).netloc}))
+        await run_on_hosts(
+            hosts, rest, lambda _: Script("disconnect", {"PEER": urlsplit(entry.peer_url).netloc})
+        )
     try:
-        await etcdctl.remove(through.name, endpoint, entry.id, hosts)
+        await etcdctl.remove_member(through.name, endpoint, entry.id, hosts)
     except OperationError:
         if stopped:  # the cluster may need it
             await hosts.run(name, Script("start"))
@@ -44,20 +48,22 @@ def _host(entry: Entry, seen: Observation, desired: Desired, hosts: Hosts) -> st
     return name if answers and name in hosts.names else ""
 
 
-async def _stop(name: str, entry: Entry, through: str, seen: Observation, desired: Desired, hosts: Hosts) -> bool:
+async def _stop(
+    name: str, entry: Entry, through: str, seen: Observation, desired: Desired, hosts: Hosts
+) -> bool:
     """Whether the member was stopped. The cluster keeps its quorum meanwhile.
 
     A running member still accepts requests when it is removed, and does not answer them for up to 12 seconds. If it is
     stopped, its clients use other members at once.
     """
-    healths = await etcdctl.health(through, desired.member(through).loopback_client_url, hosts)
+    healths = await etcdctl.read_health(through, desired.member(through).loopback_client_url, hosts)
     if not can_stop(entry, seen.entries or (), {one.client_url for one in healths if one.healthy}):
         return False
-    say(f"stop {name}")
+    print_progress(f"stop {name}")
     try:
         await hosts.lock([name])
         await hosts.run(name, Script("stop", {"PEER_URL": entry.peer_url}))
     except OperationError as error:
-        say(f"{error}; {name} is removed while it runs")
+        print_progress(f"{error}; {name} is removed while it runs")
         return False
     return True

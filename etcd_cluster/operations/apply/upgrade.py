@@ -5,8 +5,8 @@ import asyncio
 from etcd_cluster.operations.apply.downgrade import complete, keep_snapshot, request
 from etcd_cluster.operations.errors import RefusalError, ScriptError
 from etcd_cluster.operations.observe.wait import wait_healthy, wait_until
-from etcd_cluster.operations.progress import say
-from etcd_cluster.operations.ssh.interface import Hosts, side_by_side
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, RevertKeys, way
@@ -17,7 +17,9 @@ REFUSED = 67  # exit code of check_v2store.sh if it finds v2 data
 REMOVE_V2 = "remove the v2 data as etcd's guide 'Upgrade etcd from v3.5 to v3.6' describes"
 
 
-async def check_before_upgrade(minor: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def check_before_upgrade(
+    minor: str, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
     """Returns when the new minor version can read the data of all members, and the leader's host has a snapshot."""
     if minor == "3.6":
         await _without_v2_data(desired, hosts)
@@ -28,7 +30,9 @@ async def check_before_upgrade(minor: str, seen: Observation, desired: Desired, 
 
 async def _without_v2_data(desired: Desired, hosts: Hosts) -> None:
     try:
-        await side_by_side(hosts, [target.name for target in desired.members], lambda _: Script("check_v2store"))
+        await run_on_hosts(
+            hosts, [target.name for target in desired.members], lambda _: Script("check_v2store")
+        )
     except ScriptError as error:
         if error.code != REFUSED:
             raise
@@ -49,13 +53,18 @@ async def _without_old_entries(seen: Observation, desired: Desired, hosts: Hosts
     if not any(old for old, _ in await _logs(names, hosts)):
         return
     due = max((host.status.index for host in seen.hosts if host.status), default=0)
-    say(f"the raft logs have entries of etcd 3.5: every member writes a raft snapshot of entry {due} or later")
+    print_progress(
+        f"the raft logs have entries of etcd 3.5: every member writes a raft snapshot of entry {due} or later"
+    )
 
     async def look() -> tuple[HealthIssue, ...]:
-        newest = {name: index for name, (_, index) in zip(names, await _logs(names, hosts), strict=True)}
+        newest = {
+            name: index for name, (_, index) in zip(names, await _logs(names, hosts), strict=True)
+        }
         return tuple(
             HealthIssue(
-                member=name, words=f"its newest raft snapshot is of entry {index}, but entry {due} or later is needed"
+                member=name,
+                words=f"its newest raft snapshot is of entry {index}, but entry {due} or later is needed",
             )
             for name, index in newest.items()
             if index < due

@@ -5,8 +5,8 @@ from html import escape
 from pathlib import Path
 from string import Template
 
-from etcd_cluster.operations.commands.status import Status
-from etcd_cluster.operations.commands.table import COLUMNS, notes, row
+from etcd_cluster.operations.commands.status.model import ClusterStatus
+from etcd_cluster.operations.commands.status.table import COLUMNS, member_row, status_notes
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.version import VERSION
@@ -16,7 +16,7 @@ GOOD = "Every member is healthy and matches the configuration."
 BAD = "A member is not healthy, or does not match the configuration."
 
 
-def page(status: Status, now: datetime) -> str:
+def status_page(status: ClusterStatus, now: datetime) -> str:
     """The table of `status` and the lines below it, in HTML."""
     return Template(TEMPLATE.read_text()).substitute(
         title=escape(f"{status.cluster}: {status.state}"),
@@ -25,17 +25,17 @@ def page(status: Status, now: datetime) -> str:
         mood="good" if status.as_desired else "bad",
         summary=GOOD if status.as_desired else BAD,
         columns="".join(f'<th scope="col">{escape(column)}</th>' for column in COLUMNS),
-        rows="\n".join(_row(row(member)) for member in status.members),
-        notes="\n".join(f"<li>{escape(line)}</li>" for line in notes(status)),
+        rows="\n".join(_row(member_row(member)) for member in status.members),
+        notes="\n".join(f"<li>{escape(line)}</li>" for line in status_notes(status)),
         time=f"{now.astimezone(UTC):%Y-%m-%d %H:%M}",
         program=f"{PROGRAM} {VERSION}",
     )
 
 
-def write(file: str, status: Status) -> None:
+def write_page(file: str, status: ClusterStatus) -> None:
     """Replaces the file by the page of this status; OperationError if that is not possible."""
     try:
-        Path(file).write_text(page(status, datetime.now(UTC)), encoding="utf-8")
+        Path(file).write_text(status_page(status, datetime.now(UTC)), encoding="utf-8")
     except OSError as error:
         raise OperationError(f"the file {file} cannot be written: {error.strerror}") from None
 
@@ -43,9 +43,15 @@ def write(file: str, status: Status) -> None:
 def _row(cells: tuple[str, ...]) -> str:
     name, *rest = cells
     labelled = zip(COLUMNS[1:], rest, strict=True)
-    values = "".join(f'<td data-label="{escape(label)}">{_value(value)}</td>' for label, value in labelled)
+    values = "".join(
+        f'<td data-label="{escape(label)}">{_value(value)}</td>' for label, value in labelled
+    )
     return f'<tr><th scope="row">{escape(name)}</th>{values}</tr>'
 
 
 def _value(value: str) -> str:
-    return f'<span class="bad">{value}</span>' if value == "UNHEALTHY" else f"<span>{escape(value)}</span>"
+    return (
+        f'<span class="bad">{value}</span>'
+        if value == "UNHEALTHY"
+        else f"<span>{escape(value)}</span>"
+    )

@@ -3,26 +3,28 @@
 import json
 from collections.abc import Collection
 
-from etcd_cluster.operations.commands.arguments import Answer, Arguments
-from etcd_cluster.operations.commands.diagnostics import warn
-from etcd_cluster.operations.commands.inputs import read_input
-from etcd_cluster.operations.preflight.run import passed, preflight
-from etcd_cluster.operations.stack.cache import Result
+from etcd_cluster.operations.commands.shared.arguments import Answer, Arguments
+from etcd_cluster.operations.commands.shared.diagnostics import warn
+from etcd_cluster.operations.commands.shared.inputs import read_input
+from etcd_cluster.operations.preflight.run import results_without_waiting, run_preflight
+from etcd_cluster.operations.stack.cache import SharedResult
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.names import once
+from etcd_cluster.operations.state.names import group_by_text
 
 
 def answer(asked: Arguments, desired: Desired) -> Answer:
     """The findings as JSON, after a wait for hosts that still boot; RefusalError if a finding stops the run."""
-    findings = preflight(desired, asked.member, again=asked.again)
-    _report(findings, [asked.member] if asked.member else [target.name for target in desired.members])
+    findings = run_preflight(desired, asked.member, again=asked.again)
+    _report(
+        findings, [asked.member] if asked.member else [target.name for target in desired.members]
+    )
     return Answer(findings)
 
 
-def found(asked: Arguments, wanted: str) -> dict[str, Result]:
+def found(asked: Arguments, wanted: str) -> dict[str, SharedResult]:
     """The output of `preflight` for each member that passes without waiting for any host. Reports all warnings once."""
     asked, desired = read_input(asked, wanted)
-    results = passed(desired, asked.member or "", again=asked.again)
+    results = results_without_waiting(desired, asked.member or "", again=asked.again)
     for one in list(results.values())[:1]:  # each has the findings of all hosts
         _report(one.text, results)
     return results
@@ -30,7 +32,7 @@ def found(asked: Arguments, wanted: str) -> dict[str, Result]:
 
 def _report(findings: str, names: Collection[str]) -> None:
     """Reports the findings on these hosts that do not stop the run, in lines that a terminal can wrap."""
-    lines = once(
+    lines = group_by_text(
         (one["host"], f"{one['found']}. What to do: {one['way_out']}")
         for one in json.loads(findings)
         if one["host"] in names and one["level"] != "ok"

@@ -18,7 +18,7 @@ class NotEditableError(Exception):
     """The file has a form in which a value cannot be changed alone."""
 
 
-def edited(text: str, changes: Mapping[Path, str | None]) -> str:
+def edit_yaml(text: str, changes: Mapping[Path, str | None]) -> str:
     """The text with these values, where None removes a key; NotEditableError if this would change anything else."""
     try:
         new, wanted = text, _data(yaml.safe_load(text) or {})
@@ -26,7 +26,9 @@ def edited(text: str, changes: Mapping[Path, str | None]) -> str:
             if _at(wanted, path) != value:
                 new = _removed(new, path) if value is None else _set(new, path, value)
                 _expect(wanted, path, value)
-        if _data(yaml.safe_load(new) or {}) == wanted:  # it is not if places share a value: an alias, or a merge key
+        if (
+            _data(yaml.safe_load(new) or {}) == wanted
+        ):  # it is not if places share a value: an alias, or a merge key
             return new
     except yaml.YAMLError:
         pass

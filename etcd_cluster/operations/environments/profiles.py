@@ -6,20 +6,20 @@ profile. So a missing value means the value of the profile that the stack had at
 
 from collections.abc import Mapping
 
-from etcd_cluster.operations.environments.history import History, began
+from etcd_cluster.operations.environments.history import History, first_timestamp
 from etcd_cluster.operations.environments.values import (
     DEFAULT,
     NOT_SET,
     PROFILE,
     PROFILE_KEYS,
-    effective,
+    effective_value,
     profile_settings,
 )
 
 
 def profile_value(key: str, profile: str | None) -> str:
     """The value of one of PROFILE_KEYS with this profile, if the configuration does not set it."""
-    return profile_settings(profile).get(key) or effective(key, None) or NOT_SET
+    return profile_settings(profile).get(key) or effective_value(key, None) or NOT_SET
 
 
 def effective_values(values: Mapping[str, str]) -> dict[str, str]:
@@ -35,7 +35,7 @@ def effective_history(history: History) -> History:
 
 
 def _effective_times(history: History, key: str) -> dict[str, str]:
-    written = history.get(key) or {began(history): DEFAULT}
+    written = history.get(key) or {first_timestamp(history): DEFAULT}
     profiles = history.get(PROFILE, {})
     times: dict[str, str] = {}
     former = None

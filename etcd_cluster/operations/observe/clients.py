@@ -5,10 +5,10 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.rejections import client_name
 
-LASTING = 2.0  # seconds: a connection that the member refuses ends sooner, and so does that of a single command
+LASTING_SECONDS = 2.0  # seconds: a connection that the member refuses ends sooner, and so does that of a single command
 
 
-async def connections(name: str, desired: Desired, hosts: Hosts) -> set[str]:
+async def read_connections(name: str, desired: Desired, hosts: Hosts) -> set[str]:
     """The address and the port of each connection to the client port of this member."""
     script = Script("connections", {"PORT": str(desired.client_port)})
     return set((await hosts.run(name, script, desired.limits.observe)).split())
@@ -16,8 +16,10 @@ async def connections(name: str, desired: Desired, hosts: Hosts) -> set[str]:
 
 async def lasting_clients(name: str, desired: Desired, hosts: Hosts) -> set[str]:
     """The clients that keep a connection to this member."""
-    first = await connections(name, desired, hosts)
+    first = await read_connections(name, desired, hosts)
     if not first:
         return set()
-    await hosts.sleep(LASTING)
-    return {client_name(source, name) for source in first & await connections(name, desired, hosts)}
+    await hosts.sleep(LASTING_SECONDS)
+    return {
+        client_name(source, name) for source in first & await read_connections(name, desired, hosts)
+    }

@@ -16,7 +16,11 @@ async def read_last_good(names: Iterable[str], hosts: Hosts) -> dict[str, LastGo
     """The last good revisions, by the names of the members that have one."""
     members = list(names)
     printed = await asyncio.gather(*(hosts.run(name, Script("last_good")) for name in members))
-    return {name: revision for name, text in zip(members, printed, strict=True) if (revision := _parse(text))}
+    return {
+        name: revision
+        for name, text in zip(members, printed, strict=True)
+        if (revision := _parse(text))
+    }
 
 
 def _parse(printed: str) -> LastGood | None:
@@ -28,7 +32,9 @@ def _parse(printed: str) -> LastGood | None:
         return LastGood(
             revision=Revision.model_validate(values),
             configuration=configuration,
-            expires=min(certificate.not_valid_after_utc for certificate in certificates).timestamp(),
+            expires=min(
+                certificate.not_valid_after_utc for certificate in certificates
+            ).timestamp(),
         )
     except (KeyError, ValueError):
         return None

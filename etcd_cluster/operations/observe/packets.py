@@ -6,22 +6,26 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.packets import Loss, read_losses
+from etcd_cluster.operations.state.packets import PacketLoss, parse_losses
 
 SECONDS = 20
 
 
-async def losses(desired: Desired, hosts: Hosts) -> list[Loss]:
+async def find_packet_losses(desired: Desired, hosts: Hosts) -> list[PacketLoss]:
     """The losses between all members. A host or a peer port that does not answer has none."""
     names = [target.name for target in desired.members if target.name in hosts.names]
     found = await asyncio.gather(*(_losses_from(name, desired, hosts) for name in names))
     return [loss for of_one in found for loss in of_one]
 
 
-async def _losses_from(name: str, desired: Desired, hosts: Hosts) -> list[Loss]:
-    others = {f"{one.address}/{desired.peer_port}": one.name for one in desired.members if one.name != name}
+async def _losses_from(name: str, desired: Desired, hosts: Hosts) -> list[PacketLoss]:
+    others = {
+        f"{one.address}/{desired.peer_port}": one.name
+        for one in desired.members
+        if one.name != name
+    }
     script = Script("try_packets", {"TARGETS": " ".join(others)}, parts=("packets",))
     try:
-        return read_losses(name, others, await hosts.run(name, script, SECONDS))
+        return parse_losses(name, others, await hosts.run(name, script, SECONDS))
     except (UnreachableError, ScriptError):
         return []

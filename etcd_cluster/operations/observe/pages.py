@@ -9,7 +9,16 @@ from collections.abc import Callable
 from itertools import pairwise
 from typing import NamedTuple
 
-from etcd_cluster.operations.observe.snapshot import BRANCH, BRANCH_KIND, BUCKET, LEAF, LEAF_KIND, MAGIC, META, PAGE
+from etcd_cluster.operations.observe.snapshot import (
+    BRANCH,
+    BRANCH_KIND,
+    BUCKET,
+    LEAF,
+    LEAF_KIND,
+    MAGIC,
+    META,
+    PAGE,
+)
 
 Read = Callable[[int, int], bytes]  # returns the bytes at this offset, with this length
 
@@ -37,7 +46,7 @@ def is_database(start: bytes) -> bool:
     return start[PAGE.size : PAGE.size + 4] == MAGIC.to_bytes(4, "little")
 
 
-def checked_length(read: Read, length: int) -> int:
+def check_pages(read: Read, length: int) -> int:
     """How many bytes of the file the database uses; DamagedError if one of its pages is missing or wrong."""
     first = _head(read, 0)
     page_size = first[2]
@@ -94,8 +103,15 @@ class _Walk:
         _, kind, count, _ = PAGE.unpack_from(page)
         if kind not in {BRANCH_KIND, LEAF_KIND} or (kind == BRANCH_KIND and not count):
             raise ValueError(kind)
-        keys = self._branch(page, count, place) if kind == BRANCH_KIND else self._leaf(page, count, place)
-        ordered = all(one < other for one, other in pairwise(keys if place.below is None else [*keys, place.below]))
+        keys = (
+            self._branch(page, count, place)
+            if kind == BRANCH_KIND
+            else self._leaf(page, count, place)
+        )
+        ordered = all(
+            one < other
+            for one, other in pairwise(keys if place.below is None else [*keys, place.below])
+        )
         if not ordered or (keys and keys[0] < place.lowest):
             raise ValueError(place)
 
@@ -115,7 +131,9 @@ class _Walk:
             flags, distance, key_size, value_size = LEAF.unpack_from(page, element)
             both = _part(page, element + distance, key_size + value_size)
             keys.append(both[:key_size])
-            if bool(flags & IS_BUCKET) != place.has_buckets:  # etcd has no bucket inside another one
+            if (
+                bool(flags & IS_BUCKET) != place.has_buckets
+            ):  # etcd has no bucket inside another one
                 raise ValueError(flags)
             if place.has_buckets:
                 self._bucket(keys[-1], both[key_size:], place)

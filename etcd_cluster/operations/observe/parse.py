@@ -8,13 +8,20 @@ from typing import Any
 
 import yaml
 
-from etcd_cluster.etcd.firewall import in_place, members_in
+from etcd_cluster.etcd.firewall import files_digest, members_in
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state import backups
-from etcd_cluster.operations.state.observed import Entry, Host, Identity, Initial, Status, Unreachable
-from etcd_cluster.operations.state.restores import Restore
-from etcd_cluster.operations.state.served import Served
-from etcd_cluster.operations.state.service import Unit
+from etcd_cluster.operations.state.observed import (
+    EndpointStatus,
+    Entry,
+    Identity,
+    InitialSettings,
+    ObservedHost,
+    ServedCertificate,
+    Unit,
+    Unreachable,
+)
+from etcd_cluster.operations.state.restores import RestoreRecord
 
 try:
     from yaml import CSafeLoader as Loader
@@ -24,13 +31,14 @@ except ImportError:  # PyYAML without libyaml
 LINE = 300  # longer lines of the journal are cut after so many characters
 
 
-def read(member: Member, printed: str) -> Host | Unreachable:
+def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
     """The host whose script printed this; Unreachable if the output is not valid."""
     try:
         return _host(member, _values(printed))
     except (ValueError, KeyError, TypeError, AttributeError, yaml.YAMLError) as error:
         return Unreachable(
-            name=member.name, reason=f"the output of 'observe' is not valid: {type(error).__name__}: {error}"
+            name=member.name,
+            reason=f"the output of 'observe' is not valid: {type(error).__name__}: {error}",
         )
 
 
@@ -43,10 +51,12 @@ def _values(printed: str) -> defaultdict[str, str]:
     return defaultdict(str, {name: value.strip() for name, _, value in parts})
 
 
-def _host(member: Member, values: Mapping[str, str]) -> Host:
-    (current, release), (last_good, last_good_release) = map(_links, (values["current"], values["last_good"]))
+def _host(member: Member, values: Mapping[str, str]) -> ObservedHost:
+    (current, release), (last_good, last_good_release) = map(
+        _links, (values["current"], values["last_good"])
+    )
     size, free = [*values["disk"].split(), "0", "0"][:2]
-    return Host(
+    return ObservedHost(
         name=member.name,
         unit=_unit(values["unit"]),
         journal="\n".join(map(_plain, values["journal"].splitlines())),
@@ -63,12 +73,12 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         unmounted=values["unmounted"],
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),
-        files=in_place(values["files"]),
+        files=files_digest(values["files"]),
         peers=members_in(values["files"]),
         status=_status(values["status"]),
         entries=_entries(values["members"]),
         complaint=_complaint(values["status_error"] or values["members_error"]),
-        served=tuple(map(Served.read, values.get("served", "").splitlines())),
+        served=tuple(map(ServedCertificate.read, values.get("served", "").splitlines())),
         clock=float(values["clock"]),
         disk_size=int(size) if size.isdigit() else 0,
         disk_free=int(free) if free.isdigit() else 0,
@@ -76,8 +86,8 @@ def _host(member: Member, values: Mapping[str, str]) -> Host:
         boot=values["boot"],
         defragmenting=bool(values["defragmenting"]),
         defrag_problem=values["defrag_problem"][:LINE],
-        backups=backups.read(values["backups"]),
-        restore=Restore.read(
+        backups=backups.parse_host_backups(values["backups"]),
+        restore=RestoreRecord.read(
             values["prepared"],
             values["begun"],
             beside=bool(values["beside"]),
@@ -115,21 +125,23 @@ def _unit(shown: str) -> Unit:
 
 
 @cache  # a health check reads the same text many times
-def _initial(text: str) -> Initial | None:
+def _initial(text: str) -> InitialSettings | None:
     if not text:
         return None
     block: dict[str, Any] = yaml.load(text, Loader=Loader)
-    return Initial(
-        state=block["initial-cluster-state"], token=block["initial-cluster-token"], cluster=block["initial-cluster"]
+    return InitialSettings(
+        state=block["initial-cluster-state"],
+        token=block["initial-cluster-token"],
+        cluster=block["initial-cluster"],
     )
 
 
-def _status(text: str) -> Status | None:
+def _status(text: str) -> EndpointStatus | None:
     if not text:
         return None
     status = json.loads(text)[0]["Status"]
     header = status["header"]
-    return Status(
+    return EndpointStatus(
         cluster_id=f"{header['cluster_id']:x}",
         member_id=f"{header['member_id']:x}",
         leader=f"{status.get('leader', 0):x}",

@@ -16,12 +16,14 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import Accounts, Permission
 from etcd_cluster.operations.state.fixes import ByHand, way
-from etcd_cluster.operations.state.observed import minor
+from etcd_cluster.operations.state.observed import minor_version
 
 Read = Callable[[int, int], Awaitable[bytes]]  # returns the bytes at this offset, with this length
 
 PAGE = struct.Struct("<QHHI")  # number, kind, elements, further pages
-META = struct.Struct("<IIIIQQQQQ")  # magic, version, page size, flags, top page, sequence, free list, end, transaction
+META = struct.Struct(
+    "<IIIIQQQQQ"
+)  # magic, version, page size, flags, top page, sequence, free list, end, transaction
 BRANCH = struct.Struct("<IIQ")  # distance and size of the key, page
 LEAF = struct.Struct("<IIII")  # flags, distance and size of the key, size of the value
 BUCKET = struct.Struct("<QQ")  # top page, or 0 if the page follows here; sequence
@@ -34,12 +36,14 @@ DAMAGED = "the snapshot is damaged: it has no database of etcd."
 
 
 @dataclass(frozen=True, kw_only=True)
-class Contents:
+class SnapshotContents:
     """What a restore has to know of a snapshot."""
 
     minor: str = ""  # the version of etcd that the data need; empty for 3.5
     accounts: Accounts | None = None  # None: authentication is off
-    auth_switch: int = 0  # the offset of the byte that is 1 if authentication is on, and 0 otherwise
+    auth_switch: int = (
+        0  # the offset of the byte that is 1 if authentication is on, and 0 otherwise
+    )
     corrupt: bool = False  # the cluster had the alarm CORRUPT
 
 
@@ -50,7 +54,7 @@ class Value(NamedTuple):
     data: bytes
 
 
-async def read_on_host(name: str, file: str, hosts: Hosts) -> Contents:
+async def read_on_host(name: str, file: str, hosts: Hosts) -> SnapshotContents:
     """The contents of this file on the host of the member; OperationError if it is no snapshot."""
 
     async def read(offset: int, length: int) -> bytes:
@@ -60,12 +64,14 @@ async def read_on_host(name: str, file: str, hosts: Hosts) -> Contents:
     return await read_contents(read)
 
 
-async def read_contents(read: Read) -> Contents:
+async def read_contents(read: Read) -> SnapshotContents:
     """The contents of the snapshot; OperationError if it is none."""
     try:
         return await _Database(read).read_contents()
     except (struct.error, ValueError, IndexError, KeyError):
-        raise OperationError(DAMAGED, way(ByHand(task="choose_source", words="choose another backup"))) from None
+        raise OperationError(
+            DAMAGED, way(ByHand(task="choose_source", words="choose another backup"))
+        ) from None
 
 
 class _Database:
@@ -75,14 +81,14 @@ class _Database:
         self._visited: set[int] = set()
         self._buckets: dict[bytes, Value] = {}
 
-    async def read_contents(self) -> Contents:
+    async def read_contents(self) -> SnapshotContents:
         self._buckets = await self._read_tree(await self._read_meta())
         version = (await self._read_bucket(b"meta")).get(b"storageVersion")
         switch = (await self._read_bucket(b"auth")).get(b"authEnabled")
         enabled = switch is not None and switch.data == b"\x01"
         alarms = [_fields(alarm) for alarm in await self._read_bucket(b"alarm")]
-        return Contents(
-            minor=minor(version.data.decode()) if version else "",
+        return SnapshotContents(
+            minor=minor_version(version.data.decode()) if version else "",
             accounts=await self._read_accounts() if enabled else None,
             auth_switch=switch.offset if switch and enabled else 0,
             corrupt=any(alarm.numbers[2] == CORRUPT for alarm in alarms),
@@ -111,7 +117,11 @@ class _Database:
             return {}
         offset, data = self._buckets[name]
         top, _ = BUCKET.unpack_from(data)
-        return await self._read_tree(top) if top else _values(data[BUCKET.size :], offset + BUCKET.size)
+        return (
+            await self._read_tree(top)
+            if top
+            else _values(data[BUCKET.size :], offset + BUCKET.size)
+        )
 
     async def _read_tree(self, number: int) -> dict[bytes, Value]:
         page = await self._read_page(number)
@@ -147,7 +157,9 @@ def _values(page: bytes, offset: int) -> dict[bytes, Value]:
         _, distance, key_size, value_size = LEAF.unpack_from(page, element)
         key_start = element + distance
         value_start = key_start + key_size
-        values[page[key_start:value_start]] = Value(offset + value_start, page[value_start : value_start + value_size])
+        values[page[key_start:value_start]] = Value(
+            offset + value_start, page[value_start : value_start + value_size]
+        )
     return values
 
 
@@ -157,7 +169,9 @@ def _roles(user: bytes) -> tuple[str, ...]:
 
 def _permissions(role: bytes) -> tuple[Permission, ...]:
     granted = map(_fields, _fields(role).parts[2])
-    return tuple(Permission(kind=one.numbers[1], key=_text(b"".join(one.parts[2]))) for one in granted)
+    return tuple(
+        Permission(kind=one.numbers[1], key=_text(b"".join(one.parts[2]))) for one in granted
+    )
 
 
 def _text(data: bytes) -> str:

@@ -5,15 +5,20 @@ from collections.abc import Awaitable, Callable
 
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.desired import Desired, LimitName, Limits
+from etcd_cluster.operations.state.desired import Desired, DesiredLimits, LimitName
 from etcd_cluster.operations.state.fixes import AGAIN, way
-from etcd_cluster.operations.state.health import HealthIssue, disagreements, health_issues, repair
-from etcd_cluster.operations.state.names import once
+from etcd_cluster.operations.state.health import (
+    HealthIssue,
+    disagreements,
+    health_issues,
+    repair_action,
+)
+from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation
 
-Judge = Callable[[Observation, Desired], tuple[HealthIssue, ...]]
+IssueFinder = Callable[[Observation, Desired], tuple[HealthIssue, ...]]
 
 STABLE_SECONDS = 1.0  # seconds between the two checks that have to pass
 # Seconds between two observations. The pause is never shorter than the observation took, because observations need all
@@ -23,14 +28,16 @@ CRASHES = 3  # restarts during the wait that count as a crash loop
 CONTINUES = "The run continues from the current state."
 QUIET, EVERY = 3.0, 10.0  # seconds until the first progress line, and between two of them
 SAME = 60.0  # seconds between two progress lines while nothing changes
-CHANGING = re.compile(r"unit \S+, result \S+,|\d+")  # the parts of a reason that do not make it another one
+CHANGING = re.compile(
+    r"unit \S+, result \S+,|\d+"
+)  # the parts of a reason that do not make it another one
 
 
 async def wait_healthy(
     desired: Desired,
     hosts: Hosts,
     limit: LimitName,
-    judge: Judge = health_issues,
+    judge: IssueFinder = health_issues,
     *,
     stable_seconds: float = STABLE_SECONDS,
     first: Observation | None = None,
@@ -53,7 +60,7 @@ async def wait_healthy(
 async def wait_until(
     look: Callable[[], Awaitable[tuple[HealthIssue, ...]]],
     hosts: Hosts,
-    limits: Limits,
+    limits: DesiredLimits,
     limit: LimitName,
     stable_seconds: float = STABLE_SECONDS,
     *,
@@ -85,7 +92,11 @@ async def wait_until(
             return
         else:
             passed = passed if passed is not None else now
-        pause = max(POLL, now - looked) if passed is None else max(passed + stable_seconds - hosts.clock(), 0.01)
+        pause = (
+            max(POLL, now - looked)
+            if passed is None
+            else max(passed + stable_seconds - hosts.clock(), 0.01)
+        )
         await hosts.sleep(pause)
 
 
@@ -97,11 +108,21 @@ class _Progress:
         self._reported = began + QUIET - EVERY
         self._said: set[tuple[str, str]] = set()
 
-    def report(self, issues: tuple[HealthIssue, ...], now: float, limit: LimitName, *, left: float) -> None:
+    def report(
+        self, issues: tuple[HealthIssue, ...], now: float, limit: LimitName, *, left: float
+    ) -> None:
         reasons = {(issue.member, self._reason(issue.words)): issue for issue in issues}
-        new = once((issue.member, issue.words) for reason, issue in reasons.items() if reason not in self._said)
+        new = group_by_text(
+            (issue.member, issue.words)
+            for reason, issue in reasons.items()
+            if reason not in self._said
+        )
         if now - self._reported > (EVERY if new else SAME):
-            say(f"waiting: {'; '.join(new)}" if new else f"still waiting, {left:.0f} s of limits.{limit} are left")
+            print_progress(
+                f"waiting: {'; '.join(new)}"
+                if new
+                else f"still waiting, {left:.0f} s of limits.{limit} are left"
+            )
             self._reported = now
             self._said |= reasons.keys()
 
@@ -111,7 +132,9 @@ class _Progress:
 
 def _hopeless(issues: tuple[HealthIssue, ...], before: dict[str, int]) -> str:
     """Why it is useless to wait longer; empty if the members may still become healthy."""
-    if crashing := [issue.member for issue in issues if issue.restarts >= before[issue.member] + CRASHES]:
+    if crashing := [
+        issue.member for issue in issues if issue.restarts >= before[issue.member] + CRASHES
+    ]:
         return f"etcd on {', '.join(crashing)} crashes repeatedly"
     if final := [issue.member for issue in issues if issue.final]:
         return f"{', '.join(final)} cannot become healthy without a repair"
@@ -124,5 +147,7 @@ def _late(limit: str) -> str:
 
 def _not_healthy(why: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
     details = "".join(f"{issue}\n" for issue in issues)
-    fix = way(repair(issues), AGAIN, note=CONTINUES)
-    return NotHealthyError(f"{why}:\n{details}", fix, issues=issues, unhealthy=(issue.member for issue in issues))
+    fix = way(repair_action(issues), AGAIN, note=CONTINUES)
+    return NotHealthyError(
+        f"{why}:\n{details}", fix, issues=issues, unhealthy=(issue.member for issue in issues)
+    )

@@ -3,20 +3,33 @@
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import newest_member
-from etcd_cluster.operations.plan.steps import Bootstrap, Plan, RecordMembers, Refusal, Start, SwitchRevision
+from etcd_cluster.operations.plan.steps import (
+    Bootstrap,
+    Plan,
+    RecordMembers,
+    Refusal,
+    Start,
+    SwitchRevision,
+)
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import before_new_cluster, bring_back
+from etcd_cluster.operations.state.unreachable import bring_back_way, fix_before_new_cluster
 
 
-def bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     """No reachable host has data: bootstraps a new cluster, but only if every host answers."""
     names = tuple(target.name for target in desired.members)
     if seen.unreachable:
-        return refusals.unreachable_before_bootstrap(seen.unreachable_text, bring_back(seen, desired))
-    strangers = [host.name for host in seen.hosts if host.status or (host.unit.started and host.initial is None)]
+        return refusals.unreachable_before_bootstrap(
+            seen.unreachable_text, bring_back_way(seen, desired)
+        )
+    strangers = [
+        host.name
+        for host in seen.hosts
+        if host.status or (host.unit.started and host.initial is None)
+    ]
     if strangers:
         return refusals.foreign_etcd(strangers)
     if not _bootstrapped(seen, desired):
@@ -27,7 +40,10 @@ def bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
 
 def _start_and_record(seen: Observation, names: tuple[str, ...]) -> Plan:
     idle = tuple(host.name for host in seen.hosts if not host.unit.started)
-    return (*([Start(members=idle, reason="not running")] if idle else []), RecordMembers(members=names))
+    return (
+        *([Start(members=idle, reason="not running")] if idle else []),
+        RecordMembers(members=names),
+    )
 
 
 def _bootstrapped(seen: Observation, desired: Desired) -> bool:
@@ -36,7 +52,13 @@ def _bootstrapped(seen: Observation, desired: Desired) -> bool:
     [block, *others] = blocks
     current = all(seen[target.name].current == target.revision.id for target in desired.members)
     members = initial_cluster(desired.voters)
-    return current and not others and block is not None and block.state == "new" and block.cluster == members
+    return (
+        current
+        and not others
+        and block is not None
+        and block.state == "new"
+        and block.cluster == members
+    )
 
 
 def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
@@ -48,7 +70,9 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     other = tuple(target.name for target in reached if is_outdated(seen[target.name], target))
     if not health_issues(seen, desired):
         return (RecordMembers(members=names),)
-    change = [SwitchRevision(members=other, reason="the bootstrap was interrupted")] if other else []
+    change = (
+        [SwitchRevision(members=other, reason="the bootstrap was interrupted")] if other else []
+    )
     return (*change, *_start_and_record(seen, names))
 
 
@@ -58,7 +82,11 @@ def _broken_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
     if foreign:
         return refusals.foreign_data(foreign)
     [first, *_] = [initial for initial in holders.values() if initial]
-    others = [host.name for host in seen.hosts if host.initial is None or host.initial.token != first.token]
+    others = [
+        host.name
+        for host in seen.hosts
+        if host.initial is None or host.initial.token != first.token
+    ]
     if others:
         return refusals.bootstrap_interrupted(holders, others, _keep_data(seen, desired))
     members = initial_cluster(desired.voters)
@@ -72,4 +100,4 @@ def _keep_data(seen: Observation, desired: Desired) -> Fix:
     source = seen.reached.get(newest_member(seen))
     holders = [host.name for host in seen.hosts if host.data]
     move = (refusals.into_new_bootstrap(holders, source, desired.stack),) if source else ()
-    return before_new_cluster(seen, desired) or move
+    return fix_before_new_cluster(seen, desired) or move

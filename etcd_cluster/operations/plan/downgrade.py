@@ -4,34 +4,42 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.plan.steps import CancelDowngrade, Downgrade, FinishVersionChange, Plan
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Observation, Status, minor
+from etcd_cluster.operations.state.observed import EndpointStatus, Observation, minor_version
 
 WITHOUT_DATA_VERSION = {"", "3.5"}  # minor versions that do not report the version of their data
 
 
-def ordered(seen: Observation) -> str:
+def downgrade_target(seen: Observation) -> str:
     """The target of etcd's enabled downgrade, as a minor version; empty if no downgrade is enabled."""
-    return next((minor(status.downgrade) for status in _known(seen) if status.downgrade), "")
+    return next(
+        (minor_version(status.downgrade) for status in _known(seen) if status.downgrade), ""
+    )
 
 
-def first(seen: Observation, desired: Desired, unhealthy: Collection[str]) -> Plan:
+def steps_before_restarts(seen: Observation, desired: Desired, unhealthy: Collection[str]) -> Plan:
     """The step before any member switches to another release; at most one."""
     names, wanted = _names(desired), _wanted(desired)
-    target, running = ordered(seen), {status.minor for status in _known(seen)}
+    target, running = downgrade_target(seen), {status.minor for status in _known(seen)}
     if not running or not wanted:
         return ()
     if target and target != wanted:
-        return (CancelDowngrade(members=names, minor=target, reason=f"the desired version is {wanted}"),)
+        return (
+            CancelDowngrade(members=names, minor=target, reason=f"the desired version is {wanted}"),
+        )
     down = all(_later(one, wanted) for one in running)
     if down and target:
         return () if _data(seen) <= {wanted} else _lower(names, wanted)
     # Another minor version can only start on data of the running version. The data of new members reach this version
     # within seconds, and only this step waits for them. While a member is down, etcd does not migrate any data.
-    fresh = running == {wanted} and all(host.identity and {host.identity.minor} == running for host in seen.hosts)
+    fresh = running == {wanted} and all(
+        host.identity and {host.identity.minor} == running for host in seen.hosts
+    )
     whole = running <= WITHOUT_DATA_VERSION or fresh or _data(seen) <= running
     if not unhealthy and len(running) == 1 and (target or not whole):
         return (
-            FinishVersionChange(members=names, minor=running.pop(), reason="a change of the version was interrupted"),
+            FinishVersionChange(
+                members=names, minor=running.pop(), reason="a change of the version was interrupted"
+            ),
         )
     return _lower(names, wanted) if down else ()
 
@@ -40,7 +48,7 @@ def _lower(names: tuple[str, ...], wanted: str) -> Plan:
     return (Downgrade(members=names, minor=wanted),)
 
 
-def last(seen: Observation, desired: Desired) -> Plan:
+def steps_after_restarts(seen: Observation, desired: Desired) -> Plan:
     """The step after all members have switched to another minor version; none if the version stays the same."""
     wanted = _wanted(desired)
     if wanted in WITHOUT_DATA_VERSION or all(status.minor == wanted for status in _known(seen)):
@@ -48,12 +56,12 @@ def last(seen: Observation, desired: Desired) -> Plan:
     return (FinishVersionChange(members=_names(desired), minor=wanted),)
 
 
-def _known(seen: Observation) -> list[Status]:
+def _known(seen: Observation) -> list[EndpointStatus]:
     return [host.status for host in seen.hosts if host.status]
 
 
 def _data(seen: Observation) -> set[str]:
-    return {minor(status.storage) for status in _known(seen)}
+    return {minor_version(status.storage) for status in _known(seen)}
 
 
 def _names(desired: Desired) -> tuple[str, ...]:
@@ -62,7 +70,7 @@ def _names(desired: Desired) -> tuple[str, ...]:
 
 def _wanted(desired: Desired) -> str:
     """The desired minor version of all members; empty if it is not known yet."""
-    version = minor(desired.members[0].revision.version)
+    version = minor_version(desired.members[0].revision.version)
     return version if version.replace(".", "").isdigit() else ""
 
 

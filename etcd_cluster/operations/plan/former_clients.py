@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from etcd_cluster.operations.state.rejections import Rejection, client_name
 
-Refused = tuple[str, str]  # a client, and the reason
+RefusedClient = tuple[str, str]  # a client, and the reason
 
 
 @dataclass(kw_only=True)
@@ -14,11 +14,15 @@ class Trial:
 
     member: str
     expected: set[str]  # clients that were connected to it before
-    known: set[Refused]  # what members have refused before, with both authorities
-    has_journal: bool = True  # its journal has shown each connection that this program made it reject
+    known: set[RefusedClient]  # what members have refused before, with both authorities
+    has_journal: bool = (
+        True  # its journal has shown each connection that this program made it reject
+    )
     accepted: set[str] = field(default_factory=set)
     rejections: set[Rejection] = field(default_factory=set)
-    with_certificate: set[str] = field(default_factory=set)  # refused, but accepted with the chain to the former one
+    with_certificate: set[str] = field(
+        default_factory=set
+    )  # refused, but accepted with the chain to the former one
 
     def refused(self) -> dict[str, list[Rejection]]:
         """The rejections that the former authority can have caused, by client.
@@ -36,7 +40,7 @@ class Trial:
         return found
 
 
-def refusals(member: str, rejections: Iterable[Rejection]) -> set[Refused]:
+def refused_clients(member: str, rejections: Iterable[Rejection]) -> set[RefusedClient]:
     """The clients and reasons in these rejections of a member."""
     return {(client_name(rejection.source, member), rejection.reason) for rejection in rejections}
 
@@ -63,7 +67,10 @@ def obstacles(trials: Sequence[Trial], generation: int) -> list[str]:
     lines: dict[str, str] = {}
     for trial in trials:
         for client, rejections in trial.refused().items():
-            lines.setdefault(client, f"{client}, at {trial.member}: {_advice(client, rejections, trial, generation)}")
+            lines.setdefault(
+                client,
+                f"{client}, at {trial.member}: {_advice(client, rejections, trial, generation)}",
+            )
     accepted = accepted_clients(trials)
     for trial in trials:
         if not trial.has_journal:
@@ -101,7 +108,7 @@ def _no_journal(member: str) -> str:
     )
 
 
-def failure(cluster: str, generation: int, lines: Iterable[str], folder: str) -> str:
+def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: str) -> str:
     """The verdict if there are obstacles. `folder` has the files of the clients."""
     listed = "".join(f"\n  {line}" for line in lines)
     return (
@@ -112,9 +119,13 @@ def failure(cluster: str, generation: int, lines: Iterable[str], folder: str) ->
     )
 
 
-def success(generation: int, accepted: Collection[str]) -> str:
+def success_text(generation: int, accepted: Collection[str]) -> str:
     """The verdict if there are no obstacles."""
-    clients = f"These clients connected: {', '.join(sorted(accepted))}" if accepted else "No client connected"
+    clients = (
+        f"These clients connected: {', '.join(sorted(accepted))}"
+        if accepted
+        else "No client connected"
+    )
     return (
         f"the check passed: no client needs generation {generation - 1}. Each member ran without it, and refused no "
         f"client. {clients}. The next 'pulumi up' makes all members trust only generation {generation}. If another "

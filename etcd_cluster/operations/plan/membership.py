@@ -1,23 +1,25 @@
 """The steps that make the member list of a running cluster match the configuration. Pure."""
 
 from etcd_cluster.operations.plan import membership_refusals
-from etcd_cluster.operations.plan.join import joining
-from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.join import plan_join
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.steps import Plan, Refusal, RemoveMember, Step
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
-from etcd_cluster.operations.state.member_list import leaving_urls, others
+from etcd_cluster.operations.state.member_list import leaving_urls, with_other_members
 from etcd_cluster.operations.state.observed import Observation
 
 
-def membership(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_membership(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The steps that change the member list, in their order: replace lost members, add new ones, remove others."""
     if seen.entries is None:
         lost = [host.name for host in seen.hosts if not host.data]
         if not lost:
             return ()
-        return membership_refusals.lost_without_quorum(lost, health_issues(seen, desired), advice(seen, desired))
-    joins = entrances(seen, desired, *seen.reached)
+        return membership_refusals.lost_without_quorum(
+            lost, health_issues(seen, desired), restore_ways(seen, desired)
+        )
+    joins = plan_joins(seen, desired, *seen.reached)
     leaves = _leaves(seen, desired)
     if isinstance(joins, Refusal) or not joins:
         return joins or leaves
@@ -27,7 +29,7 @@ def membership(seen: Observation, desired: Desired) -> Plan | Refusal:
     return (*joins, *(leave for leave in leaves if leave.peer_url not in gone))
 
 
-def entrances(seen: Observation, desired: Desired, *names: str) -> Plan | Refusal:
+def plan_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refusal:
     """The steps with which these members join, one at a time. Members that were added before come first."""
     listed = {entry.peer_url for entry in seen.entries or ()}
     halfway = [name for name in sorted(seen.reached) if desired.member(name).peer_url in listed]
@@ -36,7 +38,7 @@ def entrances(seen: Observation, desired: Desired, *names: str) -> Plan | Refusa
     found: list[Step] = []
     refusal: Refusal | None = None
     for name in (*halfway, *sorted(set(names) - set(halfway))):
-        steps = joining(seen, desired, name)
+        steps = plan_join(seen, desired, name)
         if isinstance(steps, Refusal):
             refusal = refusal or steps
         else:
@@ -51,11 +53,13 @@ def _leaves(seen: Observation, desired: Desired) -> tuple[RemoveMember, ...] | R
     gone.sort(
         key=lambda entry: entry.peer_url not in seen.failed
     )  # failed members first: until then the cluster needs those that work
-    issues = health_issues(seen, others(seen, desired, ""))
+    issues = health_issues(seen, with_other_members(seen, desired, ""))
     named = [entry.name or entry.peer_url for entry in gone]
     if gone and issues:
         return membership_refusals.removing_from_a_weak_cluster(named, issues)
     return tuple(
-        RemoveMember(members=(name,), peer_url=entry.peer_url, reason="it is not in the configuration")
+        RemoveMember(
+            members=(name,), peer_url=entry.peer_url, reason="it is not in the configuration"
+        )
         for name, entry in zip(named, gone, strict=True)
     )

@@ -2,10 +2,21 @@
 
 from collections.abc import Collection, Iterable, Mapping
 
-from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS, after_repair, listed, refusal
+from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS, after_repair, comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Command, Fix, Pulumi, RevertKeys, Wait, Way, way
-from etcd_cluster.operations.state.health import HealthIssue, repair
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    ByHand,
+    Command,
+    Fix,
+    Pulumi,
+    RevertKeys,
+    Wait,
+    Way,
+    way,
+)
+from etcd_cluster.operations.state.health import HealthIssue, repair_action
 from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY
 
 DESTROY = Pulumi(arguments=("destroy",))
@@ -14,7 +25,11 @@ DESTROY = Pulumi(arguments=("destroy",))
 def _ask_status(stack: str) -> Way:
     """A member that leaves or stops does not know the whole configuration, so it cannot name the restore."""
     status = Command(arguments=("status",), stack=stack)
-    return way(status, when="a majority of the members is lost for good", note="It shows how the cluster can continue.")
+    return way(
+        status,
+        when="a majority of the members is lost for good",
+        note="It shows how the cluster can continue.",
+    )
 
 
 def _others(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
@@ -25,7 +40,9 @@ def _others(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
     return _short(issue for issue in issues if issue.fix and OTHER_HOST_KEY not in issue.words)
 
 
-def _without_quorum(problem: str, issues: Iterable[HealthIssue], *restore: Way, retryable: bool = False) -> Refusal:
+def _without_quorum(
+    problem: str, issues: Iterable[HealthIssue], *restore: Way, retryable: bool = False
+) -> Refusal:
     if repairable := _others(issues):
         return after_repair(problem, repairable, *restore, retryable=retryable)
     return refusal(problem, *restore, retryable=retryable)
@@ -38,11 +55,14 @@ def _short(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
 def _without_up(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
     """The issues without ways that are only `pulumi up`: that run ends at this refusal, before it repairs a member."""
     return _short(
-        issue.model_copy(update={"fix": tuple(one for one in issue.fix if one.actions != (UP,))}) for issue in issues
+        issue.model_copy(update={"fix": tuple(one for one in issue.fix if one.actions != (UP,))})
+        for issue in issues
     )
 
 
-def _after_others(name: str, problem: str, issues: Iterable[HealthIssue], *, retryable: bool = False) -> Refusal:
+def _after_others(
+    name: str, problem: str, issues: Iterable[HealthIssue], *, retryable: bool = False
+) -> Refusal:
     """Members join and leave before the plan starts. So the plan repairs others only in a run without this change."""
     issues = _without_up(issues)
     if any(issue.fix for issue in issues):
@@ -60,7 +80,7 @@ def unreachable_newcomer(name: str, reason: str, fix: Fix) -> Refusal:
     return refusal(f"{name} cannot join: the host is unreachable ({reason}).", *fix)
 
 
-def joining_in_the_dark(name: str, unreachable_text: str, back: Way, stack: str) -> Refusal:
+def joining_unseen_cluster(name: str, unreachable_text: str, back: Way, stack: str) -> Refusal:
     """The stack has a cluster, and no reachable host belongs to it."""
     return refusal(
         f"{name} cannot join yet: no reachable host belongs to this stack's cluster, and these hosts are unreachable: "
@@ -73,7 +93,9 @@ def joining_in_the_dark(name: str, unreachable_text: str, back: Way, stack: str)
 
 def joining_without_quorum(name: str, issues: Iterable[HealthIssue], restore: Fix) -> Refusal:
     """Hosts of an existing cluster answer, but the cluster has no quorum."""
-    problem = f"{name} cannot join: the cluster has no quorum, and without quorum it cannot add a member."
+    problem = (
+        f"{name} cannot join: the cluster has no quorum, and without quorum it cannot add a member."
+    )
     return _without_quorum(problem, issues, *restore)
 
 
@@ -93,15 +115,17 @@ def joining_with_another_minor(name: str, wanted: str, minors: Iterable[str]) ->
     )
 
 
-def lost_without_quorum(names: Iterable[str], issues: Iterable[HealthIssue], restore: Fix) -> Refusal:
+def lost_without_quorum(
+    names: Iterable[str], issues: Iterable[HealthIssue], restore: Fix
+) -> Refusal:
     """Members without their data, in a cluster that cannot replace them."""
     members = tuple(sorted(names))
     issues = _others(issues)
     mount = ByHand(task="find_data", words="mount them at /opt/etcd/data", members=members)
     return refusal(
-        f"the data of {listed(members)} are missing, and without quorum the cluster cannot replace a member. "
+        f"the data of {comma_list(members)} are missing, and without quorum the cluster cannot replace a member. "
         "Starting etcd without its data could lose acknowledged writes.",
-        *([way(repair(issues), AGAIN)] if issues else []),
+        *([way(repair_action(issues), AGAIN)] if issues else []),
         way(mount, AGAIN, when="the data are on a volume that is not mounted"),
         *restore,
         issues=issues,
@@ -111,13 +135,15 @@ def lost_without_quorum(names: Iterable[str], issues: Iterable[HealthIssue], res
 def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIssue]) -> Refusal:
     """Members would be removed while a member that stays is unhealthy."""
     return after_repair(
-        f"{listed(names)} cannot be removed yet: members that stay are unhealthy, and the cluster could lose its "
+        f"{comma_list(names)} cannot be removed yet: members that stay are unhealthy, and the cluster could lose its "
         "quorum.",
         _short(issues),
     )
 
 
-def leaving_in_the_dark(name: str, unreachable: Mapping[str, str], back: Way, stack: str) -> Refusal:
+def leaving_unseen_cluster(
+    name: str, unreachable: Mapping[str, str], back: Way, stack: str
+) -> Refusal:
     """An unreachable host may belong to a cluster that needs the member. Hosts that boot answer later."""
     reasons = "; ".join(f"{other}: {reason}" for other, reason in sorted(unreachable.items()))
     return refusal(
@@ -135,7 +161,7 @@ def leaving_without_quorum(
 ) -> Refusal:
     """Hosts of an existing cluster answer, but the cluster has no quorum."""
     problem = (
-        f"{name} cannot leave: the cluster of {listed(members)} has no quorum, and without quorum it cannot remove a "
+        f"{name} cannot leave: the cluster of {comma_list(members)} has no quorum, and without quorum it cannot remove a "
         "member."
     )
     issues = _short(issues)
@@ -144,9 +170,14 @@ def leaving_without_quorum(
     return _without_quorum(problem, by_hand, *postpone, *(restore or [_ask_status(stack)]))
 
 
-def leaving_a_weak_cluster(name: str, absent: Collection[str], issues: Iterable[HealthIssue]) -> Refusal:
+def leaving_a_weak_cluster(
+    name: str, absent: Collection[str], issues: Iterable[HealthIssue]
+) -> Refusal:
     """Another member is missing or unhealthy."""
-    missing = [HealthIssue(member=other, words="the member is not in the cluster at the moment") for other in absent]
+    missing = [
+        HealthIssue(member=other, words="the member is not in the cluster at the moment")
+        for other in absent
+    ]
     return _after_others(
         name,
         f"{name} cannot leave yet: other members are missing or unhealthy, and the cluster could lose its quorum.",
@@ -165,7 +196,9 @@ def leaving_last(name: str) -> Refusal:
     )
 
 
-def stopping(name: str, size: int, healthy: int, issues: Iterable[HealthIssue]) -> Refusal:
+def stopping_needed_member(
+    name: str, size: int, healthy: int, issues: Iterable[HealthIssue]
+) -> Refusal:
     """The cluster loses its quorum without the member."""
     problem = (
         f"{name} cannot be stopped: {healthy} of the other members are healthy, but a cluster of {size} needs "
@@ -182,7 +215,7 @@ def stopping(name: str, size: int, healthy: int, issues: Iterable[HealthIssue]) 
     return refusal(problem, way(Wait(until="the other members are healthy voters"), AGAIN), first)
 
 
-def stopping_in_the_dark(name: str, issues: Iterable[HealthIssue], stack: str) -> Refusal:
+def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: str) -> Refusal:
     """No reachable host reports a quorum, but there may be one."""
     return _without_quorum(
         f"{name} cannot be stopped: no reachable host reports a cluster, but a cluster may need {name}.",

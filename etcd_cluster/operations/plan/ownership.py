@@ -3,17 +3,17 @@
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.state.causes import unmounted
+from etcd_cluster.operations.state.causes import mount_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import issue_of
-from etcd_cluster.operations.state.member_list import not_restored
+from etcd_cluster.operations.state.member_list import unrestored_hosts
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import before_new_cluster
+from etcd_cluster.operations.state.unreachable import fix_before_new_cluster
 
 
 def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if a host belongs to another cluster, or if this cannot be read."""
-    return refuse_foreign(seen, desired) or refuse_former(seen) or refuse_hidden(seen)
+    return refuse_foreign(seen, desired) or refuse_former_data(seen) or refuse_unmounted(seen)
 
 
 def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
@@ -23,8 +23,12 @@ def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
         return None
     theirs = Observation(hosts=tuple(seen[name] for name in foreign))
     source = theirs.reached.get(newest_member(theirs))
-    move = refusals.into_new_stack(foreign, source, desired.stack, has_backups=theirs.backups is not None)
-    return refusals.foreign_cluster(foreign, before_new_cluster(seen, desired) or (move,), _left_out(theirs, desired))
+    move = refusals.into_new_stack(
+        foreign, source, desired.stack, has_backups=theirs.backups is not None
+    )
+    return refusals.foreign_cluster(
+        foreign, fix_before_new_cluster(seen, desired) or (move,), _left_out(theirs, desired)
+    )
 
 
 def _left_out(theirs: Observation, desired: Desired) -> tuple[str, ...]:
@@ -35,13 +39,17 @@ def _left_out(theirs: Observation, desired: Desired) -> tuple[str, ...]:
     return tuple(sorted(members - {target.name for target in desired.members}))
 
 
-def refuse_former(seen: Observation) -> Refusal | None:
+def refuse_former_data(seen: Observation) -> Refusal | None:
     """The refusal if a host that was lost during a restore has returned with its former data."""
-    left = not_restored(seen)
+    left = unrestored_hosts(seen)
     return refusals.data_from_before_restore(left) if left else None
 
 
-def refuse_hidden(seen: Observation) -> Refusal | None:
+def refuse_unmounted(seen: Observation) -> Refusal | None:
     """The refusal if the identity of a member can be on a disk that is not mounted. Its host only looks empty."""
-    hidden = [issue_of(host, found) for host in seen.hosts if not host.identity and (found := unmounted(host))]
+    hidden = [
+        issue_of(host, found)
+        for host in seen.hosts
+        if not host.identity and (found := mount_cause(host))
+    ]
     return refusals.needs_repair(hidden) if hidden else None

@@ -23,54 +23,72 @@ from etcd_cluster.operations.state.fixes import (
     Way,
     way,
 )
-from etcd_cluster.operations.state.health import HealthIssue, repair
-from etcd_cluster.operations.state.observed import Host
+from etcd_cluster.operations.state.health import HealthIssue, repair_action
+from etcd_cluster.operations.state.observed import ObservedHost
 
 DATA = "/opt/etcd/data/member"
 IDENTITY = "/opt/etcd/identity.json"
 INITIAL = "/opt/etcd/initial.yml"
-SAVED, HERE = "/root/etcd.db", "./etcd.db"  # a snapshot on a host, and on this machine
+HOST_SNAPSHOT, LOCAL_SNAPSHOT = (
+    "/root/etcd.db",
+    "./etcd.db",
+)  # a snapshot on a host, and on this machine
 
-RECOVERY = manual_page("recovery")
+RECOVERY_PAGE = manual_page("recovery")
 
 FOREIGN = "belongs to a cluster that another stack bootstrapped, so this host is not changed"
 FORMER_MEMBERS = RevertKeys(keys=("members",))
 # It comes before the cluster stops: with another password, the next run cannot use the store, and starts no member.
 KEEP_PASSWORD = ByHand(
-    task="set_backup_password", words="set backup.password to the password on the recovery page of that stack"
+    task="set_backup_password",
+    words="set backup.password to the password on the recovery page of that stack",
 )
 JOINS_EMPTY = "The member joins without data."
 
 
-def listed(names: Iterable[str]) -> str:
+def comma_list(names: Iterable[str]) -> str:
     """The names, sorted and separated by commas."""
     return ", ".join(sorted(names))
 
 
-def refusal(problem: str, *fix: Way, issues: Iterable[HealthIssue] = (), retryable: bool = False) -> Refusal:
+def refusal(
+    problem: str, *fix: Way, issues: Iterable[HealthIssue] = (), retryable: bool = False
+) -> Refusal:
     """A refusal with these ways out, the best one first."""
     return Refusal(problem=problem, fix=fix, issues=tuple(issues), retryable=retryable)
 
 
-def after_repair(problem: str, issues: Iterable[HealthIssue], *others: Way, retryable: bool = False) -> Refusal:
+def after_repair(
+    problem: str, issues: Iterable[HealthIssue], *others: Way, retryable: bool = False
+) -> Refusal:
     """A refusal that ends when these members are healthy."""
     issues = tuple(issues)
-    return refusal(problem, way(repair(issues), AGAIN), *others, issues=issues, retryable=retryable)
+    return refusal(
+        problem, way(repair_action(issues), AGAIN), *others, issues=issues, retryable=retryable
+    )
 
 
 def _set_aside(names: Iterable[str], *paths: str) -> tuple[Action, ...]:
     members = tuple(sorted(names))
-    return OnHost(members=members, command="systemctl disable --now etcd"), MoveAway(members=members, paths=paths)
+    return OnHost(members=members, command="systemctl disable --now etcd"), MoveAway(
+        members=members, paths=paths
+    )
 
 
 def _correct_addresses(when: str) -> Way:
-    return way(ByHand(task="correct_addresses", words="correct the addresses in the configuration"), UP, when=when)
+    return way(
+        ByHand(task="correct_addresses", words="correct the addresses in the configuration"),
+        UP,
+        when=when,
+    )
 
 
 def nothing_to_plan_from(unseen: Iterable[str]) -> Refusal:
     """The configuration has no members, or some of their hosts were not checked."""
-    if names := listed(unseen):
-        return refusal(f"no plan, because the hosts of these members were not checked: {names}.", way(AGAIN))
+    if names := comma_list(unseen):
+        return refusal(
+            f"no plan, because the hosts of these members were not checked: {names}.", way(AGAIN)
+        )
     add = ByHand(task="add_members", words="add members to the configuration")
     return refusal("no plan, because the configuration has no members.", way(add, UP))
 
@@ -78,11 +96,16 @@ def nothing_to_plan_from(unseen: Iterable[str]) -> Refusal:
 def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refusal:
     """The stack had a cluster, and no configured member has data or an identity of it."""
     return refusal(
-        f"none of the configured members ({listed(names)}) belongs to this stack's cluster, {known_cluster}. "
+        f"none of the configured members ({comma_list(names)}) belongs to this stack's cluster, {known_cluster}. "
         "No new, empty cluster is bootstrapped instead.",
         way(FORMER_MEMBERS, UP, when="a former member still has its data"),
         *restore,
-        way(Pulumi(arguments=("destroy",)), UP, when="you need a new, empty cluster", loses_data=True),
+        way(
+            Pulumi(arguments=("destroy",)),
+            UP,
+            when="you need a new, empty cluster",
+            loses_data=True,
+        ),
     )
 
 
@@ -91,7 +114,11 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
     return refusal(
         f"the cluster of this stack is {known_cluster}, but the hosts belong to another cluster, {cluster_id}.",
         _correct_addresses("these are the wrong hosts"),
-        way(SetKey(key="restored_cluster", value=cluster_id), UP, when="you restored the cluster from a snapshot"),
+        way(
+            SetKey(key="restored_cluster", value=cluster_id),
+            UP,
+            when="you restored the cluster from a snapshot",
+        ),
     )
 
 
@@ -109,7 +136,7 @@ def foreign_etcd(names: Iterable[str]) -> Refusal:
     members = tuple(sorted(names))
     stop = OnHost(members=members, command="systemctl disable --now etcd")
     return refusal(
-        f"etcd runs on {listed(members)}, but this program did not start it.",
+        f"etcd runs on {comma_list(members)}, but this program did not start it.",
         way(stop, AGAIN, when="you do not need that etcd"),
     )
 
@@ -119,29 +146,43 @@ def foreign_cluster(names: Iterable[str], take_over: Fix, left_out: tuple[str, .
     import_copy = ByHand(task="import_state", words="import the copy with 'pulumi stack import'")
     destroy = ByHand(task="destroy_other_stack", words="destroy its stack")
     return refusal(
-        f"these hosts belong to a cluster that another stack bootstrapped: {listed(names)}. They are not changed.",
+        f"these hosts belong to a cluster that another stack bootstrapped: {comma_list(names)}. They are not changed.",
         _correct_addresses("these are the wrong hosts"),
         way(destroy, AGAIN, when="the other cluster is not needed any more", loses_data=True),
         way(import_copy, UP, when="the state of that stack is lost and you have a copy"),
-        *(_with_all_members(left_out, take_over) if left_out else _if("you have no copy", take_over)),
+        *(
+            _with_all_members(left_out, take_over)
+            if left_out
+            else _if("you have no copy", take_over)
+        ),
     )
 
 
 def _with_all_members(left_out: tuple[str, ...], take_over: Fix) -> Fix:
-    names = listed(left_out)
-    add = ByHand(task="add_former_members", words=f"add {names} to the configuration", members=left_out)
+    names = comma_list(left_out)
+    add = ByHand(
+        task="add_former_members", words=f"add {names} to the configuration", members=left_out
+    )
     note = "A member of that cluster that is left out can have newer data, and can go on as a second cluster."
     without = tuple(
-        one.model_copy(update={"actions": (SwitchOff(members=left_out), *one.actions)}) for one in take_over
+        one.model_copy(update={"actions": (SwitchOff(members=left_out), *one.actions)})
+        for one in take_over
     )
-    return way(add, UP, when="you have no copy", note=note), *_if(f"you have no copy and cannot add {names}", without)
+    return way(add, UP, when="you have no copy", note=note), *_if(
+        f"you have no copy and cannot add {names}", without
+    )
 
 
 def _if(condition: str, fix: Fix) -> Fix:
-    return tuple(one.model_copy(update={"when": " and ".join(filter(None, (condition, one.when)))}) for one in fix)
+    return tuple(
+        one.model_copy(update={"when": " and ".join(filter(None, (condition, one.when)))})
+        for one in fix
+    )
 
 
-def into_new_stack(names: Iterable[str], source: Host | None, stack: str, *, has_backups: bool) -> Way:
+def into_new_stack(
+    names: Iterable[str], source: ObservedHost | None, stack: str, *, has_backups: bool
+) -> Way:
     """The way that replaces the cluster of another stack on these hosts. `source` has its newest data."""
     save, restore = _moved_data(source, stack) if source else ((), ())
     return way(
@@ -155,36 +196,38 @@ def into_new_stack(names: Iterable[str], source: Host | None, stack: str, *, has
     )
 
 
-def into_new_bootstrap(holders: Iterable[str], source: Host, stack: str) -> Way:
+def into_new_bootstrap(holders: Iterable[str], source: ObservedHost, stack: str) -> Way:
     """The way that begins a new bootstrap, and keeps the data of `source`."""
     save, restore = _moved_data(source, stack)
     return way(*save, *_set_aside(holders, DATA), UP, *restore, loses_data=True)
 
 
-def _moved_data(source: Host, stack: str) -> tuple[tuple[Action, ...], tuple[Action, ...]]:
+def _moved_data(source: ObservedHost, stack: str) -> tuple[tuple[Action, ...], tuple[Action, ...]]:
     """The actions that save the data of this member, and those that restore them."""
     if not source.status:
         copy, restore = from_database(source.name, stack)
         return (OnHost(members=(source.name,), command="systemctl stop etcd"), copy), (restore,)
     save = (
         ByHand(task="stop_clients", words="stop the API servers"),
-        OnHost(members=(source.name,), command=f"/opt/etcd/check/snapshot {SAVED}"),
-        CopyFile(member=source.name, path=SAVED, to=HERE),
+        OnHost(members=(source.name,), command=f"/opt/etcd/check/snapshot {HOST_SNAPSHOT}"),
+        CopyFile(member=source.name, path=HOST_SNAPSHOT, to=LOCAL_SNAPSHOT),
     )
-    return save, (Command(arguments=("restore", "--from", HERE), stack=stack),)
+    return save, (Command(arguments=("restore", "--from", LOCAL_SNAPSHOT), stack=stack),)
 
 
 def from_database(name: str, stack: str, *options: str) -> tuple[CopyFile, Command]:
     """The actions that restore the database of a member that cannot save a snapshot. Its last writes can be missing."""
-    restore = Command(arguments=("restore", "--from", HERE, "--no-checksum", *options), stack=stack)
-    return CopyFile(member=name, path=f"{DATA}/snap/db", to=HERE), restore
+    restore = Command(
+        arguments=("restore", "--from", LOCAL_SNAPSHOT, "--no-checksum", *options), stack=stack
+    )
+    return CopyFile(member=name, path=f"{DATA}/snap/db", to=LOCAL_SNAPSHOT), restore
 
 
 def foreign_data(names: Iterable[str]) -> Refusal:
     """A data directory without the settings with which this program creates one."""
     members = tuple(sorted(names))
     return refusal(
-        f"{DATA} on {listed(members)} was not created by this program.",
+        f"{DATA} on {comma_list(members)} was not created by this program.",
         way(MoveAway(members=members, paths=(DATA,)), AGAIN, when="you do not need these data"),
     )
 
@@ -192,8 +235,8 @@ def foreign_data(names: Iterable[str]) -> Refusal:
 def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str], keep_data: Fix) -> Refusal:
     """The hosts have settings from different bootstraps, and no member was ever recorded as healthy."""
     return refusal(
-        f"the bootstrap of this cluster was interrupted: there are data from it on {listed(holders)}, but no settings "
-        f"from the same bootstrap on {listed(others)} (was a host rebuilt in between?). "
+        f"the bootstrap of this cluster was interrupted: there are data from it on {comma_list(holders)}, but no settings "
+        f"from the same bootstrap on {comma_list(others)} (was a host rebuilt in between?). "
         "No member was recorded as healthy yet.",
         *_if("clients have written to this cluster", keep_data),
         _start_over(holders),
@@ -211,12 +254,19 @@ def members_changed_during_bootstrap(holders: Iterable[str], begun: str, wanted:
 
 
 def _start_over(holders: Iterable[str]) -> Way:
-    return way(*_set_aside(holders, DATA), AGAIN, when="you do not need the data", note="This begins a new bootstrap.")
+    return way(
+        *_set_aside(holders, DATA),
+        AGAIN,
+        when="you do not need the data",
+        note="This begins a new bootstrap.",
+    )
 
 
 def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
     """The hosts have different cluster IDs. `others` are the members of a cluster that this stack does not know."""
-    finish = ByHand(task="finish_restore_by_hand", words=f"restore and start all members ({RECOVERY})")
+    finish = ByHand(
+        task="finish_restore_by_hand", words=f"restore and start all members ({RECOVERY_PAGE})"
+    )
     return refusal(
         f"the hosts belong to more than one cluster: {'; '.join(memberships)}.",
         way(finish, UP, when="you are restoring the cluster from a snapshot by hand"),
@@ -227,27 +277,33 @@ def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
 def other_bootstrap(names: Iterable[str]) -> Refusal:
     """Data under another token than the rest of the cluster."""
     return refusal(
-        f"the data on {listed(names)} are from another bootstrap than the rest of the cluster.",
-        way(*_set_aside(names, DATA, IDENTITY), AGAIN, when="you do not need these data", note=JOINS_EMPTY),
+        f"the data on {comma_list(names)} are from another bootstrap than the rest of the cluster.",
+        way(
+            *_set_aside(names, DATA, IDENTITY),
+            AGAIN,
+            when="you do not need these data",
+            note=JOINS_EMPTY,
+        ),
     )
 
 
 def data_from_before_restore(names: Iterable[str]) -> Refusal:
     """Hosts that were lost when the others were restored, and that have returned."""
     return refusal(
-        f"the data on {listed(names)} are from before the restore of this cluster, so they cannot be used any more.",
+        f"the data on {comma_list(names)} are from before the restore of this cluster, so they cannot be used any more.",
         way(*_set_aside(names, DATA, IDENTITY), AGAIN, note=JOINS_EMPTY),
     )
 
 
-def renamed(pairs: Iterable[str]) -> Refusal:
+def renamed_members(pairs: Iterable[str]) -> Refusal:
     """The same peer URL under another name."""
     return refusal(
-        f"members have other names in the configuration than in the cluster: {listed(pairs)}.", way(FORMER_MEMBERS, UP)
+        f"members have other names in the configuration than in the cluster: {comma_list(pairs)}.",
+        way(FORMER_MEMBERS, UP),
     )
 
 
-def moved(places: Mapping[str, str]) -> Refusal:
+def moved_members(places: Mapping[str, str]) -> Refusal:
     """Members whose peer URL was edited: their address, or the peer port."""
     urls = "; ".join(f"{name} at {url}" for name, url in sorted(places.items()))
     keys = (*(f"members.{name}.address" for name in sorted(places)), "ports.peer")
@@ -262,13 +318,17 @@ def moved(places: Mapping[str, str]) -> Refusal:
     )
 
 
-def unreachable_host(unreachable_text: str, fix: Fix, issues: Iterable[HealthIssue], *, quorum: bool) -> Refusal:
+def unreachable_host(
+    unreachable_text: str, fix: Fix, issues: Iterable[HealthIssue], *, quorum: bool
+) -> Refusal:
     """A host of an existing cluster is unreachable."""
     state = "The cluster has quorum" if quorum else "The cluster does not answer"
-    return refusal(f"these hosts are unreachable: {unreachable_text}. {state}.", *fix, issues=issues)
+    return refusal(
+        f"these hosts are unreachable: {unreachable_text}. {state}.", *fix, issues=issues
+    )
 
 
-def alarms(raised: Iterable[str], stack: str) -> Refusal:
+def lasting_alarms(raised: Iterable[str], stack: str) -> Refusal:
     """NOSPACE or CORRUPT. etcd serves nothing during CORRUPT, so this alarm is repaired first."""
     reported = "; ".join(raised)
     if "CORRUPT" in reported:
@@ -277,11 +337,16 @@ def alarms(raised: Iterable[str], stack: str) -> Refusal:
             words="stop etcd on the member that differs in 'etcdctl endpoint hashkv --cluster', "
             "run 'etcdctl alarm disarm', raise `rebuild` of that member",
         )
-        return refusal(f"etcd reports an alarm: {reported}. The data of the members differ.", way(replace, UP))
+        return refusal(
+            f"etcd reports an alarm: {reported}. The data of the members differ.", way(replace, UP)
+        )
     return refusal(
         f"etcd reports an alarm: {reported}. The database has reached its quota, and accepts no writes.",
         way(RaiseKey(key="settings.quota"), UP),
-        way(Command(arguments=("free-space",), stack=stack), when="the database must become smaller instead"),
+        way(
+            Command(arguments=("free-space",), stack=stack),
+            when="the database must become smaller instead",
+        ),
     )
 
 
@@ -294,7 +359,7 @@ def no_quorum(of: int, issues: tuple[HealthIssue, ...], restore: Fix) -> Refusal
     )
 
 
-def release(wanted: str, problem: str, *fix: Way) -> Refusal:
+def release_change(wanted: str, problem: str, *fix: Way) -> Refusal:
     """The cluster cannot change from the running release to this one."""
     return refusal(f"the members cannot change to etcd {wanted}: {problem}", *fix)
 

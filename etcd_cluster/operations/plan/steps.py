@@ -4,14 +4,14 @@ import json
 from typing import ClassVar
 
 from etcd_cluster.operations.errors import OperationError, RefusalError
-from etcd_cluster.operations.sentences import advised
-from etcd_cluster.operations.state.desired import Strict
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import HealthIssue
-from etcd_cluster.operations.state.names import once
+from etcd_cluster.operations.state.names import group_by_text
 
 
-class Step(Strict):
+class Step(Record):
     """One change of a running cluster: its members, and the reason if the change does not explain itself."""
 
     template: ClassVar[str]  # of the text for people; `names` has all members
@@ -107,7 +107,11 @@ class Roll(Step):
     def action(self) -> str:
         """The text without the reason."""
         after = f" with etcd {self.first_of_minor} after a snapshot" if self.first_of_minor else ""
-        return f"restart {self.members[0]}{after}" if self.restarted else f"update {self.members[0]} without a restart"
+        return (
+            f"restart {self.members[0]}{after}"
+            if self.restarted
+            else f"update {self.members[0]} without a restart"
+        )
 
 
 class DisarmAlarms(Step):
@@ -164,7 +168,7 @@ class RecordNewMember(Step):
     template = "record {names} after a health check"
 
 
-class Refusal(Strict):
+class Refusal(Record):
     """The reason why no safe change is possible, and the fix."""
 
     problem: str
@@ -175,11 +179,13 @@ class Refusal(Strict):
     @property
     def words(self) -> str:
         """The problem, the health issues, and the fix."""
-        return advised(self._reason, self.fix)
+        return problem_with_fix(self._reason, self.fix)
 
     @property
     def _reason(self) -> str:
-        issues = once((issue.member, str(issue).removeprefix(f"{issue.member}: ")) for issue in self.issues)
+        issues = group_by_text(
+            (issue.member, str(issue).removeprefix(f"{issue.member}: ")) for issue in self.issues
+        )
         return "".join(f"{line}\n" for line in (self.problem, *issues)) if issues else self.problem
 
     def error(self) -> RefusalError:
@@ -194,16 +200,18 @@ class Refusal(Strict):
 Plan = tuple[Step, ...]
 
 
-def printed(steps: Plan | Refusal) -> str:
+def plan_json(steps: Plan | Refusal) -> str:
     """The plan or the refusal as JSON."""
     if isinstance(steps, Refusal):
-        return printed_error(steps.error())
+        return error_json(steps.error())
     return json.dumps({"steps": [str(step) for step in steps]}, indent=2)
 
 
-def printed_error(error: OperationError) -> str:
+def error_json(error: OperationError) -> str:
     """The text and the fix of an error as JSON."""
-    issues = [issue.model_dump(mode="json", include={"member", "words", "fix"}) for issue in error.issues]
+    issues = [
+        issue.model_dump(mode="json", include={"member", "words", "fix"}) for issue in error.issues
+    ]
     fix = [one.model_dump(mode="json") for one in error.fix]
     kind = "refusal" if isinstance(error, RefusalError) else "error"
     return json.dumps({kind: str(error), "fix": fix, "issues": issues}, indent=2)

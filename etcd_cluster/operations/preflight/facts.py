@@ -3,10 +3,10 @@
 from collections import defaultdict
 
 from etcd_cluster.etcd.model import Strict
-from etcd_cluster.operations.state.packets import Loss
+from etcd_cluster.operations.state.packets import PacketLoss
 
 
-class Holder(Strict):
+class PortHolder(Strict):
     """A process that listens on one of the ports."""
 
     port: int
@@ -14,7 +14,7 @@ class Holder(Strict):
     pid: str
 
 
-class Room(Strict):
+class DiskRoom(Strict):
     """The free space for the upload or the release."""
 
     use: str  # "upload" or "release"
@@ -23,7 +23,7 @@ class Room(Strict):
     mount: str
 
 
-class Unreachable(Strict):
+class UnreachableHost(Strict):
     """A host without facts."""
 
     why: str
@@ -45,7 +45,7 @@ class Facts(Strict):
     table: str  # the firewall table `inet etcd`, if it is loaded
     ours: tuple[str, ...]  # process IDs of the member's etcd
     foreign: tuple[str, ...]  # "PID PROGRAM" of every other etcd
-    holders: tuple[Holder, ...]
+    holders: tuple[PortHolder, ...]
     leftovers: tuple[str, ...]  # packages of etcd, their units and their data
     unit: str  # the path of etcd.service, if another program installed it
     masked: bool  # etcd.service is masked
@@ -56,7 +56,7 @@ class Facts(Strict):
     filesystem: str
     mount: str
     writes: tuple[float, ...]  # seconds
-    rooms: tuple[Room, ...]
+    rooms: tuple[DiskRoom, ...]
     unsynchronised: bool  # no service synchronises the clock
 
     @property
@@ -72,19 +72,25 @@ class Reach(Strict):
     target: str
     port: int
     failure: str  # empty if the connection was opened
-    leaves_from: str = ""  # the source address of the packets, according to the routes of the source
-    loss: Loss | None = None  # of large packets
+    leaves_from: str = (
+        ""  # the source address of the packets, according to the routes of the source
+    )
+    loss: PacketLoss | None = None  # of large packets
 
 
-class Look(Strict):
+class HostVisit(Strict):
     """The facts of all hosts from one moment."""
 
     began: float  # by the operator's clock
     ended: float
-    gathered_by: str  # the member whose command gathered the facts; empty for a command without a member
+    gathered_by: (
+        str  # the member whose command gathered the facts; empty for a command without a member
+    )
     hosts: dict[str, Facts]
-    unreachable: dict[str, Unreachable]
-    clocks: dict[str, tuple[float, float]]  # how many seconds a host is ahead of the operator's clock: minimum, maximum
+    unreachable: dict[str, UnreachableHost]
+    clocks: dict[
+        str, tuple[float, float]
+    ]  # how many seconds a host is ahead of the operator's clock: minimum, maximum
     reaches: tuple[Reach, ...]
     failed_downloads: dict[str, str]  # why a host cannot download the release
     # What the login prints before SFTP starts, which breaks uploads. Empty if the SSH server offers no SFTP.
@@ -93,10 +99,12 @@ class Look(Strict):
     @property
     def no_cluster(self) -> bool:
         """Whether all hosts answered, and none has a member or its files."""
-        return not self.unreachable and not any(one.running or one.marks for one in self.hosts.values())
+        return not self.unreachable and not any(
+            one.running or one.marks for one in self.hosts.values()
+        )
 
 
-def read(printed: str) -> Facts:
+def parse_facts(printed: str) -> Facts:
     """The facts that the script printed; ValueError or LookupError if its output is not valid."""
     lines: defaultdict[str, list[str]] = defaultdict(list)
     for line in printed.splitlines():
@@ -136,14 +144,16 @@ def read(printed: str) -> Facts:
     )
 
 
-def _room(line: str) -> Room:
+def _room(line: str) -> DiskRoom:
     use, place, free, mount = line.split(" ", 3)
-    return Room(use=use, place=place, free=int(free), mount=mount)
+    return DiskRoom(use=use, place=place, free=int(free), mount=mount)
 
 
-def _holder(line: str) -> Holder:
+def _holder(line: str) -> PortHolder:
     """From `PORT ADDRESS users:(("name",pid=1,fd=2))`."""
     port, _, users = line.partition(" ")
     name = users.partition('(("')[2].partition('"')[0]
     pid = users.partition("pid=")[2].partition(",")[0]
-    return Holder(port=int(port), process=f"{name or 'an unknown process'} ({pid or '?'})", pid=pid)
+    return PortHolder(
+        port=int(port), process=f"{name or 'an unknown process'} ({pid or '?'})", pid=pid
+    )

@@ -23,7 +23,7 @@ class Finding(Strict):
     fix: str = Field(default="", serialization_alias="way_out")
 
     @property
-    def advised(self) -> str:
+    def text_with_fix(self) -> str:
         """What was found and what to do, if `pulumi up` finds it after the preflight."""
         return f"{self.found}. What to do: {self.fix}. Then run 'pulumi up' again"
 
@@ -38,7 +38,7 @@ def warning(check: Check, found: str, fix: str) -> Finding:
     return Finding(check=check, level="warning", found=found, fix=fix)
 
 
-def table(findings: Iterable[Finding]) -> str:
+def findings_table(findings: Iterable[Finding]) -> str:
     """The findings as a table, one row each."""
     from rich.console import Console  # noqa: PLC0415  slow to import, and most runs print no table
     from rich.table import Table  # noqa: PLC0415
@@ -46,7 +46,9 @@ def table(findings: Iterable[Finding]) -> str:
 
     drawn = Table("host", "check", "level", "found", "what to do", width=WIDTH, show_lines=False)
     for finding in findings:
-        drawn.add_row(*map(Text, (finding.host, finding.check, finding.level, finding.found, finding.fix)))
+        drawn.add_row(
+            *map(Text, (finding.host, finding.check, finding.level, finding.found, finding.fix))
+        )
     written = StringIO()
     Console(file=written, width=WIDTH, color_system=None, force_terminal=False).print(drawn)
     return "\n".join(line.rstrip() for line in written.getvalue().splitlines())

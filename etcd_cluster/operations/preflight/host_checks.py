@@ -8,8 +8,12 @@ from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 MIB = 1024**2
-OLDEST_SYSTEMD = 239  # older ones accept no ExecStart= without a path, which etcd-firewall.service has
-TESTED_SYSTEMD = 247  # older ones ignore settings of etcd.service, the last of them ProtectProc= and ProcSubset=
+OLDEST_SYSTEMD = (
+    239  # older ones accept no ExecStart= without a path, which etcd-firewall.service has
+)
+TESTED_SYSTEMD = (
+    247  # older ones ignore settings of etcd.service, the last of them ProtectProc= and ProcSubset=
+)
 BUILT = ("x86_64", "aarch64")  # etcd is published and tested for these
 SLOW = 0.010  # seconds: etcd's recommended maximum for the 99th percentile
 SEGMENT = 64 * MIB  # a file of the write-ahead log
@@ -19,7 +23,10 @@ PROGRAMS = {  # the package of each program, and why it is needed
     "nft": ("nftables", "the firewall for etcd's ports needs it"),
     "ip": ("iproute2", "the preflight reads the addresses of the host with it"),
     "ss": ("iproute2", "the preflight finds the programs that use a port with it"),
-    "openssl": ("openssl", "without it, the certificates of the ports are not checked after a renewal"),
+    "openssl": (
+        "openssl",
+        "without it, the certificates of the ports are not checked after a renewal",
+    ),
     "curl": ("curl", "the host downloads the release with it. Or set `release.delivery: push`"),
 }
 ROOMS = {  # the free space that a release needs during its installation
@@ -28,7 +35,7 @@ ROOMS = {  # the free space that a release needs during its installation
 }
 
 
-def login_shell(shell: str, user: str) -> Finding | None:
+def login_shell_error(shell: str, user: str) -> Finding | None:
     """The error if it is a C shell: it ends a quoted argument at a newline, and runs the next lines as commands."""
     if not shell.endswith("csh"):
         return None
@@ -39,7 +46,7 @@ def login_shell(shell: str, user: str) -> Finding | None:
     )
 
 
-def system(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Finding]:
+def check_system(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Finding]:
     """The operating system must have a recent systemd, a usual login shell and some programs."""
     if facts.systemd < OLDEST_SYSTEMD:
         yield error(
@@ -54,7 +61,7 @@ def system(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Fin
             f"test a cluster on this system first. systemd before {TESTED_SYSTEMD} ignores some settings of "
             "etcd.service that protect the host from etcd",
         )
-    if wrong := login_shell(facts.shell, target.host.user):
+    if wrong := login_shell_error(facts.shell, target.host.user):
         yield wrong
     for program in facts.lacks:
         package, use = PROGRAMS[program]
@@ -73,11 +80,13 @@ def system(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Fin
         )
 
 
-def architecture(facts: Facts, others: dict[str, Facts]) -> Iterator[Finding]:
+def check_architecture(facts: Facts, others: dict[str, Facts]) -> Iterator[Finding]:
     """All hosts get the same release, so they need the same architecture."""
     if facts.architecture not in BUILT:
         yield error("architecture", facts.architecture, f"use a host with {' or '.join(BUILT)}")
-    elif strangers := sorted(name for name, other in others.items() if other.architecture != facts.architecture):
+    elif strangers := sorted(
+        name for name, other in others.items() if other.architecture != facts.architecture
+    ):
         yield error(
             "architecture",
             f"{facts.architecture}; these hosts have another architecture: {', '.join(strangers)}",
@@ -85,9 +94,11 @@ def architecture(facts: Facts, others: dict[str, Facts]) -> Iterator[Finding]:
         )
 
 
-def identity(host: str, target: DesiredMember, facts: Facts) -> Iterator[Finding]:
+def check_name_and_address(host: str, target: DesiredMember, facts: Facts) -> Iterator[Finding]:
     """The hostname and the address must match the configuration."""
-    labels = zip(facts.hostname.lower().split("."), host.lower().split("."), strict=False)  # one may lack the domain
+    labels = zip(
+        facts.hostname.lower().split("."), host.lower().split("."), strict=False
+    )  # one may lack the domain
     if any(there != expected for there, expected in labels):
         yield warning(
             "name",
@@ -105,7 +116,9 @@ def identity(host: str, target: DesiredMember, facts: Facts) -> Iterator[Finding
 def room(target: DesiredMember, facts: Facts, desired: Desired) -> Iterator[Finding]:
     """Disk and memory must be large enough for a database of the size settings.quota."""
     needed = 2 * desired.preflight.quota + desired.preflight.max_wals * SEGMENT
-    later = target.data_volume and not facts.mounted  # the data volume is mounted after the preflight
+    later = (
+        target.data_volume and not facts.mounted
+    )  # the data volume is mounted after the preflight
     if not later and not facts.running and facts.free < needed:
         yield error(
             "disk",
@@ -115,7 +128,11 @@ def room(target: DesiredMember, facts: Facts, desired: Desired) -> Iterator[Find
         )
     for room in facts.rooms:
         least, use = ROOMS[room.use]
-        if room.free < least and not facts.running and (not desired.preflight.url or room.use != "upload"):
+        if (
+            room.free < least
+            and not facts.running
+            and (not desired.preflight.url or room.use != "upload")
+        ):
             yield error(
                 "disk",
                 f"{room.free // MIB} MiB free for {room.place}, on {room.mount}",
@@ -130,7 +147,7 @@ def room(target: DesiredMember, facts: Facts, desired: Desired) -> Iterator[Find
         )
 
 
-def data(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
+def check_data_directory(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
     """The data directory must be empty or have the data of a member, and it must be on a local disk."""
     if facts.data and not facts.marks and not facts.running:
         yield error(
@@ -146,16 +163,22 @@ def data(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
             "data",
             f"the data directory is on {facts.mount}, a {facts.filesystem} file system",
             "move the data directory to a local disk: "
-            + ("this file system is empty after a reboot" if lost else "etcd needs a local file system"),
+            + (
+                "this file system is empty after a reboot"
+                if lost
+                else "etcd needs a local file system"
+            ),
         )
 
 
-def latency(facts: Facts) -> Iterator[Finding]:
+def check_latency(facts: Facts) -> Iterator[Finding]:
     """How long a synchronous write takes. The measured value is always a finding."""
     if not facts.writes:
         return
     worst = sorted(facts.writes)[math.ceil(0.99 * len(facts.writes)) - 1]
-    measured = f"p99 of {len(facts.writes)} synchronous writes on {facts.mount}: {worst * 1000:.2f} ms"
+    measured = (
+        f"p99 of {len(facts.writes)} synchronous writes on {facts.mount}: {worst * 1000:.2f} ms"
+    )
     if worst > SLOW:
         fix = f"use a faster disk, or a separate disk: etcd needs less than {SLOW * 1000:.0f} ms"
         yield warning("fdatasync", measured, fix)
@@ -163,7 +186,7 @@ def latency(facts: Facts) -> Iterator[Finding]:
         yield Finding(check="fdatasync", level="ok", found=measured)
 
 
-def leftovers(facts: Facts) -> Iterator[Finding]:
+def check_leftovers(facts: Facts) -> Iterator[Finding]:
     """Another etcd must not run. Its packages and data are reported too."""
     for process in facts.foreign:
         yield error(

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from etcd_cluster.etcd.members import Ports
-from etcd_cluster.operations.preflight.facts import Facts, Look
+from etcd_cluster.operations.preflight.facts import Facts, HostVisit
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.state import packets
 
@@ -22,7 +22,7 @@ def ports(facts: Facts, asked: Ports) -> Iterator[Finding]:
             )
 
 
-def reach(host: str, look: Look) -> Iterator[Finding]:
+def reach(host: str, look: HostVisit) -> Iterator[Finding]:
     """Every other host must be able to connect to this one."""
     for attempt in look.reaches:
         if attempt.target == host and attempt.failure:
@@ -34,15 +34,19 @@ def reach(host: str, look: Look) -> Iterator[Finding]:
             )
 
 
-def large_packets(host: str, look: Look) -> Iterator[Finding]:
+def large_packets(host: str, look: HostVisit) -> Iterator[Finding]:
     """Packets of the full MTU must arrive. Otherwise connections open, but no TLS handshake ends."""
     if losses := [one.loss for one in look.reaches if one.target == host and one.loss]:
-        yield error("reach", packets.described(losses), str(packets.lower_mtu(losses)))
+        yield error("reach", packets.describe_losses(losses), str(packets.lower_mtu_action(losses)))
 
 
-def source(host: str, address: str, look: Look) -> Iterator[Finding]:
+def source(host: str, address: str, look: HostVisit) -> Iterator[Finding]:
     """Other hosts must see the configured address: their firewalls and etcd reject every other address."""
-    other = {one.leaves_from for one in look.reaches if one.source == host and one.leaves_from not in ("", address)}
+    other = {
+        one.leaves_from
+        for one in look.reaches
+        if one.source == host and one.leaves_from not in ("", address)
+    }
     if other and address in look.hosts[host].addresses:
         yield error(
             "reach",
@@ -52,7 +56,7 @@ def source(host: str, address: str, look: Look) -> Iterator[Finding]:
         )
 
 
-def download(host: str, look: Look, url: str) -> Iterator[Finding]:
+def download(host: str, look: HostVisit, url: str) -> Iterator[Finding]:
     """The host must be able to download the release."""
     if failure := look.failed_downloads.get(host):
         yield error(
@@ -63,13 +67,13 @@ def download(host: str, look: Look, url: str) -> Iterator[Finding]:
         )
 
 
-def upload(host: str, look: Look) -> Iterator[Finding]:
+def upload(host: str, look: HostVisit) -> Iterator[Finding]:
     """pulumi-command must be able to upload the release."""
     if host in look.failed_uploads:
-        yield no_sftp(look.failed_uploads[host])
+        yield sftp_error(look.failed_uploads[host])
 
 
-def no_sftp(printed: str) -> Finding:
+def sftp_error(printed: str) -> Finding:
     """The error if SFTP does not start. `printed` is what the login prints instead."""
     return error(
         "release",
@@ -92,7 +96,7 @@ def drift(facts: Facts) -> Iterator[Finding]:
         )
 
 
-def clock(host: str, look: Look) -> Iterator[Finding]:
+def clock(host: str, look: HostVisit) -> Iterator[Finding]:
     """Clocks must not differ by more than a second. The time that an answer took never causes a finding."""
     if host not in look.clocks:
         return

@@ -20,7 +20,9 @@ class Uploads(Connections):
         """The hosts without working SFTP, as in `Look.failed_uploads`."""
         asked = tuple(names)
         results = await asyncio.gather(*map(self._test, asked))
-        return {name: result for name, result in zip(asked, results, strict=True) if result is not None}
+        return {
+            name: result for name, result in zip(asked, results, strict=True) if result is not None
+        }
 
     async def _test(self, name: str) -> str | None:
         """None if SFTP works, or if the host does not answer: then this check has no result."""

@@ -38,7 +38,11 @@ class Attempts:
         """Seconds until the next attempt; infinite if it is useless."""
         if self.is_vm and self.refusal is None:
             return BOOTING
-        return min(LONGEST, 2.0 ** (self.failures - 1)) if self.is_vm or self.refusal is None else math.inf
+        return (
+            min(LONGEST, 2.0 ** (self.failures - 1))
+            if self.is_vm or self.refusal is None
+            else math.inf
+        )
 
     def pause_within(self, left: float) -> float:
         """Seconds until the next attempt if so many are left, and the last attempt is at their end; otherwise inf.
@@ -54,12 +58,18 @@ class Attempts:
         if self.refusal is not None:
             return self.refusal
         if isinstance(error, TimeoutError) and not str(error):
-            blocked = f" (it answered before: it is down, or a firewall blocks this machine; {UNBLOCK})"
-            return TimeoutError(f"no answer to SSH within {waited:g} s{blocked if self.answered else ''}")
+            blocked = (
+                f" (it answered before: it is down, or a firewall blocks this machine; {UNBLOCK})"
+            )
+            return TimeoutError(
+                f"no answer to SSH within {waited:g} s{blocked if self.answered else ''}"
+            )
         if self.is_vm:
             return error
         if isinstance(error, ConnectionRefusedError):
-            return OSError(f"Connection refused (sshd does not run, or ufw or fail2ban blocks this machine; {UNBLOCK})")
+            return OSError(
+                f"Connection refused (sshd does not run, or ufw or fail2ban blocks this machine; {UNBLOCK})"
+            )
         if isinstance(error, asyncssh.ConnectionLost | ConnectionResetError):
             return ClosedError(
                 "the host closes connections before the login (after refused logins, sshd or fail2ban blocks this "

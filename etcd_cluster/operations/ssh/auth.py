@@ -8,7 +8,7 @@ from typing import Any
 
 from etcd_cluster.operations.ssh.attempts import ClosedError
 from etcd_cluster.operations.ssh.library import asyncssh
-from etcd_cluster.operations.state.desired import Access
+from etcd_cluster.operations.state.desired import SshAccess
 
 RSA_SIGNATURES = ["rsa-sha2-512", "rsa-sha2-256"]  # an ssh-rsa key signs with these
 ADVICE = {
@@ -20,12 +20,14 @@ ADVICE = {
     "PermissionDenied": "the host rejects the SSH user or key",
 }
 OTHER_HOST_KEY = ADVICE["HostKeyNotVerifiable"]
-NO_KEY = "there is no SSH key: set ssh.private_key, or start an SSH agent with a key (SSH_AUTH_SOCK)"
+NO_KEY = (
+    "there is no SSH key: set ssh.private_key, or start an SSH agent with a key (SSH_AUTH_SOCK)"
+)
 NO_ANSWER = "the SSH agent (SSH_AUTH_SOCK) does not list its keys: restart the SSH agent, or set ssh.private_key"
 AGENT = 5.0  # seconds that the SSH agent may take
 
 
-class NoWayError(OSError):
+class NoAccessError(OSError):
     """No connection to a host, for a reason that is not on this host: a missing key, or the jump host."""
 
     def __init__(self, words: str, *, refused: bool = True, exists: bool = True) -> None:
@@ -33,7 +35,7 @@ class NoWayError(OSError):
         self.refused, self.exists = refused, exists  # as in UnreachableError
 
 
-def options(access: Access) -> dict[str, Any]:
+def connect_options(access: SshAccess) -> dict[str, Any]:
     """The options of asyncssh for a host, without keys and tunnel."""
     trusted = asyncssh.import_public_key(access.host_key)
     kind = access.host_key.split()[0]
@@ -52,18 +54,20 @@ def options(access: Access) -> dict[str, Any]:
 
 
 @asynccontextmanager
-async def keys(access: Access) -> AsyncIterator[Sequence[asyncssh.SSHKey | asyncssh.SSHKeyPair]]:
+async def login_keys(
+    access: SshAccess,
+) -> AsyncIterator[Sequence[asyncssh.SSHKey | asyncssh.SSHKeyPair]]:
     """The keys for the login: the configured key, otherwise those of the SSH agent."""
     if access.private_key is not None:
         yield [asyncssh.import_private_key(access.private_key.get_secret_value())]
         return
     socket = os.environ.get("SSH_AUTH_SOCK")
     if not socket:
-        raise NoWayError(NO_KEY)
+        raise NoAccessError(NO_KEY)
     try:
         agent = await asyncssh.connect_agent(socket)
     except OSError:
-        raise NoWayError(NO_KEY) from None
+        raise NoAccessError(NO_KEY) from None
     try:
         yield await _offered(agent)
     finally:
@@ -75,13 +79,13 @@ async def _offered(agent: asyncssh.SSHAgentClient) -> Sequence[asyncssh.SSHKeyPa
         async with asyncio.timeout(AGENT):
             offered = await agent.get_keys()
     except (OSError, ValueError):  # asyncssh raises ValueError if the agent fails
-        raise NoWayError(NO_ANSWER) from None
+        raise NoAccessError(NO_ANSWER) from None
     if not offered:
-        raise NoWayError(NO_KEY)
+        raise NoAccessError(NO_KEY)
     return offered
 
 
-def reason(error: Exception) -> str:
+def failure_reason(error: Exception) -> str:
     """Why the connection to a host failed, as a text for users."""
     if isinstance(error, TimeoutError):
         return str(error) or "no answer within the time limit"
@@ -90,25 +94,33 @@ def reason(error: Exception) -> str:
     return ADVICE.get(type(error).__name__) or str(error) or type(error).__name__
 
 
-def refuses(error: Exception) -> bool:
+def is_login_refused(error: Exception) -> bool:
     """Whether the login is refused, so that waiting does not help."""
-    if isinstance(error, NoWayError):
+    if isinstance(error, NoAccessError):
         return error.refused
     return isinstance(error, asyncssh.PermissionDenied | asyncssh.KeyImportError)
 
 
-def exists(error: Exception) -> bool:
+def is_host_present(error: Exception) -> bool:
     """Whether the host is not gone, or at least nothing shows that it is."""
-    return refuses(error) or isinstance(error, ClosedError) or (isinstance(error, NoWayError) and error.exists)
+    return (
+        is_login_refused(error)
+        or isinstance(error, ClosedError)
+        or (isinstance(error, NoAccessError) and error.exists)
+    )
 
 
-def no_way(jump: Access, error: Exception) -> NoWayError:
+def jump_host_error(jump: SshAccess, error: Exception) -> NoAccessError:
     """The error for a host behind a jump host that cannot be used. Only an unreachable jump host may be gone too."""
-    words = f"the connection to the jump host {jump.address} failed: {reason(error)}"
+    words = f"the connection to the jump host {jump.address} failed: {failure_reason(error)}"
     other_key = isinstance(error, asyncssh.HostKeyNotVerifiable)
-    return NoWayError(words, refused=refuses(error) or other_key, exists=exists(error) or other_key)
+    return NoAccessError(
+        words,
+        refused=is_login_refused(error) or other_key,
+        exists=is_host_present(error) or other_key,
+    )
 
 
-def chain(access: Access) -> tuple[Access, ...]:
+def with_jump_hosts(access: SshAccess) -> tuple[SshAccess, ...]:
     """A host and the jump hosts before it."""
-    return (access, *chain(access.jump)) if access.jump else (access,)
+    return (access, *with_jump_hosts(access.jump)) if access.jump else (access,)

@@ -10,18 +10,31 @@ from typing import Self
 
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.attempts import Attempts
-from etcd_cluster.operations.ssh.auth import NoWayError, chain, exists, keys, no_way, options, reason, refuses
+from etcd_cluster.operations.ssh.auth import (
+    NoAccessError,
+    connect_options,
+    failure_reason,
+    is_host_present,
+    is_login_refused,
+    jump_host_error,
+    login_keys,
+    with_jump_hosts,
+)
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import BEGUN, Script
-from etcd_cluster.operations.ssh.session import ERROR_LENGTH, Session, start, within
-from etcd_cluster.operations.state.desired import Access, DesiredMember, Limits
+from etcd_cluster.operations.ssh.session import ERROR_LENGTH, SshSession, start_shell, time_limit
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
 
-ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until a new one after it failed
+ATTEMPT = (
+    5.0  # seconds for one attempt to connect, and the longest time until a new one after it failed
+)
 ATTEMPTS = 4  # at least so many attempts fit into limits.observe
 REFUSED = 30.0  # seconds until a new attempt after a refused login
 ANSWER = 30.0  # seconds for the first line of a session
-NO_SUDO = "cannot use sudo without a password: allow this in sudoers (NOPASSWD: ALL), or log in as root"
+NO_SUDO = (
+    "cannot use sudo without a password: allow this in sudoers (NOPASSWD: ALL), or log in as root"
+)
 NO_SHELL = "gets no shell: check the login shell of this user"
 
 
@@ -36,22 +49,26 @@ class Connections:
     def __init__(
         self,
         targets: tuple[DesiredMember, ...],
-        limits: Limits,
+        limits: DesiredLimits,
         patience: float | None = None,
         run: str = "",
         turn: float = 0,
     ) -> None:
         self._names, self._limits = tuple(target.name for target in targets), limits
-        wait = limits.connect if patience is None else patience  # seconds; one attempt is always made
+        wait = (
+            limits.connect if patience is None else patience
+        )  # seconds; one attempt is always made
         self._access = {target.name: target.host for target in targets}
-        self._patience = {access: wait for target in targets for access in chain(target.host)}
+        self._patience = {
+            access: wait for target in targets for access in with_jump_hosts(target.host)
+        }
         self._attempt = max(ATTEMPT, limits.observe / ATTEMPTS)
         self._attempts = {access: Attempts(is_vm=False) for access in self._patience}
         self._attempts |= {target.host: Attempts(is_vm=target.data_volume) for target in targets}
         # Until when no new attempt is made, and the error.
-        self._unreachable: dict[Access, tuple[float, Exception]] = {}
-        self._open: dict[Access, asyncssh.SSHClientConnection] = {}
-        self._locks: dict[Access, asyncio.Lock] = {}
+        self._unreachable: dict[SshAccess, tuple[float, Exception]] = {}
+        self._open: dict[SshAccess, asyncssh.SSHClientConnection] = {}
+        self._locks: dict[SshAccess, asyncio.Lock] = {}
         self._host_locks = HostLocks(self, run, turn)  # waits `turn` seconds for another run
 
     async def __aenter__(self) -> Self:
@@ -59,7 +76,10 @@ class Connections:
         return self
 
     async def __aexit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
     ) -> None:
         """Unlocks all hosts and closes all connections."""
         await self._host_locks.end()
@@ -85,10 +105,12 @@ class Connections:
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:
         """Runs the script as root on the member's host, returns its output; raises UnreachableError or ScriptError."""
-        text = (script.signed(self._host_locks.run) if name in self._host_locks else script).sent
+        text = (
+            script.with_signature(self._host_locks.run) if name in self._host_locks else script
+        ).shell_input
         limit, key = (self._limits.step, "limits.step") if seconds is None else (seconds, "")
-        async with self._answering(name) as connection, within(limit, script, key):
-            process = await start(connection, self._shell(name), text)
+        async with self._answering(name) as connection, time_limit(limit, script, key):
+            process = await start_shell(connection, self._shell(name), text)
             process.stdin.write_eof()
             done = await process.wait()
         login, begun, output = str(done.stdout or "").partition(BEGUN)
@@ -96,16 +118,16 @@ class Connections:
             raise await self._failed(name, script, done, login)
         return output
 
-    async def open_session(self, name: str, script: Script) -> Session:
+    async def open_session(self, name: str, script: Script) -> SshSession:
         """Starts the script as root on the member's host and waits for its first line; raises the errors of `run`."""
-        async with self._answering(name) as connection, within(ANSWER, script):
-            process = await start(connection, self._shell(name), script.sent)
+        async with self._answering(name) as connection, time_limit(ANSWER, script):
+            process = await start_shell(connection, self._shell(name), script.shell_input)
             login = ""
             try:
                 await process.stdout.readuntil(BEGUN)
                 if first_line := (await process.stdout.readline()).strip():
                     await process.stderr.readuntil(BEGUN)
-                    return Session(name, connection, process, first_line)
+                    return SshSession(name, connection, process, first_line)
             except asyncio.IncompleteReadError as error:
                 login = str(error.partial)
             done = await process.wait()
@@ -122,7 +144,12 @@ class Connections:
             yield await self._connected(access)
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
             await self._forget(access)
-            raise UnreachableError(name, reason(error), refused=refuses(error), exists=exists(error)) from None
+            raise UnreachableError(
+                name,
+                failure_reason(error),
+                refused=is_login_refused(error),
+                exists=is_host_present(error),
+            ) from None
 
     async def _failed(
         self, name: str, script: Script, done: asyncssh.SSHCompletedProcess, login: str
@@ -141,13 +168,13 @@ class Connections:
             return UnreachableError(name, words, refused=True)
         return ScriptError(name, script.name, code, stderr.strip()[-ERROR_LENGTH:])
 
-    async def _forget(self, access: Access) -> None:
+    async def _forget(self, access: SshAccess) -> None:
         connection = self._open.pop(access, None)
         if connection is not None:
             connection.abort()
             await connection.wait_closed()
 
-    async def _connected(self, access: Access) -> asyncssh.SSHClientConnection:
+    async def _connected(self, access: SshAccess) -> asyncssh.SSHClientConnection:
         async with self._locks.setdefault(access, asyncio.Lock()):
             known = self._open.get(access)
             if known is not None and not known.is_closed():
@@ -157,7 +184,7 @@ class Connections:
             self._attempts[access] = Attempts(is_vm=self._attempts[access].is_vm, answered=True)
             return self._open[access]
 
-    async def _connect(self, access: Access) -> asyncssh.SSHClientConnection:
+    async def _connect(self, access: SshAccess) -> asyncssh.SSHClientConnection:
         """A new connection. After a failed attempt the same error is raised until the next attempt is due."""
         clock = asyncio.get_running_loop().time
         began = clock()
@@ -171,29 +198,32 @@ class Connections:
             self._unreachable[access] = clock() + pause, error
             raise
 
-    async def _patiently(self, access: Access) -> asyncssh.SSHClientConnection:
+    async def _patiently(self, access: SshAccess) -> asyncssh.SSHClientConnection:
         """A new connection, with retries while the patience lasts, because the host may still boot."""
         clock = asyncio.get_running_loop().time
         until = clock() + self._patience.get(access, 0)
-        given, attempts = options(access), self._attempts[access]
+        given, attempts = connect_options(access), self._attempts[access]
         while True:
             try:
                 tunnel = await self._tunnel(access.jump) if access.jump else None
-                async with keys(access) as offered, asyncio.timeout(self._attempt):
+                async with login_keys(access) as offered, asyncio.timeout(self._attempt):
                     return await asyncssh.connect(**given, client_keys=offered, tunnel=tunnel)
-            except (asyncssh.HostKeyNotVerifiable, NoWayError):
+            except (asyncssh.HostKeyNotVerifiable, NoAccessError):
                 raise
             except (OSError, asyncssh.Error, TimeoutError) as error:
                 attempts.add(error)
                 pause = attempts.pause_within(until - clock())
                 if pause == inf:
-                    waited, self._patience[access] = self._patience.get(access) or self._attempt, 0  # wait only once
+                    waited, self._patience[access] = (
+                        self._patience.get(access) or self._attempt,
+                        0,
+                    )  # wait only once
                     raise attempts.reason(error, waited) from None
             await asyncio.sleep(pause)
 
-    async def _tunnel(self, jump: Access) -> asyncssh.SSHClientConnection:
+    async def _tunnel(self, jump: SshAccess) -> asyncssh.SSHClientConnection:
         """The connection to a jump host; NoWayError with the address of the jump host if it fails."""
         try:
             return await self._connected(jump)
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
-            raise no_way(jump, error) from None
+            raise jump_host_error(jump, error) from None

@@ -8,12 +8,12 @@ import asyncio
 from collections.abc import Iterable
 
 from etcd_cluster.operations.errors import RefusalError, UnreachableError
-from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.fixes import AFTER_THAT_RUN
 
-SILENCE = 30  # seconds without a heartbeat after which a host releases the lock of a run
+HEARTBEAT_TIMEOUT = 30  # seconds without a heartbeat after which a host releases the lock of a run
 BEATS = 6  # heartbeats in that time
 PAUSE = 0.5  # seconds between two attempts to lock a host that another run has locked
 BRIEF = 10.0  # seconds that a run may wait for a host while it has locked hosts that come later in the order of names
@@ -41,7 +41,9 @@ class HostLocks:
         taken = False
         while left:
             opened = dict(zip(left, await asyncio.gather(*map(self._try, left)), strict=True))
-            busy = next((name for name, one in opened.items() if one and one.first_line != HELD), "")
+            busy = next(
+                (name for name, one in opened.items() if one and one.first_line != HELD), ""
+            )
             # Hosts are locked in the order of their names. A run waits for long only for a host that comes after all
             # hosts that it has locked, so two runs cannot wait for each other.
             ours = {name: one for name, one in opened.items() if one and one.first_line == HELD}
@@ -76,7 +78,7 @@ class HostLocks:
 
     async def _try(self, name: str) -> Session | None:
         """The session, which has the lock or reports the run that has it; None if the host is unreachable."""
-        script = Script("lock_host", {"RUN": self.run, "SILENCE": str(SILENCE)})
+        script = Script("lock_host", {"RUN": self.run, "SILENCE": str(HEARTBEAT_TIMEOUT)})
         try:
             return await self._hosts.open_session(name, script)
         except UnreachableError:
@@ -89,16 +91,16 @@ class HostLocks:
         while (session := await self._try(name)) and session.first_line != HELD:
             other = session.first_line.removeprefix("busy ") or "another run"
             # After a broken connection of this run, the host keeps the old lock until the heartbeats are missing.
-            if clock() > until + (SILENCE if other == self.run else 0):
+            if clock() > until + (HEARTBEAT_TIMEOUT if other == self.run else 0):
                 raise RefusalError(f"{name} is locked by {other}.", AFTER_THAT_RUN)
             if other not in {reported, self.run}:
-                say(f"waiting: {name} is locked by {other}")
+                print_progress(f"waiting: {name} is locked by {other}")
                 until, reported = clock() + seconds, other
             await asyncio.sleep(PAUSE)
         return session
 
     async def _send_heartbeats(self) -> None:
         while True:
-            await asyncio.sleep(SILENCE / BEATS)
+            await asyncio.sleep(HEARTBEAT_TIMEOUT / BEATS)
             for session in self._sessions.values():
                 session.keepalive()

@@ -52,11 +52,13 @@ class Hosts(Protocol):
         """A monotonic clock, in seconds."""
 
 
-async def side_by_side(
+async def run_on_hosts(
     hosts: Hosts, names: Iterable[str], make: Callable[[str], Script], seconds: float | None = None
 ) -> None:
     """Runs a script on all these hosts at the same time; all scripts end before the first error is raised."""
-    ends = await asyncio.gather(*(hosts.run(name, make(name), seconds) for name in names), return_exceptions=True)
+    ends = await asyncio.gather(
+        *(hosts.run(name, make(name), seconds) for name in names), return_exceptions=True
+    )
     for end in ends:
         if isinstance(end, BaseException):
             raise end

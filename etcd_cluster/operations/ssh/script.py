@@ -10,7 +10,9 @@ from etcd_cluster.etcd import paths
 FOLDER = Path(__file__).parent / "scripts"
 LOCK = "/run/etcd-operations.lock"  # on a host: locked while a script changes the host
 HELD = "/run/etcd-operations.held"  # on a host: locked for a whole run; the file has the signature of the run
-MAINTENANCE = "/run/etcd-maintenance.lock"  # on a host: locked during a backup, a drill or a defragmentation
+MAINTENANCE = (
+    "/run/etcd-maintenance.lock"  # on a host: locked during a backup, a drill or a defragmentation
+)
 PLACES = {
     "ROOT": str(paths.ROOT),
     "UNIT": str(paths.UNIT),
@@ -41,7 +43,7 @@ class Script:
     values: dict[str, str] = field(default_factory=dict)
     parts: tuple[str, ...] = ()  # files with functions that the script needs
 
-    def signed(self, run: str) -> "Script":
+    def with_signature(self, run: str) -> "Script":
         """The same script with the signature of its run. It fails if another run has locked the host since then."""
         return replace(self, values={**self.values, "RUN": run})
 
@@ -58,7 +60,7 @@ class Script:
         return "\n".join(["{", *lines, "} 3<&0 </dev/null", ""])
 
     @property
-    def sent(self) -> str:
+    def shell_input(self) -> str:
         """The input of `bash -s`: the text, after a line that prints BEGUN to mark the end of the login's output.
 
         A shell reads a pipe byte by byte, which is a quarter of an observation's CPU time, so `head` reads the text.

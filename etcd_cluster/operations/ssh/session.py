@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 
 from etcd_cluster.operations.errors import UnreachableError
-from etcd_cluster.operations.ssh.auth import reason
+from etcd_cluster.operations.ssh.auth import failure_reason
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import Script
 
@@ -14,24 +14,30 @@ CLOSING = 2.0  # seconds that a session may take to end
 
 
 @asynccontextmanager
-async def within(seconds: float, script: Script, limit: str = "") -> AsyncIterator[None]:
+async def time_limit(seconds: float, script: Script, limit: str = "") -> AsyncIterator[None]:
     """Stops the work after this time; the TimeoutError names the script, and the key of the limit."""
     try:
         async with asyncio.timeout(seconds):
             yield
     except TimeoutError:
-        raise TimeoutError(f"'{script.name}' did not end within {f'{limit}, ' if limit else ''}{seconds:g} s") from None
+        raise TimeoutError(
+            f"'{script.name}' did not end within {f'{limit}, ' if limit else ''}{seconds:g} s"
+        ) from None
 
 
-async def start(connection: asyncssh.SSHClientConnection, shell: str, text: str) -> "asyncssh.SSHClientProcess[str]":
+async def start_shell(
+    connection: asyncssh.SSHClientConnection, shell: str, text: str
+) -> "asyncssh.SSHClientProcess[str]":
     """Starts the shell, and sends the text to it."""
     process = await connection.create_process(shell, encoding="utf-8", errors="replace")
-    with suppress(BrokenPipeError):  # sudo or the login has already failed, and its output has the reason
+    with suppress(
+        BrokenPipeError
+    ):  # sudo or the login has already failed, and its output has the reason
         process.stdin.write(text)
     return process
 
 
-class Session:
+class SshSession:
     """A script that runs on a member's host until its connection closes."""
 
     def __init__(
@@ -41,12 +47,21 @@ class Session:
         process: "asyncssh.SSHClientProcess[str]",
         first_line: str,
     ) -> None:
-        self._name, self._connection, self._process, self.first_line = name, connection, process, first_line
+        self._name, self._connection, self._process, self.first_line = (
+            name,
+            connection,
+            process,
+            first_line,
+        )
 
     @property
     def is_open(self) -> bool:
         """Whether the script still runs, as far as this side can see."""
-        return not self._connection.is_closed() and not self._process.is_closing() and self._process.returncode is None
+        return (
+            not self._connection.is_closed()
+            and not self._process.is_closing()
+            and self._process.returncode is None
+        )
 
     def keepalive(self) -> None:
         """Sends a heartbeat of this run; does nothing if the script has ended."""
@@ -61,11 +76,15 @@ class Session:
                 self._process.stdin.write(f"{question}\n")
                 while (line := await self._process.stdout.readline()) != ".\n":
                     if not line:
-                        error_output = str(await self._process.stderr.read()).strip()[-ERROR_LENGTH:]
-                        raise UnreachableError(self._name, error_output or "the connection was lost")
+                        error_output = str(await self._process.stderr.read()).strip()[
+                            -ERROR_LENGTH:
+                        ]
+                        raise UnreachableError(
+                            self._name, error_output or "the connection was lost"
+                        )
                     lines.append(line)
         except (OSError, asyncssh.Error, TimeoutError) as error:
-            raise UnreachableError(self._name, reason(error)) from None
+            raise UnreachableError(self._name, failure_reason(error)) from None
         return "".join(lines)
 
     async def end(self) -> None:

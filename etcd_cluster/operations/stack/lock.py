@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from etcd_cluster.operations.errors import OperationError, RefusalError
-from etcd_cluster.operations.progress import say
+from etcd_cluster.operations.progress import print_progress
 
 PAUSE = 0.05  # seconds between two attempts
 TURN = 1.0  # seconds that other commands of the same run have to take the lock
@@ -27,7 +27,7 @@ REPAIR_FILE = "Correct the permissions, or free up space, then run the command a
 Answer = TypeVar("Answer")
 
 
-def signature(command: str, stack: str) -> str:
+def run_signature(command: str, stack: str) -> str:
     """The user, command and start time of this run, in one line that is different for every run."""
     try:
         user = getpass.getuser()
@@ -37,13 +37,15 @@ def signature(command: str, stack: str) -> str:
     return f"'{command}' of {user}@{socket.gethostname()}, stack {stack}, process {os.getpid()}, since {since}"
 
 
-def place(stack: str) -> Path:
+def lock_path(stack: str) -> Path:
     """The lock file of the stack."""
     state = Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local" / "state")
     return state / "etcd-cluster" / "locks" / hashlib.sha256(stack.encode()).hexdigest()[:16]
 
 
-def alone(stack: str, verb: str, seconds: float, change: Callable[[], Answer]) -> Answer:
+def change_under_lock(
+    stack: str, verb: str, seconds: float, change: Callable[[], Answer]
+) -> Answer:
     """Makes the change with the stack's lock and returns its result.
 
     Members leave and join again one at a time. If another member has left and has to join first, this releases the lock
@@ -52,26 +54,26 @@ def alone(stack: str, verb: str, seconds: float, change: Callable[[], Answer]) -
     until, reasons = time.monotonic() + seconds, set[str]()
     while True:
         try:
-            with locked(stack, verb, seconds):
+            with stack_lock(stack, verb, seconds):
                 return change()
         except RefusalError as error:
             new = str(error) not in reasons and len(reasons) < MOST
             if not error.retryable or (time.monotonic() > until and not (reasons and new)):
                 raise
             if new:
-                say(f"waiting: {error}")
+                print_progress(f"waiting: {error}")
                 until = time.monotonic() + seconds
                 reasons.add(str(error))
         time.sleep(TURN)
 
 
 @contextmanager
-def locked(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator[None]:
+def stack_lock(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator[None]:
     """Locks the stack. RefusalError with the signature of another run if that run has the lock for so many seconds.
 
     While it waits, it prints `waiting`, or else that signature.
     """
-    path = place(stack)
+    path = lock_path(stack)
     with _explained(path, stack):
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         opened = path.open("ab", buffering=0)
@@ -79,7 +81,7 @@ def locked(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator
         _take(file.fileno(), path, stack, seconds, waiting)
         with _explained(path, stack):
             file.truncate(0)
-            file.write(signature(verb, stack).encode())
+            file.write(run_signature(verb, stack).encode())
         yield
 
 
@@ -106,7 +108,7 @@ def _take(descriptor: int, path: Path, stack: str, seconds: float, waiting: str)
 
                 raise RefusalError(f"{stack} is locked by {holder}.", AFTER_THAT_RUN) from None
             if reported != holder:
-                say(waiting or f"waiting: {stack} is locked by {holder}")
+                print_progress(waiting or f"waiting: {stack} is locked by {holder}")
                 until, reported = time.monotonic() + seconds, holder
             time.sleep(PAUSE)
         else:

@@ -5,21 +5,25 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from etcd_cluster.config.stack_names import is_file
+from etcd_cluster.config.stack_names import is_outputs_file
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.text_file import read
+from etcd_cluster.operations.stack.text_file import read_text_file
 
 
-def outputs(source: str) -> Mapping[str, Any]:
+def read_outputs(source: str) -> Mapping[str, Any]:
     """The outputs of this stack, or in this file. Needs no passphrase."""
-    return from_file(source) if is_file(source) else export.outputs(export.exported(source, secrets=False))
+    return (
+        read_outputs_file(source)
+        if is_outputs_file(source)
+        else export.stack_outputs(export.export_stack(source, secrets=False))
+    )
 
 
-def from_file(name: str) -> Mapping[str, Any]:
+def read_outputs_file(name: str) -> Mapping[str, Any]:
     """The outputs in this file."""
     try:
-        content = json.loads(read(Path(name))[0].removeprefix("\ufeff"))
+        content = json.loads(read_text_file(Path(name))[0].removeprefix("\ufeff"))
     except ValueError:
         content = None
     if not isinstance(content, dict):

@@ -8,7 +8,7 @@ from typing import Any
 PREVIOUS = "PULUMI_COMMAND_STDOUT"  # pulumi-command sets it for an update
 
 
-def previous(key: str) -> Any:  # noqa: ANN401  what the command printed
+def previous_value(key: str) -> Any:  # noqa: ANN401  what the command printed
     """The value of this key in the previous output; None if there is none."""
     try:
         return json.loads(os.environ.get(PREVIOUS, ""))[key]
@@ -16,12 +16,12 @@ def previous(key: str) -> Any:  # noqa: ANN401  what the command printed
         return None
 
 
-def remembered(key: str) -> str:
+def previous_text(key: str) -> str:
     """The same value as text; empty if there is none."""
-    value = previous(key)
+    value = previous_value(key)
     return "" if value is None else str(value)
 
 
-def joined(machine: str) -> str:
+def join_output(machine: str) -> str:
     """The output of `join`: the machine, and the time. The time makes every output different, so the rollout runs."""
     return json.dumps({"machine": machine, "at": time.time_ns()})

@@ -18,16 +18,16 @@ CHECKSUM = 32  # bytes: a snapshot ends with the SHA-256 of everything before
 DAMAGED = "the snapshot was damaged on its way to this machine. Run the command again"
 
 
-def folder(stack: str) -> Path:
+def recovery_folder(stack: str) -> Path:
     """The directory of the stack, whose name can include its organisation and its project."""
     return ROOT / stack.rpartition("/")[2]
 
 
-async def save(path: Path, parts: AsyncGenerator[bytes]) -> None:
+async def save_snapshot(path: Path, parts: AsyncGenerator[bytes]) -> None:
     """Writes a snapshot; OperationError if it is damaged or cannot be written. An incomplete one has another name."""
     new = path.with_name(f"{path.name}.part")
     try:
-        create(path.parent)
+        prepare_folder(path.parent)
         with _private(new) as file:
             digest, end = hashlib.sha256(), b""
             async with aclosing(parts):
@@ -42,19 +42,23 @@ async def save(path: Path, parts: AsyncGenerator[bytes]) -> None:
             raise OperationError(DAMAGED)
         new.replace(path)
     except OSError as error:
-        raise OperationError(f"{path} cannot be written on this machine: {error.strerror}") from None
+        raise OperationError(
+            f"{path} cannot be written on this machine: {error.strerror}"
+        ) from None
     finally:
         new.unlink(missing_ok=True)
 
 
-def keep_page(path: Path, text: str) -> None:
+def save_page(path: Path, text: str) -> None:
     """Writes the recovery page under a name that no later `pulumi up` replaces; OperationError if it cannot."""
     try:
-        create(path.parent)
+        prepare_folder(path.parent)
         with _private(path) as file:
             file.write(text.encode())
     except OSError as error:
-        raise OperationError(f"{path} cannot be written on this machine: {error.strerror}") from None
+        raise OperationError(
+            f"{path} cannot be written on this machine: {error.strerror}"
+        ) from None
 
 
 def _private(path: Path) -> BinaryIO:
@@ -62,7 +66,7 @@ def _private(path: Path) -> BinaryIO:
     return os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb")
 
 
-def create(own: Path) -> None:
+def prepare_folder(own: Path) -> None:
     """Creates the directory of a stack, without the incomplete files of a command that was killed."""
     create_private_folder(own)
     for left in own.glob("*.part"):
@@ -78,10 +82,12 @@ def create_private_folder(path: Path) -> None:
         ignored.write_text("*\n")
 
 
-def dated(stack: str, name: str) -> Path:
+def dated_path(stack: str, name: str) -> Path:
     """A path in the directory of the stack that does not exist yet: the name, with the current time."""
     plain = Path(name)
     now = datetime.now(UTC)
-    while (path := folder(stack) / f"{plain.stem}-{now:%Y%m%dT%H%M%SZ}{plain.suffix}").exists():
+    while (
+        path := recovery_folder(stack) / f"{plain.stem}-{now:%Y%m%dT%H%M%SZ}{plain.suffix}"
+    ).exists():
         now += timedelta(seconds=1)
     return path

@@ -9,23 +9,30 @@ from pathlib import Path
 
 from etcd_cluster.operations.errors import OperationError
 
-EXACT = {"utf-8-sig": "utf-8", "utf-16": "utf-16-le"}  # with these, a byte order mark is a character of the text
+EXACT = {
+    "utf-8-sig": "utf-8",
+    "utf-16": "utf-16-le",
+}  # with these, a byte order mark is a character of the text
 
 
-def read(path: Path) -> tuple[str, str]:
+def read_text_file(path: Path) -> tuple[str, str]:
     """The text and its encoding; OperationError if the file cannot be read."""
     try:
         data = path.read_bytes()
         encoding = json.detect_encoding(data)
-        encoding = "utf-16-be" if data.startswith(codecs.BOM_UTF16_BE) else EXACT.get(encoding, encoding)
+        encoding = (
+            "utf-16-be" if data.startswith(codecs.BOM_UTF16_BE) else EXACT.get(encoding, encoding)
+        )
         return data.decode(encoding), encoding
     except OSError as error:
         raise OperationError(f"{path} cannot be read: {error.strerror}") from None
     except UnicodeDecodeError:
-        raise OperationError(f"{path} is not in UTF-8: save the file in UTF-8, then run the command again") from None
+        raise OperationError(
+            f"{path} is not in UTF-8: save the file in UTF-8, then run the command again"
+        ) from None
 
 
-def write(path: Path, text: str, encoding: str) -> None:
+def replace_text_file(path: Path, text: str, encoding: str) -> None:
     """Replaces the text at once: a killed command leaves the former one."""
     target = path.resolve()  # a link stays a link
     new = target.with_name(f".{target.name}.new")
@@ -39,4 +46,6 @@ def write(path: Path, text: str, encoding: str) -> None:
         new.replace(target)
     except OSError as error:
         new.unlink(missing_ok=True)
-        raise OperationError(f"{path} cannot be written: {error.strerror}. The file was not changed") from None
+        raise OperationError(
+            f"{path} cannot be written: {error.strerror}. The file was not changed"
+        ) from None

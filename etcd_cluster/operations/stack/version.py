@@ -10,7 +10,7 @@ from etcd_cluster.version import VERSION
 OUTPUT = "etcd_cluster_version"
 
 
-def refusal(stack: str, outputs: Mapping[str, object]) -> RefusalError | None:
+def version_refusal(stack: str, outputs: Mapping[str, object]) -> RefusalError | None:
     """Why this version may not change the stack, which has these outputs; None if it may."""
     former = str(outputs.get(OUTPUT) or "")
     if _numbers(former) <= _numbers(VERSION):

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Mapping
 from pydantic import Field
 
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.sentences import advised
-from etcd_cluster.operations.state.desired import Desired, Strict
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.fixes import ByHand, way
 
 ROOT = "root"  # the role with all rights
@@ -17,17 +17,23 @@ READ, WRITE, READ_AND_WRITE = 0, 1, 2  # as etcd numbers them
 VERBS = {READ: "read", WRITE: "write", READ_AND_WRITE: "read and write"}
 UNLOCK = (
     way(
-        ByHand(task="disable_auth", words="run 'etcdctl --user root auth disable' on the host of a member"),
+        ByHand(
+            task="disable_auth",
+            words="run 'etcdctl --user root auth disable' on the host of a member",
+        ),
         when="you have the password of etcd's user root",
     ),
     way(
-        ByHand(task="disable_auth_by_restore", words=f"follow 'Authentication' in {manual_page('recovery')}"),
+        ByHand(
+            task="disable_auth_by_restore",
+            words=f"follow 'Authentication' in {manual_page('recovery')}",
+        ),
         when="you do not",
     ),
 )
 
 
-class Permission(Strict):
+class Permission(Record):
     """What a role may do with one key, or with the keys from this one on."""
 
     kind: int
@@ -38,7 +44,7 @@ class Permission(Strict):
         return f"{VERBS.get(self.kind, 'use')} {self.key!r}"
 
 
-class Accounts(Strict):
+class Accounts(Record):
     """Users and roles."""
 
     users: Mapping[str, tuple[str, ...]] = Field(default={})  # with their roles
@@ -50,11 +56,17 @@ class Accounts(Strict):
 
     def permissions(self, user: str) -> list[Permission]:
         """The permissions of all roles of the user."""
-        return [permission for role in self.users.get(user, ()) for permission in self.roles.get(role, ())]
+        return [
+            permission
+            for role in self.users.get(user, ())
+            for permission in self.roles.get(role, ())
+        ]
 
     def without_rights(self, users: Iterable[str]) -> list[str]:
         """The users for which every read and every write is denied."""
-        return sorted(user for user in users if not self.is_root(user) and not self.permissions(user))
+        return sorted(
+            user for user in users if not self.is_root(user) and not self.permissions(user)
+        )
 
 
 def tools_user(member: str) -> str:
@@ -62,19 +74,28 @@ def tools_user(member: str) -> str:
     return f"{member}-tools"
 
 
-def locked_out(accounts: Accounts, desired: Desired) -> list[str]:
+def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
     """The certificates of the stack that cannot do their work. Backups and changes of members need the role root."""
     tools = [tools_user(target.name) for target in desired.members]
-    return [*accounts.without_rights(desired.clients), *(user for user in tools if not accounts.is_root(user))]
+    return [
+        *accounts.without_rights(desired.clients),
+        *(user for user in tools if not accounts.is_root(user)),
+    ]
 
 
 def describe_denial(names: Iterable[str]) -> str:
     """What is wrong with a running cluster that locks these certificates out, and what to do."""
     locked = ", ".join(sorted(names))
-    return advised(f"authentication is on in etcd, and these certificates get 'permission denied': {locked}", UNLOCK)
+    return problem_with_fix(
+        f"authentication is on in etcd, and these certificates get 'permission denied': {locked}",
+        UNLOCK,
+    )
 
 
 def describe_limits(accounts: Accounts, desired: Desired) -> list[str]:
     """The rights of each client that does not have all of them."""
     limited = [client for client in sorted(desired.clients) if not accounts.is_root(client)]
-    return [f"{client} can only {', '.join(map(str, accounts.permissions(client)))}" for client in limited]
+    return [
+        f"{client} can only {', '.join(map(str, accounts.permissions(client)))}"
+        for client in limited
+    ]

@@ -19,7 +19,7 @@ class Trust(BaseModel):
     trusted: tuple[int, ...]
 
 
-class Renewal(BaseModel):
+class Rotation(BaseModel):
     """The phase of one run. The output `authorities` of a stack has the last phase that was completed."""
 
     model_config = ConfigDict(frozen=True, extra="forbid")
@@ -32,8 +32,12 @@ class Renewal(BaseModel):
     refused: tuple[str, ...] = ()  # the clients that the phase `check` has found
     # The clients that members accepted without the former authority. None if `check` did not compare them with the
     # connected ones, as in version 0.2.0.
-    accepted: tuple[str, ...] | None = Field(default=None, exclude_if=lambda clients: clients is None)
-    by_company: bool = Field(default=False, exclude_if=lambda known: not known)  # a company has signed this generation
+    accepted: tuple[str, ...] | None = Field(
+        default=None, exclude_if=lambda clients: clients is None
+    )
+    by_company: bool = Field(
+        default=False, exclude_if=lambda known: not known
+    )  # a company has signed this generation
 
     def trust(self, plane: Plane) -> Trust:
         """Who signs and who is trusted in this phase."""
@@ -58,8 +62,8 @@ class Renewal(BaseModel):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Phases:
+class RotationPhases:
     """The last phase that a stack has completed, and the phase of this run."""
 
-    completed: Renewal
-    now: Renewal
+    completed: Rotation
+    now: Rotation

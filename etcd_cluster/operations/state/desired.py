@@ -12,10 +12,10 @@ from pydantic import AliasChoices, BaseModel, ConfigDict, Field, SecretStr
 from etcd_cluster.config import limits as configured
 from etcd_cluster.config.preflight import Check
 from etcd_cluster.etcd.members import Member, Ports
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.authorities import Rotation
 
 
-class Strict(BaseModel):
+class Record(BaseModel):
     """Frozen; unknown keys are errors. Cached properties are computed once."""
 
     model_config = ConfigDict(defer_build=True, frozen=True, extra="forbid")
@@ -28,7 +28,7 @@ class Strict(BaseModel):
         return copied
 
 
-class Access(Strict):
+class SshAccess(Record):
     """SSH access to a host. Without `private_key`, the keys of the SSH agent are used."""
 
     address: str
@@ -36,10 +36,10 @@ class Access(Strict):
     user: str
     host_key: str  # "ssh-ed25519 AAAA...": pinned, never learned
     private_key: SecretStr | None = None
-    jump: "Access | None" = None
+    jump: "SshAccess | None" = None
 
 
-class Revision(Strict):
+class Revision(Record):
     """The release, settings and credentials of a member, by the names of their directories on the host."""
 
     release: str  # "3.6.16-0c5e1f2a": version and digest of its checksums
@@ -55,8 +55,14 @@ class Revision(Strict):
     @property
     def stores(self) -> tuple[str, ...]:
         """Its three directories, relative to /opt/etcd; none if the revision is not decided."""
-        named = {"releases": self.release, "settings": self.settings, "credentials": self.credentials}
-        return tuple(f"{kind}/{name}" for kind, name in named.items() if re.fullmatch(r"[\w.+-]+", name))
+        named = {
+            "releases": self.release,
+            "settings": self.settings,
+            "credentials": self.credentials,
+        }
+        return tuple(
+            f"{kind}/{name}" for kind, name in named.items() if re.fullmatch(r"[\w.+-]+", name)
+        )
 
     @property
     def variables(self) -> dict[str, str]:
@@ -72,28 +78,32 @@ class Revision(Strict):
     @cached_property
     def id(self) -> str:
         """The name of the revision's directory."""
-        return hashlib.sha256("\n".join([self.release, self.settings, self.credentials]).encode()).hexdigest()[:16]
+        return hashlib.sha256(
+            "\n".join([self.release, self.settings, self.credentials]).encode()
+        ).hexdigest()[:16]
 
 
 UNDECIDED = Revision(release="", settings="", credentials="", restart="")
 
 
-class DesiredMember(Strict):
+class DesiredMember(Record):
     """The desired state of one member."""
 
     name: str
     address: str
-    host: Access
+    host: SshAccess
     host_identity: str  # changes when the machine was rebuilt
     data_volume: bool = False  # its data are on a volume of their own, which outlives the VM
-    revision: Revision = UNDECIDED  # the default is for `shutdown` and `guard`, which do not use the revision
+    revision: Revision = (
+        UNDECIDED  # the default is for `shutdown` and `guard`, which do not use the revision
+    )
 
 
 LimitName = Literal["connect", "observe", "bootstrap", "step", "whole"]
 _DEFAULT = configured.Limits.model_construct()
 
 
-class Limits(Strict):
+class DesiredLimits(Record):
     """Time limits for the parts of an operation, in seconds."""
 
     connect: float = _DEFAULT.connect
@@ -111,7 +121,7 @@ class Limits(Strict):
         return f"limits.{name}, {self.seconds(name):.0f} s"
 
 
-class Preflight(Strict):
+class DesiredPreflight(Record):
     """Further inputs of the preflight."""
 
     quota: int = 0  # bytes
@@ -123,7 +133,7 @@ class Preflight(Strict):
     skip: tuple[Check, ...] = ()
 
 
-class Desired(Strict):
+class Desired(Record):
     """The desired state of the cluster."""
 
     cluster: str
@@ -131,31 +141,59 @@ class Desired(Strict):
     client_port: int = 2379
     peer_port: int = 2380
     metrics_port: int = 2381
-    client_networks: tuple[str, ...] = ()  # CIDRs that may connect to the client port; none: all addresses
-    metrics_networks: tuple[str, ...] = ()  # CIDRs that may connect to the metrics port; none: no address
+    client_networks: tuple[
+        str, ...
+    ] = ()  # CIDRs that may connect to the client port; none: all addresses
+    metrics_networks: tuple[
+        str, ...
+    ] = ()  # CIDRs that may connect to the metrics port; none: no address
     on_leave: Literal["keep_data", "delete_data"] = "keep_data"  # what `vacate` does
     members: tuple[DesiredMember, ...]
-    downgrade: str = ""  # `release.downgrade`: the minor version to which etcd may downgrade its data
-    pause_after: int = 0  # a change that restarts members pauses after this number of them; 0: no pause
-    stamps: str = ""  # not used here: new values make Pulumi see a change, even if all else is the same
-    leaving_urls: tuple[str, ...] = ()  # peer URLs of members that leave: tolerated until they are removed
+    downgrade: str = (
+        ""  # `release.downgrade`: the minor version to which etcd may downgrade its data
+    )
+    pause_after: int = (
+        0  # a change that restarts members pauses after this number of them; 0: no pause
+    )
+    stamps: str = (
+        ""  # not used here: new values make Pulumi see a change, even if all else is the same
+    )
+    leaving_urls: tuple[
+        str, ...
+    ] = ()  # peer URLs of members that leave: tolerated until they are removed
     # All cluster tokens of this stack begin with it, and those of no other stack. Recorded commands call it `founder`.
     token_prefix: str = Field(default="", validation_alias=AliasChoices("founder", "token_prefix"))
     known_cluster: str = ""  # the ID of the cluster that an earlier run of this stack bootstrapped
-    restored_cluster: str = ""  # the ID of the cluster that was restored from a snapshot of `known_cluster`
+    restored_cluster: str = (
+        ""  # the ID of the cluster that was restored from a snapshot of `known_cluster`
+    )
     last_machine: str = ""  # the identity of the machine for which this member's `guard` was created, or last waited
     vm_deleted: bool = False  # the stack has no VM for the member of this command any more
     export_error: str = ""  # why the other members could not be read from the stack
-    unconfigured: tuple[str, ...] = ()  # members that the stack has recorded, and the configuration does not have
-    returning: str = ""  # the release with which a leaving member joins again; empty: it does not join again
-    clients: Mapping[str, datetime] = Field(default={})  # when the certificate of each client expires
-    client_copies: Mapping[str, datetime] = Field(default={})  # the same for the first one that may be in use
-    renew_clients: timedelta = timedelta(0)  # `pulumi up` renews these certificates so long before they expire
-    renewal: Renewal | None = None  # of the certificate authorities; None if there is none
-    recovery_page: SecretStr = SecretStr("")  # how to get a backup from the store when the stack is gone
-    store_login: SecretStr = SecretStr("")  # the configured login to the backup store; hosts may have a former one
-    limits: Limits = Limits()
-    preflight: Preflight = Preflight()
+    unconfigured: tuple[
+        str, ...
+    ] = ()  # members that the stack has recorded, and the configuration does not have
+    returning: str = (
+        ""  # the release with which a leaving member joins again; empty: it does not join again
+    )
+    clients: Mapping[str, datetime] = Field(
+        default={}
+    )  # when the certificate of each client expires
+    client_copies: Mapping[str, datetime] = Field(
+        default={}
+    )  # the same for the first one that may be in use
+    renew_clients: timedelta = timedelta(
+        0
+    )  # `pulumi up` renews these certificates so long before they expire
+    renewal: Rotation | None = None  # of the certificate authorities; None if there is none
+    recovery_page: SecretStr = SecretStr(
+        ""
+    )  # how to get a backup from the store when the stack is gone
+    store_login: SecretStr = SecretStr(
+        ""
+    )  # the configured login to the backup store; hosts may have a former one
+    limits: DesiredLimits = DesiredLimits()
+    preflight: DesiredPreflight = DesiredPreflight()
 
     @property
     def ports(self) -> Ports:

@@ -8,8 +8,8 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from etcd_cluster.operations.invocation import command_line
-from etcd_cluster.operations.sentences import joined
-from etcd_cluster.operations.state.desired import Strict
+from etcd_cluster.operations.sentences import join_sentences
+from etcd_cluster.operations.state.desired import Record
 
 
 def _listed(names: tuple[str, ...]) -> str:
@@ -20,7 +20,7 @@ def _hosts(members: tuple[str, ...]) -> str:
     return f"the {'host' if len(members) == 1 else 'hosts'} of {_listed(members)}"
 
 
-class Again(Strict):
+class Again(Record):
     """Run the command again that printed this advice, with more options or without some."""
 
     action: Literal["again"] = "again"
@@ -35,7 +35,7 @@ class Again(Strict):
         return f"run the command again{without}{added}"
 
 
-class Pulumi(Strict):
+class Pulumi(Record):
     """Run `pulumi` with these arguments."""
 
     action: Literal["pulumi"] = "pulumi"
@@ -46,7 +46,7 @@ class Pulumi(Strict):
         return f"run 'pulumi {' '.join(self.arguments)}'"
 
 
-class Command(Strict):
+class Command(Record):
     """Run a command of this program for the stack."""
 
     action: Literal["command"] = "command"
@@ -58,7 +58,7 @@ class Command(Strict):
         return f"run:\n  {command_line(' '.join(self.arguments), self.stack)}\n"
 
 
-class OnHost(Strict):
+class OnHost(Record):
     """Run a command as root on the hosts of these members."""
 
     action: Literal["on_host"] = "on_host"
@@ -70,7 +70,7 @@ class OnHost(Strict):
         return f"run '{self.command}' on {_listed(self.members)}"
 
 
-class MoveAway(Strict):
+class MoveAway(Record):
     """Give these files and directories another name on the hosts, if they exist."""
 
     action: Literal["move_away"] = "move_away"
@@ -84,7 +84,7 @@ class MoveAway(Strict):
         return f"move {paths} away on {_listed(self.members)}"
 
 
-class CopyFile(Strict):
+class CopyFile(Record):
     """Copy a file from the host of a member to this machine."""
 
     action: Literal["copy_file"] = "copy_file"
@@ -97,7 +97,7 @@ class CopyFile(Strict):
         return f"copy {self.path} from {self.member} to {self.to} on this machine"
 
 
-class BringBack(Strict):
+class BringBack(Record):
     """Make the hosts reachable: power, network, login."""
 
     action: Literal["bring_back"] = "bring_back"
@@ -108,7 +108,7 @@ class BringBack(Strict):
         return f"make {_hosts(self.members)} reachable"
 
 
-class SwitchOff(Strict):
+class SwitchOff(Record):
     """Keep the hosts switched off until they are reinstalled."""
 
     action: Literal["switch_off"] = "switch_off"
@@ -119,7 +119,7 @@ class SwitchOff(Strict):
         return f"keep {_hosts(self.members)} switched off until a reinstallation"
 
 
-class Repair(Strict):
+class Repair(Record):
     """Follow the fix of the health issue of each of these members."""
 
     action: Literal["repair"] = "repair"
@@ -130,7 +130,7 @@ class Repair(Strict):
         return f"repair {_listed(self.members)}"
 
 
-class Mount(Strict):
+class Mount(Record):
     """Mount the file system with the data, or an empty one in its place."""
 
     action: Literal["mount"] = "mount"
@@ -140,10 +140,14 @@ class Mount(Strict):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"mount an empty file system at {self.path}" if self.empty else f"attach the disk and mount {self.path}"
+        return (
+            f"mount an empty file system at {self.path}"
+            if self.empty
+            else f"attach the disk and mount {self.path}"
+        )
 
 
-class FreeSpace(Strict):
+class FreeSpace(Record):
     """Delete other files from the file system of this path, or make it larger."""
 
     action: Literal["free_space"] = "free_space"
@@ -155,7 +159,7 @@ class FreeSpace(Strict):
         return f"free up space in the file system of {self.path}"
 
 
-class SetKey(Strict):
+class SetKey(Record):
     """Write a value into the configuration. `key` is a path, as for `pulumi config set --path`."""
 
     action: Literal["set_key"] = "set_key"
@@ -167,7 +171,7 @@ class SetKey(Strict):
         return f'set {self.key} to "{self.value}"'
 
 
-class RaiseKey(Strict):
+class RaiseKey(Record):
     """Write a higher value into the configuration."""
 
     action: Literal["raise_key"] = "raise_key"
@@ -178,7 +182,7 @@ class RaiseKey(Strict):
         return f"raise `{self.key}`"
 
 
-class RemoveKey(Strict):
+class RemoveKey(Record):
     """Remove a key from the configuration."""
 
     action: Literal["remove_key"] = "remove_key"
@@ -189,7 +193,7 @@ class RemoveKey(Strict):
         return f"remove `{self.key}`"
 
 
-class RevertKeys(Strict):
+class RevertKeys(Record):
     """Give these keys of the configuration the values that they had before the change. No keys: all of them."""
 
     action: Literal["revert_keys"] = "revert_keys"
@@ -198,10 +202,14 @@ class RevertKeys(Strict):
     def __str__(self) -> str:
         """The action in words."""
         keys = " and ".join(f"`{key}`" for key in self.keys)
-        return f"restore the former {keys} in the configuration" if keys else "restore the former configuration"
+        return (
+            f"restore the former {keys} in the configuration"
+            if keys
+            else "restore the former configuration"
+        )
 
 
-class RemoveMembers(Strict):
+class RemoveMembers(Record):
     """Remove these members from the configuration."""
 
     action: Literal["remove_members"] = "remove_members"
@@ -212,7 +220,7 @@ class RemoveMembers(Strict):
         return f"remove {_listed(self.members)} from the configuration"
 
 
-class ReplaceHosts(Strict):
+class ReplaceHosts(Record):
     """Write the address and the host key of other, empty hosts into the configuration."""
 
     action: Literal["replace_hosts"] = "replace_hosts"
@@ -224,7 +232,7 @@ class ReplaceHosts(Strict):
         return f"write `address` and `host_key` of another host for {each}{_listed(self.members)}"
 
 
-class ChangeRelease(Strict):
+class ChangeRelease(Record):
     """Write the latest release of this minor version into the configuration."""
 
     action: Literal["change_release"] = "change_release"
@@ -235,7 +243,7 @@ class ChangeRelease(Strict):
         return f"change to the latest release of {self.minor}"
 
 
-class WriteHostKey(Strict):
+class WriteHostKey(Record):
     """Read the key of a reinstalled host on its console, and write it into the configuration."""
 
     action: Literal["write_host_key"] = "write_host_key"
@@ -246,7 +254,7 @@ class WriteHostKey(Strict):
         return f"write the new host key into members.{self.member}.host_key"
 
 
-class Wait(Strict):
+class Wait(Record):
     """Wait for something that ends by itself."""
 
     action: Literal["wait"] = "wait"
@@ -257,7 +265,7 @@ class Wait(Strict):
         return f"wait until {self.until}"
 
 
-class ByHand(Strict):
+class ByHand(Record):
     """What needs the judgement of a person. `task` is a fixed name for programs, `words` an imperative."""
 
     action: Literal["by_hand"] = "by_hand"
@@ -298,7 +306,7 @@ AGAIN = Again()
 UP = Pulumi(arguments=("up",))
 
 
-class Way(Strict):
+class Way(Record):
     """Actions that lead out together."""
 
     when: str = ""  # the condition, for people
@@ -312,13 +320,13 @@ class Way(Strict):
         actions = f"{', '.join(first)}, then {last}" if first else last
         actions = actions.replace("\n, ", "\n")
         sentence = f"If {self.when}, {actions}" if self.when else actions[0].upper() + actions[1:]
-        return joined(sentence if sentence.endswith("\n") else f"{sentence}.", self.note)
+        return join_sentences(sentence if sentence.endswith("\n") else f"{sentence}.", self.note)
 
 
 Fix = tuple[Way, ...]
 
 
-def rebuild(member: str) -> RaiseKey:
+def rebuild_action(member: str) -> RaiseKey:
     """The member leaves, and joins again without data."""
     return RaiseKey(key=f"members.{member}.rebuild")
 
@@ -330,6 +338,9 @@ def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = Fal
 
 AFTER_THAT_RUN = way(Wait(until="that run ends"), AGAIN)
 AFTER_FAILED_CHANGE = (
-    way(ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP),
+    way(
+        ByHand(task="correct_change", words="remove the cause in the configuration or on the host"),
+        UP,
+    ),
     way(RevertKeys(), UP, when="you want to undo the change"),
 )

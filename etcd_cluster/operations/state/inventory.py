@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from typing import Self
 
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.state.desired import Strict
+from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import UP, SetKey, way
 
-USER = "the user etcd"
+MISSING_USER = "the user etcd"
 SHOWN = 4  # missing things that a message names
 NAMED_STORE = re.compile(rf"(?<= )(?:{paths.RELEASES}|{paths.SETTINGS})/[\w.+-]+")
 CREDENTIALS = re.compile("^([0-9a-f]{16})\n==> ", re.MULTILINE)
@@ -19,7 +19,7 @@ INSTALL_AGAIN = (
 )
 
 
-class Inventory(Strict):
+class Inventory(Record):
     """One host. A store is the directory of a release, of settings or of credentials."""
 
     stores: frozenset[str]  # those that have all their files
@@ -48,25 +48,27 @@ class Inventory(Strict):
 
     def lacks(self, store: str) -> bool:
         """Whether the store is deleted or incomplete. It may be on a disk that is not mounted: then it is neither."""
-        return store not in self.stores and not hides_installation(self.unmounted)
+        return store not in self.stores and not is_installation_hidden(self.unmounted)
 
     def missing(self, command: str, stdin: str) -> tuple[str, ...]:
         """What is missing of everything that `install` has installed with this command line and this input."""
-        if hides_installation(self.unmounted):
+        if is_installation_hidden(self.unmounted):
             return ()
         credentials = [str(paths.CREDENTIALS / name) for name in CREDENTIALS.findall(stdin)]
-        stores = [store for store in (*NAMED_STORE.findall(command), *credentials) if self.lacks(store)]
+        stores = [
+            store for store in (*NAMED_STORE.findall(command), *credentials) if self.lacks(store)
+        ]
         had_list = str(paths.INSTALLED) in stdin  # earlier releases wrote none
         files = [str(paths.INSTALLED)] if had_list and not self.has_list else self.missing_files
-        return (*stores, *files, *([] if self.has_user else [USER]))
+        return (*stores, *files, *([] if self.has_user else [MISSING_USER]))
 
 
-def hides_installation(unmounted: str) -> bool:
+def is_installation_hidden(unmounted: str) -> bool:
     """Whether this mount point, at which nothing is mounted, may have more than the data."""
     return unmounted not in {"", str(paths.DATA)}
 
 
-def in_words(missing: Iterable[str]) -> str:
+def describe_missing(missing: Iterable[str]) -> str:
     """The first of the missing things."""
     things = list(missing)
     more = f" and {len(things) - SHOWN} more" if len(things) > SHOWN else ""

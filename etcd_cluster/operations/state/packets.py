@@ -2,11 +2,11 @@
 
 from collections.abc import Collection, Mapping
 
-from etcd_cluster.operations.state.desired import Strict
+from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import ByHand
 
 
-class Loss(Strict):
+class PacketLoss(Record):
     """Small packets from the host of one member arrive at that of another, but large ones do not."""
 
     source: str
@@ -14,20 +14,24 @@ class Loss(Strict):
     mtu: int  # with which the source sends them
 
 
-def read_losses(source: str, targets: Mapping[str, str], printed: str) -> list[Loss]:
+def parse_losses(source: str, targets: Mapping[str, str], printed: str) -> list[PacketLoss]:
     """Parses the output of `lost_packets` in packets.sh. `targets` has the members by "ADDRESS/PORT"."""
     lines = [line.partition(" ") for line in sorted(printed.splitlines())]
-    return [Loss(source=source, target=targets[goal], mtu=int(mtu)) for goal, _, mtu in lines if goal in targets]
+    return [
+        PacketLoss(source=source, target=targets[goal], mtu=int(mtu))
+        for goal, _, mtu in lines
+        if goal in targets
+    ]
 
 
-def described(losses: Collection[Loss]) -> str:
+def describe_losses(losses: Collection[PacketLoss]) -> str:
     """The problem in one sentence."""
     ways = ", ".join(f"from {loss.source} to {loss.target}" for loss in losses)
     mtu = max(loss.mtu for loss in losses)
     return f"small packets arrive, but large ones are lost {ways}: the network does not carry the MTU of {mtu} bytes"
 
 
-def lower_mtu(losses: Collection[Loss]) -> ByHand:
+def lower_mtu_action(losses: Collection[PacketLoss]) -> ByHand:
     """The fix."""
     names = tuple(sorted({name for loss in losses for name in (loss.source, loss.target)}))
     words = (

@@ -5,14 +5,14 @@ from typing import Literal, Self
 
 from pydantic import Field
 
-from etcd_cluster.operations.state.desired import Revision, Strict
+from etcd_cluster.operations.state.desired import Record, Revision
 
 # Whether the restore can be given up on a host, and how far that is. Empty: an earlier version of this program began
 # the restore, and did not keep the former identity.
 Undo = Literal["", "possible", "impossible", "begun", "returned"]
 
 
-class LastGood(Strict):
+class LastGood(Record):
     """The revision with which a member was last healthy."""
 
     revision: Revision
@@ -20,16 +20,18 @@ class LastGood(Strict):
     expires: float  # the first of its certificates, in seconds since 1970
 
 
-class Origin(Strict):
+class Origin(Record):
     """Where the data of a restored cluster come from."""
 
-    former: tuple[str, ...]  # the IDs of the clusters before it: a stack that knows one of them accepts this one
+    former: tuple[
+        str, ...
+    ]  # the IDs of the clusters before it: a stack that knows one of them accepts this one
     sha256: str  # of the snapshot
     # Members that --lost named. The restore told the user to remove their addresses from the API servers.
     lost: tuple[str, ...] = Field(default=(), exclude_if=lambda names: not names)
 
 
-class Restore(Strict):
+class RestoreRecord(Record):
     """A restore on one host: prepared beside the data of the member, or begun."""
 
     token: str  # of the restored cluster
@@ -41,18 +43,30 @@ class Restore(Strict):
     cluster_id: str  # of the restored cluster, and of this member in it
     member_id: str
     minor: str = ""  # the version of etcd that the snapshot needs; empty for 3.5
-    auth_switch: int = 0  # the byte of the snapshot that turns authentication off; 0: nothing is turned off
+    auth_switch: int = (
+        0  # the byte of the snapshot that turns authentication off; 0: nothing is turned off
+    )
     begun: bool = False  # etcd was stopped for it. From then on, it has to be finished or given up
     undo: Undo = ""
-    former_data_lost: bool = False  # the host had data when the restore began, and somebody has deleted them
+    former_data_lost: bool = (
+        False  # the host had data when the restore began, and somebody has deleted them
+    )
     beside: bool = True  # the restored data are still beside those of the member
 
     @classmethod
     def read(
-        cls, prepared: str, begun: str, *, beside: bool, undo: str = "", former_data_lost: bool = False
+        cls,
+        prepared: str,
+        begun: str,
+        *,
+        beside: bool,
+        undo: str = "",
+        former_data_lost: bool = False,
     ) -> Self | None:
         """The record of the host: the text of the file for a prepared restore, and of that for one that has begun."""
         if not prepared and not begun:
             return None
-        progress = {"begun": True, "undo": undo, "former_data_lost": former_data_lost} if begun else {}
+        progress = (
+            {"begun": True, "undo": undo, "former_data_lost": former_data_lost} if begun else {}
+        )
         return cls.model_validate(json.loads(begun or prepared) | progress | {"beside": beside})

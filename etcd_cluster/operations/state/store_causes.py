@@ -13,7 +13,7 @@ BIN = paths.ROOT / "backup/bin"
 
 
 @dataclass(frozen=True)
-class Cause:
+class StoreCause:
     """One way in which a store fails."""
 
     name: str
@@ -32,7 +32,12 @@ def _do(task: str, words: str, when: str = "", note: str = "") -> Way:
 
 
 def _set(key: str, value: str, when: str = "", note: str = "") -> Way:
-    return way(ByHand(task=f"correct_backup_{key}", words=f"set backup.{key} to {value}"), UP, when=when, note=note)
+    return way(
+        ByHand(task=f"correct_backup_{key}", words=f"set backup.{key} to {value}"),
+        UP,
+        when=when,
+        note=note,
+    )
 
 
 def _clock(when: str = "") -> Way:
@@ -50,94 +55,114 @@ UNLOCK = _do(
     "no restic uses the store on any machine",
 )
 CAUSES = (
-    Cause(
+    StoreCause(
         "password",
         "wrong password",
         "the password of this stack does not open the repository in the backup store",
         (
-            _set("password", "the password on their recovery page", "it has the backups of a former stack"),
+            _set(
+                "password",
+                "the password on their recovery page",
+                "it has the backups of a former stack",
+            ),
             _set("store", NEW_PATH, "you do not need them"),
-            _do("put_back_store_files", "put them back from a copy of the store", "the files in keys/ are lost"),
+            _do(
+                "put_back_store_files",
+                "put them back from a copy of the store",
+                "the files in keys/ are lost",
+            ),
         ),
     ),
-    Cause(
+    StoreCause(
         "unmounted",
         "is not on a mounted file system",
         "the backup store is not mounted",
         (MOUNT, _set("store", "another place", "there is nothing to mount")),
     ),
-    Cause(
+    StoreCause(
         "no_bucket",
         "specified bucket does not exist",
         "the bucket of the backup store does not exist",
-        (_set("store", "the right bucket", "its name is wrong"), _set("store", NEW_PATH, "somebody deleted it")),
+        (
+            _set("store", "the right bucket", "its name is wrong"),
+            _set("store", NEW_PATH, "somebody deleted it"),
+        ),
     ),
-    Cause(
+    StoreCause(
         "no_repository",
         "config.*(no such file or directory|[Ff]ile does not exist|specified key does not exist)",
         "the backup store has no repository",
         # With the same path, `pulumi up` would not create a repository: for it, nothing has changed.
         (
-            _do("mount_store", "mount it", "the disk with the repository is not mounted on the store"),
+            _do(
+                "mount_store",
+                "mount it",
+                "the disk with the repository is not mounted on the store",
+            ),
             _set("store", NEW_PATH, "somebody deleted the repository"),
         ),
     ),
-    Cause(
+    StoreCause(
         "damaged_config",
         "config or key .* is damaged|config file has zero size",
         "the file 'config' of the backup store, or a file in keys/, is damaged",
         (PUT_BACK, NO_COPY),
     ),
-    Cause("damaged_lock", "invalid lock file", "the backup store has a damaged lock", (UNLOCK,)),
-    Cause(
+    StoreCause(
+        "damaged_lock", "invalid lock file", "the backup store has a damaged lock", (UNLOCK,)
+    ),
+    StoreCause(
         "damaged",
         "verification failed$|invalid data returned",
         "the backup store has a damaged file",
         (_do("repair_store", f"run '{BIN}/repair' on the host of a member"),),
     ),
-    Cause(
+    StoreCause(
         "host_key",
         "Host key verification failed",
         "the backup store has another SSH host key than backup.host_key",
         (_set("host_key", "the key that the console of the store shows"),),
     ),
-    Cause(
+    StoreCause(
         "no_sftp",
         "subsystem request failed",
         "the SSH server of the backup store offers no SFTP",
         (_do("enable_sftp", "turn on 'Subsystem sftp' in sshd_config of the store"),),
     ),
-    Cause(
+    StoreCause(
         "proxy_login",
         "Proxy Authentication Required",
         "the backup store cannot be reached, because backup.proxy wants a login from this host",
         (_do("open_proxy", "let the proxy accept the addresses of the hosts without a login"),),
     ),
-    Cause(
+    StoreCause(
         "proxy",
         "proxyconnect",
         "the backup store cannot be reached through backup.proxy",
-        (_do("bring_back_proxy", "make the proxy reachable"), _set("proxy", "the right URL", "its URL is wrong")),
+        (
+            _do("bring_back_proxy", "make the proxy reachable"),
+            _set("proxy", "the right URL", "its URL is wrong"),
+        ),
     ),
-    Cause(
+    StoreCause(
         "region",
         "region.*is wrong",
         "the backup store is in another region",
         (_set("region", "the region of the bucket"),),
     ),
-    Cause(
+    StoreCause(
         "clock",
         "difference between the request time and the (current|server)",
         "the backup store refuses requests, because its clock and that of the host differ",
         (_clock(),),
     ),
-    Cause(
+    StoreCause(
         "login",
         r"Permission denied \(|Access Key| signature ",
         "the backup store refuses backup.credentials",
         (_set("credentials", "a login that the store accepts"),),
     ),
-    Cause(
+    StoreCause(
         "denied",  # An answer to HEAD has no text. So restic reports every status 403 as this, also a wrong clock
         "Access Denied",
         "the backup store denies access",
@@ -146,85 +171,104 @@ CAUSES = (
             _clock("the login has these rights"),
         ),
     ),
-    Cause(
+    StoreCause(
         "unknown_authority",
         "x509: certificate signed by unknown authority",
         "the host does not trust the certificate of the backup store",
         (_set("ca", "the certificate of the authority that has signed it"),),
     ),
-    Cause(
+    StoreCause(
         "certificate_dates",
         "x509: certificate has expired or is not yet valid",
         "the certificate of the backup store is not valid at the time of the host",
         (
-            _do("renew_store_certificate", "renew the certificate of the store", "the current time is right"),
+            _do(
+                "renew_store_certificate",
+                "renew the certificate of the store",
+                "the current time is right",
+            ),
             _do("correct_clock", "correct the clock of the host", "it is wrong"),
         ),
     ),
-    Cause(
+    StoreCause(
         "certificate_name",
         "x509: (certificate is valid for|certificate is not valid for any names|cannot validate certificate for)",
         "the certificate of the backup store is not for the name in backup.store",
         (_set("store", "a name that the certificate has"),),
     ),
-    Cause(
+    StoreCause(
         "no_tls",
         "does not look like a TLS handshake|HTTP response to HTTPS client",
         "the backup store does not use TLS at this port",
         (_set("store", "the port at which the store uses TLS"),),
     ),
-    Cause(
+    StoreCause(
         "name",
         "dial tcp: lookup |Could not resolve hostname",
         "the host cannot resolve the name of the backup store",
         (_do("repair_dns", "repair the name resolution of the host"), WRONG_PLACE),
     ),
-    Cause(
+    StoreCause(
         "refused",
         "[Cc]onnection refused",
         "the backup store refuses the connection",
-        (_do("bring_back_store", "start the server of the store, and open its port for the hosts"), WRONG_PLACE),
+        (
+            _do(
+                "bring_back_store", "start the server of the store, and open its port for the hosts"
+            ),
+            WRONG_PLACE,
+        ),
     ),
-    Cause(
+    StoreCause(
         "unreachable",
         "[Nn]o route to host|[Nn]etwork is unreachable|[Hh]ost is down|timed out|timeout$|^no answer within",
         "the backup store does not answer",
         (_do("bring_back_store", "make the store reachable from the hosts"), WRONG_PLACE),
     ),
-    Cause(
+    StoreCause(
         "stale_mount",
         "stale (NFS )?file handle|transport endpoint is not connected",
         "the mount of the backup store has lost its server",
         (_do("mount_store", "unmount the directory of the store on the host, and mount it again"),),
     ),
-    Cause(
+    StoreCause(
         "host_full",
         "(restic-temp-pack|/backup/cache).*no space left on device",
         "restic has no space for its own files on the host",
         (_do("free_host", "free up space in the file system of this path"),),
     ),
-    Cause(
+    StoreCause(
         "full",
         "no space left on device|[Qq]uota exceeded|minimum free (drive|disk) threshold",
         "the backup store is full",
         (
             _do("free_store", "give the store more space"),
-            _set("keep", "fewer backups", "that is not possible", "To remove them, restic needs a few free MiB."),
+            _set(
+                "keep",
+                "fewer backups",
+                "that is not possible",
+                "To remove them, restic needs a few free MiB.",
+            ),
         ),
     ),
-    Cause(
+    StoreCause(
         "sftp_failure",  # OpenSSH has one answer for a full disk, a read-only disk and more
         "SSH_FX_FAILURE",
         "the SFTP server of the backup store reports an error, but no reason",
-        (_do("check_store_disk", "make sure that the file system of the store has free space and can be written"),),
+        (
+            _do(
+                "check_store_disk",
+                "make sure that the file system of the store has free space and can be written",
+            ),
+        ),
     ),
-    Cause(
+    StoreCause(
         "read_only",
         "read-only file system",
         "the backup store is read-only",
         (_do("mount_store", "check the disk of the store, and mount it for writing"),),
     ),
-    Cause(
+    StoreCause(
         "permission",
         "permission denied",
         "the files of the backup store do not allow access",
@@ -236,13 +280,18 @@ CAUSES = (
             ),
         ),
     ),
-    Cause(
+    StoreCause(
         "disk_error",
         "input/output error",
         "a disk or a mount reports errors to restic",
-        (_do("check_store_disk", "check the disk of this path with 'journalctl --dmesg', and repair it"),),
+        (
+            _do(
+                "check_store_disk",
+                "check the disk of this path with 'journalctl --dmesg', and repair it",
+            ),
+        ),
     ),
-    Cause(
+    StoreCause(
         "locked",
         "already locked",
         "another restic has locked the backup store",
@@ -251,18 +300,18 @@ CAUSES = (
 )
 
 
-def table() -> str:
+def causes_table() -> str:
     """A line for each cause, with name, pattern, problem and advice between tabs."""
     rows = ((one.name, one.pattern, one.problem, one.advice) for one in CAUSES)
     return "".join("\t".join(row) + "\n" for row in rows)
 
 
-def named_in(report: str) -> Cause | None:
+def cause_named_in(report: str) -> StoreCause | None:
     """The cause that a host has named in this text; None if it has only quoted an error."""
     return next((one for one in CAUSES if f"{one.problem}: " in report), None)
 
 
-def separated(report: str) -> tuple[str, Fix]:
+def split_advice(report: str) -> tuple[str, Fix]:
     """The text of a host without its advice, and this advice as data. An unknown cause has no advice."""
-    cause = named_in(report)
+    cause = cause_named_in(report)
     return (report.replace(f". {cause.advice}", ""), cause.fix) if cause else (report, ())

@@ -4,9 +4,10 @@ import asyncio
 from dataclasses import dataclass, field
 
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands import arguments, maintenance
+from etcd_cluster.operations.commands import maintenance
+from etcd_cluster.operations.commands.shared import arguments
 from etcd_cluster.operations.errors import UnreachableError
-from etcd_cluster.operations.state.desired import Limits, Preflight
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredPreflight
 from tests.operations.world import World, world
 
 MIB = 1 << 20
@@ -95,7 +96,9 @@ class Maintained(World):
 def maintained(size=3, **state):
     """A healthy cluster whose leader is m1."""
     made = world(size)
-    wanted = made.wanted.model_copy(update={"preflight": Preflight(quota=QUOTA), "limits": Limits(step=6, whole=200)})
+    wanted = made.wanted.model_copy(
+        update={"preflight": DesiredPreflight(quota=QUOTA), "limits": DesiredLimits(step=6, whole=200)}
+    )
     place = Maintained(wanted=wanted, machines=made.machines)
     asyncio.run(converge(wanted, place))
     vars(place).update(state, done=[])

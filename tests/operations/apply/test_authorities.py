@@ -10,17 +10,17 @@ from itertools import count
 import pytest
 
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands.former_clients import with_former_clients
+from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.plan.authorities import following, unless_cancelled
+from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.authorities import Renewal, Trust
+from etcd_cluster.operations.state.authorities import Rotation, Trust
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.machines import Machine
 from tests.operations.targets import desired, revision
 from tests.operations.world import KilledError, World, world
 
-FIRST = Renewal()
+FIRST = Rotation()
 CUTS = range(28)  # more than a phase has that restarts each member once
 
 
@@ -64,7 +64,7 @@ class Trusting(World):
         return json.dumps({"remote-addr": f"127.0.0.1:{handshakes}", "error": OWN_TEST})
 
 
-def rollout(place: Trusting, now: Renewal, cut: int | None = None) -> None:
+def rollout(place: Trusting, now: Rotation, cut: int | None = None) -> None:
     """The rollout of one phase. It is killed at the boundary `cut`, counted from now."""
     trust, place.held = now.trust("peer"), set()
     place.cut = None if cut is None else 2 * place.changes + cut
@@ -88,11 +88,11 @@ def cluster() -> Trusting:
     return place
 
 
-def phases(last: Renewal = FIRST) -> list[Renewal]:
+def phases(last: Rotation = FIRST) -> list[Rotation]:
     found = [last]
     while len(found) == 1 or found[-1].phase != "done":
         passed = found[-1].model_copy(update={"accepted": ()})
-        found.append(following(passed, 2, revoked=False))  # type: ignore[arg-type]
+        found.append(next_phase(passed, 2, revoked=False))  # type: ignore[arg-type]
     return found[1:]
 
 
@@ -134,11 +134,11 @@ def test_a_renewal_can_be_continued_after_a_run_that_cancelled_it_was_killed_any
         rollout(place, trust)
         with suppress(KilledError):
             rollout(place, FIRST, cut)
-        for now in phases(unless_cancelled(trust, FIRST)):
+        for now in phases(last_valid_phase(trust, FIRST)):
             rollout(place, now)
 
 
 def test_this_simulation_notices_a_phase_that_is_left_out() -> None:
     place = cluster()
     with pytest.raises((AssertionError, OperationError)):
-        rollout(place, Renewal(generation=2))
+        rollout(place, Rotation(generation=2))

@@ -6,7 +6,7 @@ import pytest
 
 from etcd_cluster.operations.apply import removal
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands.membership import leave
+from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.script import Script
 from tests.operations.apply.test_killed_anywhere import run
@@ -29,7 +29,7 @@ def removals(place: World) -> list[tuple[str, str]]:
 def test_a_leaving_leader_hands_over_then_stops_and_is_removed() -> None:
     place = bootstrapped(3)
     assert place.leader() == "m1"
-    asyncio.run(leave("m1", place.wanted, place))
+    asyncio.run(leave_cluster("m1", place.wanted, place))
     assert removals(place) == [("etcdctl", "m3"), ("stop", "m1"), ("etcdctl", "m3")]
 
 
@@ -42,7 +42,7 @@ def test_members_that_are_not_configured_any_more_stop_one_at_a_time() -> None:
 
 def test_one_of_two_members_is_removed_while_it_runs() -> None:
     place = bootstrapped(2)
-    asyncio.run(leave("m2", place.wanted, place))
+    asyncio.run(leave_cluster("m2", place.wanted, place))
     assert removals(place) == [("disconnect", "m1"), ("etcdctl", "m1")]
 
 
@@ -52,7 +52,7 @@ def test_no_time_is_lost_with_a_member_that_does_not_answer(monkeypatch: pytest.
         place = bootstrapped(3)
         place.machines["m3"].reachable, place.machines["m3"].wanted, place.machines["m3"].running = False, False, None
         place.wanted = desired(size)
-        asyncio.run(leave("m3", place.wanted, place) if size == 3 else converge(place.wanted, place))
+        asyncio.run(leave_cluster("m3", place.wanted, place) if size == 3 else converge(place.wanted, place))
         assert sorted(place.listed) == ["m1", "m2"]
 
 
@@ -63,7 +63,7 @@ def test_a_member_that_cannot_be_stopped_is_removed_while_it_runs() -> None:
         raise ScriptError(name, "stop", 65, "the member on this host does not have the peer URL")
 
     place._stop = refuse  # type: ignore[method-assign]
-    asyncio.run(leave("m2", place.wanted, place))
+    asyncio.run(leave_cluster("m2", place.wanted, place))
     assert "m2" not in place.listed
 
 
@@ -78,6 +78,6 @@ def test_a_stopped_member_starts_again_if_it_cannot_be_removed() -> None:
 
     place.run = refuse  # type: ignore[method-assign]
     with pytest.raises(ScriptError, match="permission denied"):
-        asyncio.run(leave("m2", place.wanted, place))
+        asyncio.run(leave_cluster("m2", place.wanted, place))
     assert removals(place)[-1] == ("start", "m2")
     assert place.machines["m2"].running

@@ -3,7 +3,7 @@ import pytest
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import RenewCertificates
-from etcd_cluster.operations.state.served import Served
+from etcd_cluster.operations.state.observed import ServedCertificate
 from tests.operations.apply.test_killed_anywhere import run
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.plan.test_planner import changed, words
@@ -34,7 +34,7 @@ def test_expired_certificates_of_all_members_are_renewed_without_restarts() -> N
 
 def test_expired_certificates_of_some_members_are_renewed_at_the_same_time() -> None:
     seen, _ = confirmed(5)
-    past = (Served(port="client", serial="0A", wanted="0A", complaint="certificate has expired"),)
+    past = (ServedCertificate(port="client", serial="0A", wanted="0A", complaint="certificate has expired"),)
     for name in ("m1", "m2"):
         seen = changed(seen, name, status=None, entries=None, served=past)
     steps = plan(seen, desired(5, revision(credentials="renewed")))

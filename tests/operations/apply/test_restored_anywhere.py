@@ -8,10 +8,10 @@ from contextlib import suppress
 
 import pytest
 
-from etcd_cluster.operations.apply.reconcile import converge, follow
+from etcd_cluster.operations.apply.reconcile import converge, follow_plan
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.plan.restore import aborting, restoring
-from etcd_cluster.operations.plan.restore_steps import Snapshot
+from etcd_cluster.operations.plan.restore.planner import plan_abort, plan_restore
+from etcd_cluster.operations.plan.restore.steps import Snapshot
 from etcd_cluster.operations.state.restores import Origin
 from tests.operations.apply.restorable import Restorable, ids, restorable
 from tests.operations.world import KilledError
@@ -35,7 +35,7 @@ def restore(place: Restorable, name: str = "t2", cut: int | None = None) -> None
     place.cut = None if cut is None else 2 * place.changes + cut
     origin = Origin(former=(place.wanted.known_cluster,), sha256="1f")
     snapshot = Snapshot(token=name, origin=origin, source="a backup", bump=10)
-    asyncio.run(follow(lambda seen, desired: restoring(seen, desired, snapshot), place.wanted, place))
+    asyncio.run(follow_plan(lambda seen, desired: plan_restore(seen, desired, snapshot), place.wanted, place))
 
 
 def assert_restored(place: Restorable, *tokens: str) -> None:
@@ -97,7 +97,7 @@ def test_a_restore_that_has_begun_stops_every_other_change_and_names_the_command
 def abort(place: Restorable, cut: int | None = None) -> None:
     place.held = set()
     place.cut = None if cut is None else 2 * place.changes + cut
-    asyncio.run(follow(aborting, place.wanted, place))
+    asyncio.run(follow_plan(plan_abort, place.wanted, place))
 
 
 def killed_restore(size: int, cut: int) -> Restorable:

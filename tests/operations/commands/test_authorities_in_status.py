@@ -3,10 +3,10 @@
 import base64
 import json
 
-from etcd_cluster.operations.commands.inspection import read
-from etcd_cluster.operations.commands.status import judged
-from etcd_cluster.operations.commands.table import table
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.commands.status.inspection import parse_inspection
+from etcd_cluster.operations.commands.status.model import build_status
+from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.state.authorities import Rotation
 from tests.forged import of_company, stranger
 from tests.operations.drawn import confirmed
 
@@ -14,16 +14,18 @@ from tests.operations.drawn import confirmed
 def test_status_shows_the_phase_and_when_each_authority_expires() -> None:
     seen, wanted = confirmed()
     bundle = base64.b64encode((stranger().certificate + of_company().certificate).encode()).decode()
-    inspected = read(f"certificate peer-ca {bundle}\ncertificate server {bundle}\n")
+    inspected = parse_inspection(f"certificate peer-ca {bundle}\ncertificate server {bundle}\n")
     assert list(inspected.certificates) == ["peer-ca", "peer-ca-company", "server"]
-    wanted = wanted.model_copy(update={"renewal": Renewal(generation=2, phase="sign")})
-    [line] = [one for one in table(judged(seen, {"m1": inspected}, wanted)).splitlines() if "authorities" in one]
+    wanted = wanted.model_copy(update={"renewal": Rotation(generation=2, phase="sign")})
+    [line] = [
+        one for one in status_table(build_status(seen, {"m1": inspected}, wanted)).splitlines() if "authorities" in one
+    ]
     day = (inspected.certificates["peer-ca"]).date().isoformat()
     phase = "the certificate authorities are renewed: generation 2, phase 'sign'"
     assert line == f"{phase}, peer-ca until {day}, peer-ca-company until {day}"
 
 
 def test_status_is_the_same_as_before_without_a_renewal() -> None:
-    status = judged(confirmed()[0], {}, confirmed()[1])
-    assert "authorities" not in table(status)
+    status = build_status(confirmed()[0], {}, confirmed()[1])
+    assert "authorities" not in status_table(status)
     assert "renewal" not in json.loads(status.model_dump_json(by_alias=True))

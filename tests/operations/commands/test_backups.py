@@ -9,8 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands import arguments, backups
-from etcd_cluster.operations.commands.arguments import Answer
+from etcd_cluster.operations.commands.backups import store
+from etcd_cluster.operations.commands.shared import arguments
+from etcd_cluster.operations.commands.shared.arguments import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError, UnreachableError
 from etcd_cluster.operations.ssh import script
 from etcd_cluster.operations.ssh.connections import Connections
@@ -52,7 +53,7 @@ def observed(monkeypatch: pytest.MonkeyPatch, seen: Observation) -> None:
     async def observe(*_: object) -> Observation:
         return seen
 
-    monkeypatch.setattr(backups, "observe", observe)
+    monkeypatch.setattr(store, "observe", observe)
 
 
 @asynccontextmanager
@@ -73,7 +74,7 @@ def answered(*argv: str, meanwhile: Callable[[Connections], Awaitable[None]] | N
     async def use() -> Answer:
         async with connections() as hosts:
             asked = arguments.read([*argv, "--stack", "prod"])
-            work = asyncio.create_task(backups.answer(asked, confirmed()[1], hosts))
+            work = asyncio.create_task(store.answer(asked, confirmed()[1], hosts))
             if meanwhile:
                 await meanwhile(hosts)
                 work.cancel()
@@ -160,9 +161,7 @@ def test_a_lost_connection_stops_the_work_and_the_error_says_so(programs) -> Non
 
     async def use() -> None:
         async with connections() as hosts:
-            work = asyncio.create_task(
-                backups.answer(arguments.read(["backup", "--stack", "s"]), confirmed()[1], hosts)
-            )
+            work = asyncio.create_task(store.answer(arguments.read(["backup", "--stack", "s"]), confirmed()[1], hosts))
             assert await asyncio.to_thread(appears, log, "started")
             for connection in hosts._open.values():
                 connection.abort()
@@ -204,12 +203,12 @@ def test_without_quorum_no_member_makes_a_backup_and_the_fix_is_named(monkeypatc
 
 def test_a_member_that_the_alarm_corrupt_names_is_asked_last() -> None:
     hosts = [one.model_copy(update={"backups": HostBackups()}) for one in confirmed()[0].hosts]
-    assert backups.installed(Observation(hosts=tuple(hosts))) == ["m2", "m3", "m1"]
+    assert store.members_with_backups(Observation(hosts=tuple(hosts))) == ["m2", "m3", "m1"]
     status = hosts[1].status
     assert status
     alarm = f"memberID:{int(status.member_id, 16)}  alarm:CORRUPT "
     hosts[1] = hosts[1].model_copy(update={"status": status.model_copy(update={"errors": (alarm,)})})
-    assert backups.installed(Observation(hosts=tuple(hosts))) == ["m3", "m1", "m2"]
+    assert store.members_with_backups(Observation(hosts=tuple(hosts))) == ["m3", "m1", "m2"]
 
 
 def test_the_backup_made_last_is_first_also_if_the_host_lists_by_revision(programs: Callable[[str, str], Path]) -> None:

@@ -3,11 +3,11 @@
 import json
 from pathlib import Path
 
-from etcd_cluster.operations.commands.status import judged
-from etcd_cluster.operations.commands.table import table
-from etcd_cluster.operations.observe.parse import read
+from etcd_cluster.operations.commands.status.model import build_status
+from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.state.backups import HostBackups
-from etcd_cluster.operations.state.observed import Host
+from etcd_cluster.operations.state.observed import ObservedHost
 from tests.operations.directory import Place
 from tests.operations.drawn import confirmed
 from tests.operations.plan.test_planner import changed
@@ -27,8 +27,8 @@ STATE = {
 
 def observed(place: Place) -> HostBackups | None:
     """What the program reads from a host with these files."""
-    host = read(etcd("m1"), place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout)
-    assert isinstance(host, Host)
+    host = parse_host(etcd("m1"), place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout)
+    assert isinstance(host, ObservedHost)
     return host.backups
 
 
@@ -47,8 +47,8 @@ def test_status_shows_the_newest_backup_and_every_warning() -> None:
     seen, wanted = confirmed()
     seen = changed(seen, "m1", backups=HostBackups.model_validate(STATE))
     seen = seen.model_copy(update={"hosts": tuple(one.model_copy(update={"clock": 39600}) for one in seen.hosts)})
-    status = judged(seen, {}, wanted)
-    notes = table(status).splitlines()[-4:-1]
+    status = build_status(seen, {}, wanted)
+    notes = status_table(status).splitlines()[-4:-1]
     assert notes == [
         "newest backup: 11 h ago, 41 MiB, by m3; newest drill: none yet",
         "backups: the newest backup is 11 h old, but one is due every 1h. The command 'backup' makes one now",
@@ -60,4 +60,4 @@ def test_status_shows_the_newest_backup_and_every_warning() -> None:
 
 def test_the_output_for_a_cluster_without_backups_is_as_before() -> None:
     seen, wanted = confirmed()
-    assert "backups" not in judged(seen, {}, wanted).model_dump_json() + seen.model_dump_json()
+    assert "backups" not in build_status(seen, {}, wanted).model_dump_json() + seen.model_dump_json()

@@ -9,8 +9,8 @@ import pytest
 
 from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.commands import compare
-from etcd_cluster.operations.commands.arguments import read
-from etcd_cluster.operations.environments.values import values
+from etcd_cluster.operations.commands.shared.arguments import read
+from etcd_cluster.operations.environments.values import comparable_values
 from tests.config.fixtures import FakeFiles, base
 from tests.operations.environments.histories import run
 
@@ -25,7 +25,7 @@ def differences(tmp_path: Path) -> Callable[..., dict[str, list[Any]]]:
     def differences(*configurations: dict[str, Any]) -> dict[str, list[Any]]:
         files = [tmp_path / "one.json", tmp_path / "other.json"]
         for file, configuration in zip(files, configurations, strict=True):
-            runs = values(parse(base() | configuration, files=FakeFiles()))
+            runs = comparable_values(parse(base() | configuration, files=FakeFiles()))
             file.write_text(json.dumps({"healthy_since": run((0, runs))}))
         answer = compare.answer(read(["compare", "--stack", str(files[0]), "--with", str(files[1]), "--json"]))
         found = {key: list(both.values()) for key, both in json.loads(answer.text).items()}

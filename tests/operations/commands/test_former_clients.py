@@ -12,9 +12,9 @@ import pytest
 from cryptography import x509
 
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands.former_clients import with_former_clients
+from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
 from etcd_cluster.operations.errors import NotHealthyError, RefusalError, StoppedError, UnreachableError
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.forged import stranger
 from tests.operations.directory import Place
@@ -95,7 +95,7 @@ class Trusting(World):
 def checked(place: Trusting) -> dict[str, Any]:
     """The result of a rollout in the phase `check`."""
     place.held.clear()
-    place.wanted = place.wanted.model_copy(update={"renewal": Renewal(generation=2, phase="check", quiet=60)})
+    place.wanted = place.wanted.model_copy(update={"renewal": Rotation(generation=2, phase="check", quiet=60)})
 
     async def rollout() -> str:
         return await with_former_clients(await converge(place.wanted, place), place.wanted, place)

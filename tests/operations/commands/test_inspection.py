@@ -2,16 +2,18 @@
 
 import base64
 
-from etcd_cluster.operations.commands import inspection
-from etcd_cluster.operations.commands.inspection import Inspection
+from etcd_cluster.operations.commands.status import inspection
+from etcd_cluster.operations.commands.status.inspection import Inspection
 from tests.operations.directory import GERMAN_SHA256SUM, Place
 
 
 def test_the_output_of_inspect_is_parsed() -> None:
-    told = inspection.read("since 1700000000\nquota 1024\nchanged /a b/c\ncertificate server !!!\nchanged /a\n")
+    told = inspection.parse_inspection(
+        "since 1700000000\nquota 1024\nchanged /a b/c\ncertificate server !!!\nchanged /a\n"
+    )
     assert told == Inspection(since=1700000000.0, quota=1024, changed=("/a", "/a b/c"))
     broken = base64.b64encode(b"no certificate").decode()
-    assert inspection.read(f"certificate server {broken}\n") == Inspection()
+    assert inspection.parse_inspection(f"certificate server {broken}\n") == Inspection()
 
 
 def test_a_changed_file_is_found_on_a_host_whose_programs_speak_another_language(tmp_path) -> None:
@@ -21,4 +23,4 @@ def test_a_changed_file_is_found_on_a_host_whose_programs_speak_another_language
     place.upload("releases/1/.sums", f"{'0' * 64}  etcd\n")
     (place.bin / "sha256sum").write_text(GERMAN_SHA256SUM)
     (place.bin / "sha256sum").chmod(0o755)
-    assert f"{place.root}/releases/1/etcd" in inspection.read(place.run("inspect").stdout).changed
+    assert f"{place.root}/releases/1/etcd" in inspection.parse_inspection(place.run("inspect").stdout).changed

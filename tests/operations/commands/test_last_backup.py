@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from pydantic import SecretStr
 
-from etcd_cluster.operations.commands import last_backup
+from etcd_cluster.operations.commands.backups import last_backup
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.backups import HostBackups
@@ -53,7 +53,7 @@ def end(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[Path]]:
 
         async def use() -> None:
             async with connections() as hosts:
-                await last_backup.last_backup(WANTED, hosts, required=required)
+                await last_backup.save_last_backup(WANTED, hosts, required=required)
 
         monkeypatch.setattr(last_backup, "observe", observe)
         asyncio.run(use())
@@ -161,5 +161,5 @@ def test_a_snapshot_that_was_damaged_on_the_way_leaves_no_file(damage: Damage, t
         yield sent[40:]
 
     with pytest.raises(OperationError, match="was damaged on its way"):
-        asyncio.run(recovery_files.save(recovery_files.folder("o/p/s") / "c.db", parts()))
+        asyncio.run(recovery_files.save_snapshot(recovery_files.recovery_folder("o/p/s") / "c.db", parts()))
     assert [path.name for path in tmp_path.rglob("*") if path.is_file()] == [".gitignore"]

@@ -10,7 +10,7 @@ import pytest
 
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import lock
-from etcd_cluster.operations.stack.lock import alone, locked
+from etcd_cluster.operations.stack.lock import change_under_lock, stack_lock
 
 PROJECT = Path(__file__).parents[3]
 SECRET = "-----BEGIN OPENSSH PRIVATE KEY-----"
@@ -23,9 +23,9 @@ def _own_state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_second_run_reports_the_run_that_has_the_lock() -> None:
     with (
-        locked("s", "converge", 0),
+        stack_lock("s", "converge", 0),
         pytest.raises(RefusalError, match=r"'converge' of \S+@\S+, stack s, process \d+, since"),
-        locked("s", "leave", 0),
+        stack_lock("s", "leave", 0),
     ):
         pass
 
@@ -35,7 +35,7 @@ def test_a_change_that_waits_for_another_member_releases_the_lock(monkeypatch: p
 
     def join(_: float) -> None:
         nonlocal back
-        with locked("s", "join", -1):
+        with stack_lock("s", "join", -1):
             back = True
 
     def leave() -> str:
@@ -44,7 +44,7 @@ def test_a_change_that_waits_for_another_member_releases_the_lock(monkeypatch: p
         return "left"
 
     monkeypatch.setattr("etcd_cluster.operations.stack.lock.time.sleep", join)
-    assert alone("s", "leave", 60, leave) == "left"
+    assert change_under_lock("s", "leave", 60, leave) == "left"
 
 
 def test_a_refusal_is_final_if_it_is_not_retryable_or_the_time_is_over(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -55,7 +55,7 @@ def test_a_refusal_is_final_if_it_is_not_retryable_or_the_time_is_over(monkeypat
 
     for retryable, seconds in ((False, 60), (True, -1)):
         with pytest.raises(RefusalError, match="m1 is away"):
-            alone("s", "leave", seconds, partial(refused, retryable=retryable))
+            change_under_lock("s", "leave", seconds, partial(refused, retryable=retryable))
 
 
 def test_the_time_limit_starts_again_with_each_new_reason_to_wait(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -67,24 +67,24 @@ def test_the_time_limit_starts_again_with_each_new_reason_to_wait(monkeypatch: p
             raise RefusalError(f"{away.pop()} is away", retryable=True)
         return "left"
 
-    assert alone("s", "leave", 0.05, leave) == "left"
+    assert change_under_lock("s", "leave", 0.05, leave) == "left"
 
 
 def test_two_stacks_have_different_locks() -> None:
-    with locked("s", "converge", 0), locked("t", "converge", 0):
+    with stack_lock("s", "converge", 0), stack_lock("t", "converge", 0):
         pass
 
 
 def test_the_lock_of_a_killed_process_is_released() -> None:
     code = """
         import os, signal
-        from etcd_cluster.operations.stack.lock import locked
-        with locked("s", "converge", 0):
+        from etcd_cluster.operations.stack.lock import stack_lock
+        with stack_lock("s", "converge", 0):
             os.kill(os.getpid(), signal.SIGKILL)
         """
     killed = subprocess.run([sys.executable, "-c", textwrap.dedent(code)], cwd=PROJECT, check=False)
     assert killed.returncode == -signal.SIGKILL
-    with locked("s", "converge", 0):
+    with stack_lock("s", "converge", 0):
         pass
 
 
@@ -94,7 +94,7 @@ def test_an_error_of_a_full_disk_has_the_path_of_the_lock_file() -> None:
     try:
         with (
             pytest.raises(OperationError, match=r"/locks/\w+, the lock file of s, cannot be written: "),
-            locked("s", "up", 0),
+            stack_lock("s", "up", 0),
         ):
             raise AssertionError("the stack was locked")
     finally:
@@ -121,7 +121,7 @@ def test_the_imports_of_every_run_start_no_process_and_do_not_include_rich() -> 
     code = """
         import sys
         sys.addaudithook(lambda event, given: event == "subprocess.Popen" and print(given))
-        import etcd_cluster.operations.commands.run
+        import etcd_cluster.operations.commands.shared.on_hosts
         print(*{"rich", "asyncssh"} & set(sys.modules))
         """
     done = subprocess.run([sys.executable, "-c", textwrap.dedent(code)], cwd=PROJECT, capture_output=True, text=True)

@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from etcd_cluster.operations.commands.machine import guard, shutdown
-from etcd_cluster.operations.commands.membership import join, leave
+from etcd_cluster.operations.commands.members.guard import stop_member, wait_for_member
+from etcd_cluster.operations.commands.members.leave import join_cluster, leave_cluster
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
@@ -32,7 +32,7 @@ def down(place: World, *names: str) -> None:
 
 
 def stop(place: World, name: str, wanted: Desired | None = None) -> None:
-    asyncio.run(shutdown(name, wanted or place.wanted, place))
+    asyncio.run(stop_member(name, wanted or place.wanted, place))
 
 
 def test_the_leader_moves_leadership_before_it_is_stopped() -> None:
@@ -58,7 +58,7 @@ def test_an_unreachable_vm_is_not_deleted_while_the_cluster_needs_its_member() -
 def test_an_unreachable_existing_host_does_not_stop_a_run_because_it_is_not_deleted() -> None:
     place = running(4)
     place.machines["m4"].reachable = False
-    asyncio.run(leave("m4", place.wanted, place))
+    asyncio.run(leave_cluster("m4", place.wanted, place))
     stop(place, "m4", place.wanted.model_copy(update={"known_cluster": "c1", "export_error": "no passphrase"}))
 
 
@@ -109,7 +109,7 @@ def test_the_former_name_of_a_member_does_not_stop_the_renamed_member(capsys: py
 
 def waited(place: World, name: str) -> str:
     wanted = place.wanted.model_copy(update={"known_cluster": "c1", "last_machine": "another"})
-    return asyncio.run(guard(name, wanted, place))
+    return asyncio.run(wait_for_member(name, wanted, place))
 
 
 def test_guard_does_not_wait_for_members_that_were_down_before() -> None:
@@ -168,10 +168,10 @@ def test_two_lost_machines_of_five_are_replaced_one_at_a_time() -> None:
         place.machines[name].rebuild()
         place.machines[name].reachable = False
     for name in ("m2", "m3"):
-        asyncio.run(leave(name, place.wanted, place))
+        asyncio.run(leave_cluster(name, place.wanted, place))
         stop(place, name)
         place.machines[name].reachable = True
-        asyncio.run(join(name, place.wanted, place))
+        asyncio.run(join_cluster(name, place.wanted, place))
         waited(place, name)
     assert all(place.healthy(name) for name in place.machines)
     assert not place.learners

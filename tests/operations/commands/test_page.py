@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.page import BAD, GOOD, page, write
-from etcd_cluster.operations.commands.status import Status, judged
+from etcd_cluster.operations.commands.page import BAD, GOOD, status_page, write_page
+from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
 from etcd_cluster.operations.errors import OperationError
 from tests.operations.commands.test_status import INSPECTED
 from tests.operations.drawn import confirmed
@@ -16,9 +16,9 @@ from tests.operations.drawn import confirmed
 NOW = datetime(2026, 12, 24, 12, tzinfo=UTC)
 
 
-def current(**changes: object) -> Status:
+def current(**changes: object) -> ClusterStatus:
     seen, wanted = confirmed()
-    return judged(seen, dict.fromkeys(("m1", "m2", "m3"), INSPECTED), wanted).model_copy(update=changes)
+    return build_status(seen, dict.fromkeys(("m1", "m2", "m3"), INSPECTED), wanted).model_copy(update=changes)
 
 
 class Words(HTMLParser):
@@ -43,7 +43,7 @@ class Words(HTMLParser):
 
 
 def test_the_page_has_the_table_and_the_plan() -> None:
-    shown = Words(page(current(), NOW))
+    shown = Words(status_page(current(), NOW))
     assert shown.open == []
     assert {"m1 (leader)", "m2", "m3", "192.0.2.1", "plan: nothing to change", GOOD} <= {*shown.words}
     assert any("2026-12-24 12:00 UTC" in words for words in shown.words)
@@ -52,23 +52,23 @@ def test_the_page_has_the_table_and_the_plan() -> None:
 def test_the_page_says_if_something_is_wrong() -> None:
     members = current().members
     ill = members[0].model_copy(update={"health": "etcd does not answer clients"})
-    shown = Words(page(current(members=(ill, *members[1:])), NOW)).words
+    shown = Words(status_page(current(members=(ill, *members[1:])), NOW)).words
     assert {BAD, "UNHEALTHY", "m1: etcd does not answer clients"} <= {*shown}
 
 
 def test_text_from_a_host_cannot_become_html() -> None:
     text = "192.0.2.9: <script>alert(1)</script>"
-    html = page(current(rejected=(text,)), NOW)
+    html = status_page(current(rejected=(text,)), NOW)
     assert "<script" not in html
     assert f"this client cannot connect: {text}" in Words(html).words
 
 
 def test_the_page_refers_to_no_other_file() -> None:
-    assert not re.search(r"https?:|//|src=|href=|url\(|@import|<script|<link", page(current(), NOW))
+    assert not re.search(r"https?:|//|src=|href=|url\(|@import|<script|<link", status_page(current(), NOW))
 
 
 def test_an_error_names_the_file_that_cannot_be_written(tmp_path: Path) -> None:
     with pytest.raises(OperationError, match=r"no/status\.html cannot be written: No such file or directory"):
-        write(str(tmp_path / "no" / "status.html"), current())
-    write(str(tmp_path / "status.html"), current())
+        write_page(str(tmp_path / "no" / "status.html"), current())
+    write_page(str(tmp_path / "status.html"), current())
     assert (tmp_path / "status.html").read_text().startswith("<!DOCTYPE html>")

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from etcd_cluster.operations.commands import preflight
-from etcd_cluster.operations.commands.arguments import Arguments
-from etcd_cluster.operations.stack.cache import Result
+from etcd_cluster.operations.commands.shared.arguments import Arguments
+from etcd_cluster.operations.stack.cache import SharedResult
 
 SLOW = {"check": "fdatasync", "level": "warning", "found": "p99 is 68 ms", "way_out": "use a faster disk"}
 FAST = {"check": "fdatasync", "level": "ok", "found": "p99 is 1 ms", "way_out": ""}
@@ -27,7 +27,9 @@ def reported(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, reported) -> None:
     monkeypatch.setattr(
-        preflight, "passed", lambda *_, **__: {name: Result("", FINDINGS) for name in ("m1", "m2", "m3")}
+        preflight,
+        "results_without_waiting",
+        lambda *_, **__: {name: SharedResult("", FINDINGS) for name in ("m1", "m2", "m3")},
     )
     preflight.found(asked("m1"), "")
     assert [warning.splitlines() for warning in reported] == [
@@ -39,7 +41,7 @@ def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, repor
 
 
 def test_a_member_that_waited_for_its_host_reports_only_the_warnings_of_this_host(monkeypatch, reported) -> None:
-    monkeypatch.setattr(preflight, "preflight", lambda *_, **__: FINDINGS)
+    monkeypatch.setattr(preflight, "run_preflight", lambda *_, **__: FINDINGS)
     preflight.answer(asked("m2"), None)
     preflight.answer(asked("m3"), None)
     assert [warning.splitlines()[1:] for warning in reported] == [["m2: p99 is 68 ms. What to do: use a faster disk"]]

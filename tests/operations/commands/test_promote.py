@@ -8,11 +8,11 @@ from typing import Any
 import pytest
 import yaml
 
-from etcd_cluster.config.parse import keys
+from etcd_cluster.config.parse import decode_config
 from etcd_cluster.operations.commands import promote
-from etcd_cluster.operations.commands.arguments import read
+from etcd_cluster.operations.commands.shared.arguments import read
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack.outputs import outputs
+from etcd_cluster.operations.stack.outputs import read_outputs
 
 OLD, NEW = "ab" * 32, "cd" * 32
 RUNS = {
@@ -30,14 +30,14 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     history = {key: {"2026-12-01T08:00:00Z": value} for key, value in RUNS.items()}
     (tmp_path / "staging.json").write_text(json.dumps({"healthy_since": history}))
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(promote, "without_secrets", lambda stack: readable(tmp_path / f"Pulumi.{stack}.yaml"))
+    monkeypatch.setattr(promote, "read_without_secrets", lambda stack: readable(tmp_path / f"Pulumi.{stack}.yaml"))
     return tmp_path
 
 
 def readable(path: Path) -> Any:
     """What `pulumi config` prints without --show-secrets: no key that has a secret anywhere."""
     written = yaml.safe_load(path.read_text())["config"]
-    return keys(
+    return decode_config(
         {key.partition(":")[2]: json.dumps(value) for key, value in written.items() if "secure" not in str(value)}
     )
 
@@ -77,7 +77,7 @@ def test_a_key_that_was_not_copied_is_not_refused(
     project: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     own = {"healthy_since": {"release": {"2026-12-01T08:00:00Z": "3.6.16-aaaaaaaa"}}}
-    monkeypatch.setattr(promote, "outputs", lambda source: own if source == "production" else outputs(source))
+    monkeypatch.setattr(promote, "read_outputs", lambda source: own if source == "production" else read_outputs(source))
     promotion = "etcd-cluster:promotion: {from: staging.json, healthy_for: 9999d}"
     promoted(project, f"config:\n  etcd-cluster:release: {{secure: v1:abc}}\n  {promotion}\n")
     printed = capsys.readouterr().err

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands import rejections
+from etcd_cluster.operations.commands.shared import rejections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.directory import Place
@@ -65,7 +65,7 @@ def reported(output: str) -> set[str]:
     """The clients that `status` names if the script prints this."""
     before = world(1)
     place = Rejecting(wanted=before.wanted, machines=before.machines, output=output)
-    return set(asyncio.run(rejections.rejections(place.wanted, place)))
+    return set(asyncio.run(rejections.rejected_clients(place.wanted, place)))
 
 
 @dataclass

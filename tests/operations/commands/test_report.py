@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.anonymous import anonymous
-from etcd_cluster.operations.commands.report import report
+from etcd_cluster.operations.commands.report.anonymous import anonymize_text
+from etcd_cluster.operations.commands.report.command import report_text
 from etcd_cluster.operations.ssh.script import Script
 from tests.operations.apply.test_killed_anywhere import world
 from tests.operations.world import World
@@ -43,7 +43,7 @@ PRIVATE = (
 
 
 def test_names_addresses_and_keys_get_the_same_standin_everywhere() -> None:
-    text = anonymous(TEXT, ["m1", "m10"])
+    text = anonymize_text(TEXT, ["m1", "m10"])
     assert not [word for word in PRIVATE if word in text]
     assert text.count("https://address-1:23") == 2
     assert text.count("etcd-key-1") == 2
@@ -71,7 +71,7 @@ def test_a_report_has_versions_configuration_status_and_journals(
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     before = world(3)
     place = Talking(wanted=before.wanted, machines=before.machines)
-    text = asyncio.run(report("production", 10, place.wanted, place))
+    text = asyncio.run(report_text("production", 10, place.wanted, place))
     for title in ("Versions", "Configuration", "Status", "Journal of name-"):
         assert f"## {title}" in text
     assert "Pulumi v3" in text

@@ -12,16 +12,17 @@ from pathlib import Path
 import pytest
 from pydantic import SecretStr
 
-from etcd_cluster.operations.commands import arguments, restore
-from etcd_cluster.operations.commands.restore_texts import Proposal
-from etcd_cluster.operations.commands.sources import Source
+from etcd_cluster.operations.commands.restore import command
+from etcd_cluster.operations.commands.restore.result import Proposal
+from etcd_cluster.operations.commands.restore.sources import SnapshotSource
+from etcd_cluster.operations.commands.shared import arguments
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError, StoppedError
-from etcd_cluster.operations.observe.snapshot import Contents
-from etcd_cluster.operations.plan.restore import LEAST_BUMP, participants
+from etcd_cluster.operations.observe.snapshot import SnapshotContents
+from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP, participants
 from etcd_cluster.operations.state.accounts import READ, Accounts, Permission
 from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import Observation, Unreachable
-from etcd_cluster.operations.state.restores import Origin, Restore
+from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 from tests.operations.commands import test_backups
 from tests.operations.commands.test_backups import ENDLESS, NEW, appears, connections
 from tests.operations.drawn import confirmed
@@ -36,12 +37,14 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
     """A cluster with a backup. Its hosts restore every snapshot. `follow` fails if a restore begins."""
     programs("list", f"echo '{json.dumps([NEW | {'sha256': 'aa'}])}'")
     programs("fetch", FETCH)
-    monkeypatch.setattr("etcd_cluster.operations.commands.transfer.RESTORED", str(tmp_path / FILE))
-    monkeypatch.setattr("etcd_cluster.operations.commands.sources.RESTORED", str(tmp_path / FILE))
+    monkeypatch.setattr("etcd_cluster.operations.commands.shared.transfer.RESTORED", str(tmp_path / FILE))
+    monkeypatch.setattr("etcd_cluster.operations.commands.restore.sources.RESTORED", str(tmp_path / FILE))
     known = {"backups": HostBackups(every=1), "clock": 43200}
     hosts = tuple(one.model_copy(update=known) for one in confirmed()[0].hosts[:1])
     origin = Origin(former=(), sha256="aa")
-    record = Restore(token="t", members="", origin=origin, source="", bump=9, revision=7, cluster_id="", member_id="")
+    record = RestoreRecord(
+        token="t", members="", origin=origin, source="", bump=9, revision=7, cluster_id="", member_id=""
+    )
 
     async def observe(*_: object) -> Observation:
         return Observation(hosts=hosts)
@@ -53,7 +56,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
     async def clients(*_: object) -> tuple[str, ...]:
         return ()
 
-    snapshot_has(monkeypatch, Contents())
+    snapshot_has(monkeypatch, SnapshotContents())
 
     def connected(_: object, work: Callable) -> object:
         async def use() -> object:
@@ -62,12 +65,17 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
         return asyncio.run(use())
 
-    for name, stand_in in (("observe", observe), ("follow", follow), ("connected", clients), ("_connected", connected)):
-        monkeypatch.setattr(restore, name, stand_in)
+    for name, stand_in in (
+        ("observe", observe),
+        ("follow_plan", follow),
+        ("connected_clients", clients),
+        ("_connected", connected),
+    ):
+        monkeypatch.setattr(command, name, stand_in)
 
 
-def snapshot_has(monkeypatch: pytest.MonkeyPatch, contents: Contents) -> None:
-    monkeypatch.setattr(restore, "read_on_host", lambda *_: asyncio.sleep(0, contents))
+def snapshot_has(monkeypatch: pytest.MonkeyPatch, contents: SnapshotContents) -> None:
+    monkeypatch.setattr(command, "read_on_host", lambda *_: asyncio.sleep(0, contents))
 
 
 def question(capsys: pytest.CaptureFixture[str], *argv: str, **desired: object) -> str:
@@ -86,7 +94,7 @@ def answered(*argv: str, typed: str | None = None, **changes: object) -> None:
         patch.setattr("sys.stdin", answers)
         desired = confirmed()[1]
         alone = desired.model_copy(update={"members": desired.members[:1]} | changes)  # all hosts are one directory
-        restore.answer(arguments.read(["restore", "--stack", "prod", *argv]), alone)
+        command.answer(arguments.read(["restore", "--stack", "prod", *argv]), alone)
 
 
 def test_another_name_changes_nothing_and_leaves_no_file(tmp_path: Path, capsys) -> None:
@@ -143,11 +151,11 @@ def test_a_member_with_capital_letters_can_be_lost_and_can_be_the_source(monkeyp
     seen, desired = confirmed()
     desired = desired.model_copy(update={"members": (desired.members[0].model_copy(update={"name": "DB1"}),)})
     seen = Observation(hosts=(seen.hosts[0].model_copy(update={"name": "DB1"}),))
-    monkeypatch.setattr(restore, "observe", lambda *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
     with pytest.raises(RefusalError, match="the hosts of DB1 answer, so they are not lost"):
-        restore.answer(arguments.read(["restore", "--stack", "prod", "--lost", "DB1"]), desired)
-    monkeypatch.setattr(restore.sources, "_from_member", lambda name, *_: asyncio.sleep(0, name))
-    assert asyncio.run(restore.sources.choose("DB1", desired, seen, None)) == "DB1"
+        command.answer(arguments.read(["restore", "--stack", "prod", "--lost", "DB1"]), desired)
+    monkeypatch.setattr(command.sources, "_from_member", lambda name, *_: asyncio.sleep(0, name))
+    assert asyncio.run(command.sources.choose("DB1", desired, seen, None)) == "DB1"
 
 
 def test_the_option_for_lost_hosts_has_all_their_names() -> None:
@@ -172,8 +180,8 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
             )
             for one in seen.hosts
         )
-        source = Source(words="", sha256="aa", revision=revision - 100)
-        planned = restore._snapshot(asked, desired, Observation(hosts=hosts), source, Contents())
+        source = SnapshotSource(words="", sha256="aa", revision=revision - 100)
+        planned = command._snapshot(asked, desired, Observation(hosts=hosts), source, SnapshotContents())
         assert source.revision + planned.bump >= revision + LEAST_BUMP
         revision = source.revision + planned.bump
     assert revision < 2**53, "programs in JavaScript cannot read larger numbers"
@@ -193,7 +201,9 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
 def test_the_question_names_what_is_lost(known: dict[str, int], lost: str) -> None:
     seen, desired = confirmed()
     asked = arguments.read(["restore", "--stack", "prod"])
-    snapshot = restore._snapshot(asked, desired, seen, Source(words="a backup", sha256="aa"), Contents())
+    snapshot = command._snapshot(
+        asked, desired, seen, SnapshotSource(words="a backup", sha256="aa"), SnapshotContents()
+    )
     proposal = Proposal(
         cluster="c", snapshot=snapshot, revision=50, known=known, members=("m1", "m2"), lost=("m3",), clients=()
     )
@@ -213,7 +223,7 @@ ROLES = {"reader": (Permission(kind=READ, key="/"),)}
 def test_users_that_lock_a_certificate_out_are_refused_before_the_question(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys, changed: dict[str, tuple[str, ...]], named: str
 ) -> None:
-    snapshot_has(monkeypatch, Contents(accounts=Accounts(users=USERS | changed, roles=ROLES), auth_switch=99))
+    snapshot_has(monkeypatch, SnapshotContents(accounts=Accounts(users=USERS | changed, roles=ROLES), auth_switch=99))
     with pytest.raises(RefusalError, match=f": {named} would get 'permission denied'.* with --disable-auth"):
         answered("--yes", clients=CLIENTS)
     assert not (tmp_path / FILE).exists()
@@ -221,12 +231,12 @@ def test_users_that_lock_a_certificate_out_are_refused_before_the_question(
 
 
 def test_users_that_fit_are_restored_and_their_limits_are_named(monkeypatch: pytest.MonkeyPatch, capsys) -> None:
-    snapshot_has(monkeypatch, Contents(accounts=Accounts(users=USERS, roles=ROLES), auth_switch=99))
+    snapshot_has(monkeypatch, SnapshotContents(accounts=Accounts(users=USERS, roles=ROLES), auth_switch=99))
     assert "with the users of the snapshot: monitor can only read '/'." in question(capsys, clients=CLIENTS)
 
 
 def test_the_alarm_corrupt_in_a_snapshot_is_named(monkeypatch: pytest.MonkeyPatch, capsys) -> None:
-    snapshot_has(monkeypatch, Contents(corrupt=True))
+    snapshot_has(monkeypatch, SnapshotContents(corrupt=True))
     assert "the cluster had the alarm CORRUPT when this snapshot was saved" in question(capsys)
 
 
@@ -307,7 +317,7 @@ def test_a_host_that_lacks_a_part_of_the_installation_gets_it_first(
 ) -> None:
     known = {"backups": HostBackups(every=1), "clock": 43200, "missing": (missing,)}
     seen = Observation(hosts=(confirmed()[0].hosts[0].model_copy(update=known),))
-    monkeypatch.setattr(restore, "observe", lambda *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
     with pytest.raises(RefusalError, match=f"the host of m1 lacks {missing}. Only 'pulumi up' installs this"):
         answered("--yes")
     assert not (tmp_path / FILE).exists()

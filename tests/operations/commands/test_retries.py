@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from etcd_cluster.operations.commands.machine import shutdown
+from etcd_cluster.operations.commands.members.guard import stop_member
 from etcd_cluster.operations.errors import ScriptError
 from tests.operations.apply.test_killed_anywhere import run
 from tests.operations.targets import desired, revision
@@ -71,5 +71,5 @@ def test_any_other_error_of_etcd_stops_the_run_at_once() -> None:
 def test_shutdown_continues_after_an_election() -> None:
     place = troubled(3, PASSING[3])
     place.held = set()
-    asyncio.run(shutdown("m1", place.wanted, place))
+    asyncio.run(stop_member("m1", place.wanted, place))
     assert not place.machines["m1"].wanted

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.snapshot_file import Room, opened
+from etcd_cluster.operations.commands.restore.snapshot_file import SizeLimit, open_snapshot
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.state.fixes import Again, FreeSpace
 from tests.etcd.cases import RELEASES
@@ -71,10 +71,10 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
 
 
-def read(content: bytes, room: Room | None = None, *, no_checksum: bool = False) -> bytes:
+def read(content: bytes, room: SizeLimit | None = None, *, no_checksum: bool = False) -> bytes:
     """What the hosts get for a file with this content."""
     Path("x.db").write_bytes(content)
-    found = opened(Path("x.db"), room or Room(), no_checksum=no_checksum)
+    found = open_snapshot(Path("x.db"), room or SizeLimit(), no_checksum=no_checksum)
     with found.content as file:
         assert [path.name for path in Path().iterdir()] == ["x.db"], "a temporary file has no name"
         assert Path("x.db").read_bytes() == content
@@ -103,7 +103,7 @@ def test_a_snapshot_that_was_damaged_before_it_was_packed_is_refused(pack: Calla
 @pytest.mark.parametrize("pack", PACKINGS)
 def test_unpacking_stops_at_the_free_space_of_the_hosts(pack: Callable[[bytes], bytes]) -> None:
     with pytest.raises(RefusalError, match="more than 1 MiB when it is unpacked, and the host of m2") as error:
-        read(pack(PAGES + bytes(3 << 20)), Room(1 << 20, "m2"))
+        read(pack(PAGES + bytes(3 << 20)), SizeLimit(1 << 20, "m2"))
     assert error.value.fix[0].actions[0] == FreeSpace(member="m2", path="/opt/etcd/data")
 
 
@@ -190,7 +190,7 @@ def test_an_overwritten_page_is_found_wherever_the_database_uses_it(copied: Copi
         damaged = whole[:start] + bytes(PAGE_SIZE) + whole[start + PAGE_SIZE :]
         Path("whole/x.db").write_bytes(damaged)
         try:
-            opened(Path("whole/x.db"), Room(), no_checksum=True).content.close()
+            open_snapshot(Path("whole/x.db"), SizeLimit(), no_checksum=True).content.close()
         except InvalidInputError:
             refused += 1
         else:

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands import sources
-from etcd_cluster.operations.commands.sources import Source
+from etcd_cluster.operations.commands.restore import sources
+from etcd_cluster.operations.commands.restore.sources import SnapshotSource
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.state.backups import Backup, HostBackups
 from etcd_cluster.operations.state.observed import Observation
@@ -29,17 +29,17 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[Backup]:
     async def stored(*_: object) -> list[Backup]:
         return known
 
-    monkeypatch.setattr(sources, "stored", stored)
+    monkeypatch.setattr(sources, "stored_backups", stored)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("HOME", str(tmp_path))
     return known
 
 
-def chosen(asked: str) -> Source:
+def chosen(asked: str) -> SnapshotSource:
     seen, desired = confirmed()
     known = {"backups": HostBackups(every=1), "clock": NOW.timestamp()}
     hosts = tuple(one.model_copy(update=known) for one in seen.hosts)
-    source = asyncio.run(sources.choose(asked, desired, Observation(hosts=hosts), None))
+    source = asyncio.run(sources.choose_source(asked, desired, Observation(hosts=hosts), None))
     source.close()
     return source
 

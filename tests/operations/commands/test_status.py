@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands import arguments
-from etcd_cluster.operations.commands.inspection import Inspection
-from etcd_cluster.operations.commands.status import judged
-from etcd_cluster.operations.commands.table import table
+from etcd_cluster.operations.commands.shared import arguments
+from etcd_cluster.operations.commands.status.inspection import Inspection
+from etcd_cluster.operations.commands.status.model import build_status
+from etcd_cluster.operations.commands.status.table import status_table
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
@@ -30,7 +30,7 @@ INSPECTED = Inspection(
 
 def test_a_healthy_cluster_that_matches_the_configuration_is_as_desired() -> None:
     seen, wanted = confirmed()
-    status = judged(seen, dict.fromkeys(("m1", "m2", "m3"), INSPECTED), wanted)
+    status = build_status(seen, dict.fromkeys(("m1", "m2", "m3"), INSPECTED), wanted)
     assert status.as_desired
     assert [one.name for one in status.members if one.leader] == ["m1"]
 
@@ -48,7 +48,7 @@ def test_any_difference_from_the_configuration_is_not_as_desired(what: str) -> N
             inspections["m2"] = INSPECTED.model_copy(update={"changed": ("/opt/etcd/cfg/etcd.yml",)})
         case _:
             seen = without(seen, "m2").model_copy(update={"unreachable": (Unreachable(name="m2", reason="no route"),)})
-    assert not judged(seen, inspections, wanted).as_desired
+    assert not build_status(seen, inspections, wanted).as_desired
 
 
 def with_a_fourth_member(seen: Observation, *, learner: bool) -> Observation:
@@ -68,21 +68,21 @@ def with_a_fourth_member(seen: Observation, *, learner: bool) -> Observation:
 
 def test_voters_are_healthy_while_another_member_is_a_learner() -> None:
     seen = with_a_fourth_member(confirmed()[0], learner=True)
-    status = judged(seen, {}, desired(4))
+    status = build_status(seen, {}, desired(4))
     assert status.state == "3 of 3 voters healthy, learner m4, leader m1, etcd 3.6.16"
     assert [one.health for one in status.members] == [*["healthy"] * 3, "the member is a learner, not a voter"]
-    assert [line.split()[3] for line in table(status).splitlines() if line.startswith(" m4")] == ["learner"]
+    assert [line.split()[3] for line in status_table(status).splitlines() if line.startswith(" m4")] == ["learner"]
     assert not status.as_desired
 
 
 def test_voters_are_healthy_before_another_member_joins_and_before_one_leaves() -> None:
     seen, three = confirmed()
     bare = seen["m3"].model_copy(update={"name": "m4", **BARE})
-    before = judged(Observation(hosts=(*seen.hosts, bare)), {}, desired(4))
+    before = build_status(Observation(hosts=(*seen.hosts, bare)), {}, desired(4))
     assert before.state.startswith("3 of 3 members healthy")
     assert [one.health == "healthy" for one in before.members] == [True, True, True, False]
     grown = with_a_fourth_member(seen, learner=False)
-    after = judged(Observation(hosts=grown.hosts[:3]), {}, three)
+    after = build_status(Observation(hosts=grown.hosts[:3]), {}, three)
     assert {one.health for one in after.members} == {"healthy"}
     assert after.preview.steps.endswith("remove m4 (it is not in the configuration)")
     assert not after.as_desired
@@ -95,8 +95,8 @@ def test_the_table_has_a_row_for_each_member_and_issues_below() -> None:
     seen = without(seen, "m3").model_copy(update={"unreachable": (Unreachable(name="m3", reason="no route to host"),)})
     drift = INSPECTED.model_copy(update={"changed": ("/etc/systemd/system/etcd.service",)})
     wanted = wanted.model_copy(update={"clients": {"admin": datetime(2027, 5, 1, tzinfo=UTC)}})
-    status = judged(seen, {"m1": drift, "m2": Inspection()}, wanted)
-    told = table(status.model_copy(update={"rejected": ("192.0.2.9: certificate has expired",)}))
+    status = build_status(seen, {"m1": drift, "m2": Inspection()}, wanted)
+    told = status_table(status.model_copy(update={"rejected": ("192.0.2.9: certificate has expired",)}))
     drawn = "".join(f"{line.rstrip()}\n" for line in told.splitlines())
     assert agrees_with(HERE / "golden" / "status.txt", drawn)
 
@@ -104,25 +104,27 @@ def test_the_table_has_a_row_for_each_member_and_issues_below() -> None:
 def test_changed_files_have_a_way_out_for_one_member_at_a_time() -> None:
     seen, wanted = confirmed()
     drift = INSPECTED.model_copy(update={"changed": ("/etc/systemd/system/etcd.service.d/mine.conf",)})
-    status = judged(seen, {"m1": INSPECTED, "m2": drift, "m3": drift}, wanted)
+    status = build_status(seen, {"m1": INSPECTED, "m2": drift, "m3": drift}, wanted)
     assert [str(one) for one in status.preview.fix] == ["Repair m2."]
     assert [action.action for action in status.members[1].fix[0].actions] == ["move_away", "on_host", "pulumi"]
-    assert "m2: If you do not need these changes, move /etc/systemd/system/etcd.service.d/mine.conf" in table(status)
+    assert "m2: If you do not need these changes, move /etc/systemd/system/etcd.service.d/mine.conf" in status_table(
+        status
+    )
 
 
 def test_a_missing_leader_is_no_alarm() -> None:
     seen, wanted = confirmed()
     seen = with_status(seen, "m1", errors=("etcdserver: no leader", "memberID:1 alarm:NOSPACE "))
-    told = table(judged(seen, {}, wanted))
+    told = status_table(build_status(seen, {}, wanted))
     assert "m1: etcd reports etcdserver: no leader; memberID:1 alarm:NOSPACE" in told
-    assert judged(seen, {}, wanted).members[0].alarms == ("memberID:1 alarm:NOSPACE",)
+    assert build_status(seen, {}, wanted).members[0].alarms == ("memberID:1 alarm:NOSPACE",)
 
 
 def test_a_finding_of_several_members_is_printed_once() -> None:
     seen, wanted = confirmed()
     for name in ("m1", "m2", "m3"):
         seen = with_status(seen, name, errors=("memberID:1 alarm:NOSPACE ",))
-    lines = [line for line in table(judged(seen, {}, wanted)).splitlines() if "NOSPACE" in line]
+    lines = [line for line in status_table(build_status(seen, {}, wanted)).splitlines() if "NOSPACE" in line]
     assert [line.count("NOSPACE") for line in lines] == [1]
     assert "m1, m2, m3: " in lines[0]
 
@@ -157,7 +159,7 @@ def test_the_newest_recorded_desired_state_is_used() -> None:
         ("c-m1-membership", "2026-01-02T00:00:00Z", "new"),
         cluster_id="c1",
     )
-    told = export.recorded("s", failed)
+    told = export.require_desired("s", failed)
     assert told.members[0].revision.settings == "new"
     assert told.known_cluster == "c1"
 
@@ -174,14 +176,14 @@ def test_the_certificates_of_clients_are_read_from_the_stack() -> None:
         state["deployment"]["resources"].append({"urn": urn, "outputs": {"validityEndTime": end}})
         former = {"urn": urn, "outputs": {"validityEndTime": "2026-05-01T00:00:00Z"}, "delete": True}
         state["deployment"]["resources"].append(former)
-    assert export.recorded("s", state).clients == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
+    assert export.require_desired("s", state).clients == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
 
 
 def test_a_command_of_the_users_own_program_is_not_taken_for_the_cluster() -> None:
     own = exported(("canary-rollout", "2026-01-03T00:00:00Z", "own"))
     text = json.dumps(own).replace("etcd:cluster:Cluster$", "")
     with pytest.raises(OperationError, match="has no cluster yet"):
-        export.recorded("s", json.loads(text))
+        export.require_desired("s", json.loads(text))
 
 
 def test_commands_refuse_a_stack_that_a_later_version_has_changed(
@@ -192,14 +194,14 @@ def test_commands_refuse_a_stack_that_a_later_version_has_changed(
     (tmp_path / "pulumi").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     with pytest.raises(RefusalError, match=r"etcd-cluster 10\.0\.0 has changed the stack s"):
-        export.read("s")
+        export.read_desired("s")
 
 
 def test_the_error_for_a_stack_without_a_cluster_has_a_fix() -> None:
     with pytest.raises(OperationError, match=r"has no cluster yet\. Run 'pulumi up'"):
-        export.recorded("s", {"deployment": {}})
+        export.require_desired("s", {"deployment": {}})
     with pytest.raises(OperationError, match="has no cluster yet"):
-        export.recorded("s", exported(("c-m1-guard", "2026-01-02T00:00:00Z", "new")))
+        export.require_desired("s", exported(("c-m1-guard", "2026-01-02T00:00:00Z", "new")))
 
 
 def test_every_command_takes_a_stack_and_can_print_json() -> None:

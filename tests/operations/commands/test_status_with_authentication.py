@@ -4,18 +4,18 @@ from datetime import UTC, datetime
 
 import pytest
 
-from etcd_cluster.operations.commands import inspection
-from etcd_cluster.operations.commands.status import Status, judged
-from etcd_cluster.operations.commands.table import table
+from etcd_cluster.operations.commands.status import inspection
+from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
+from etcd_cluster.operations.commands.status.table import status_table
 from tests.operations.drawn import confirmed
 
 ROLES = 'role {"perm":[{"permType":2,"key":"Lw==","range_end":"MA=="}]} all keys\nrole {"header":{}} nothing\n'
 
 
-def status_with(printed: str) -> Status:
+def status_with(printed: str) -> ClusterStatus:
     seen, desired = confirmed()
     desired = desired.model_copy(update={"clients": {"apiserver": datetime(2030, 1, 1, tzinfo=UTC)}})
-    return judged(seen, {"m1": inspection.read(printed)}, desired)
+    return build_status(seen, {"m1": inspection.parse_inspection(printed)}, desired)
 
 
 @pytest.mark.parametrize(
@@ -30,7 +30,7 @@ def status_with(printed: str) -> Status:
 def test_a_healthy_cluster_that_denies_a_certificate_is_not_as_desired(printed: str, denied: str) -> None:
     status = status_with(printed)
     assert not status.as_desired
-    assert f"get 'permission denied': {denied}.\nIf you have the password" in table(status)
+    assert f"get 'permission denied': {denied}.\nIf you have the password" in status_table(status)
 
 
 @pytest.mark.parametrize("role", ["root", "all keys"])

@@ -7,9 +7,9 @@ from pathlib import Path
 import asyncssh
 import pytest
 
-from etcd_cluster.operations.commands.uninstall import uninstall
+from etcd_cluster.operations.commands.members.vacate import uninstall_etcd
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
-from etcd_cluster.operations.ssh.auth import reason
+from etcd_cluster.operations.ssh.auth import failure_reason
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.directory import CLUSTER_FILES, Place
@@ -173,7 +173,7 @@ class Answer:
 
 
 def failing(error: Exception, wanted: Desired | None = None) -> None:
-    asyncio.run(uninstall("m1", wanted or desired(1), Answer(error)))
+    asyncio.run(uninstall_etcd("m1", wanted or desired(1), Answer(error)))
 
 
 def test_an_unreachable_host_causes_a_warning_with_the_remaining_files(capsys: pytest.CaptureFixture[str]) -> None:
@@ -191,7 +191,7 @@ def test_the_advice_for_an_unreachable_host_keeps_its_data_and_stops_its_timers(
 
 
 def test_a_reinstalled_host_gets_no_advice_that_would_delete_its_new_member(capsys) -> None:
-    failing(UnreachableError("m1", reason(asyncssh.HostKeyNotVerifiable("not trusted"))))
+    failing(UnreachableError("m1", failure_reason(asyncssh.HostKeyNotVerifiable("not trusted"))))
     said = capsys.readouterr().err
     assert "has another SSH host key now" in said
     assert not [word for word in ("systemctl", "delete", "/opt/etcd") if word in said]

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from pydantic_core import to_jsonable_python
 
-from etcd_cluster.operations.commands.watch import CLOSE, NO_TERMINAL, frame
+from etcd_cluster.operations.commands.status.watch import CLOSE, NO_TERMINAL, frame
 from etcd_cluster.operations.ssh.script import BEGUN
 from tests.operations.targets import desired
 from tests.toolchain.ssh import USER, SshServer, closed_port

@@ -2,7 +2,7 @@
 
 from datetime import UTC, datetime, timedelta
 
-from etcd_cluster.operations.environments.history import History, recorded
+from etcd_cluster.operations.environments.history import History, with_health_check
 
 START = datetime(2026, 12, 1, 8, tzinfo=UTC)
 RUNS = {"release": "3.6.16-aaaaaaaa"}
@@ -15,5 +15,5 @@ def after(hours: float) -> datetime:
 def run(*steps: tuple[float, dict[str, str]]) -> History:
     history: History = {}
     for hours, values in steps:
-        history = recorded(history, values, after(hours))
+        history = with_health_check(history, values, after(hours))
     return history

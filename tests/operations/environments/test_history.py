@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.operations.environments.history import KEPT, newest, of_stack, periods
+from etcd_cluster.operations.environments.history import KEPT, history_from_outputs, periods, running_values
 from etcd_cluster.operations.errors import OperationError
 from tests.operations.environments.histories import RUNS, START, after, run
 
@@ -21,8 +21,8 @@ from tests.operations.environments.histories import RUNS, START, after, run
 )
 def test_outputs_without_a_history_are_named(name: str, outputs: dict[str, Any], reason: str) -> None:
     with pytest.raises(OperationError, match=reason):
-        of_stack(name, outputs)
-    assert of_stack(name, {"healthy_since": run((0, RUNS))})
+        history_from_outputs(name, outputs)
+    assert history_from_outputs(name, {"healthy_since": run((0, RUNS))})
 
 
 def test_a_run_without_changes_keeps_the_time() -> None:
@@ -37,7 +37,7 @@ def test_a_changed_setting_does_not_restart_the_time_of_the_release() -> None:
 
 def test_a_setting_that_was_removed_has_its_default_again() -> None:
     history = run((0, RUNS | {"settings.quota": "4GiB"}), (5, RUNS))
-    assert newest(history) == RUNS
+    assert running_values(history) == RUNS
     assert periods(history, "settings.quota")[-1] == ("default", after(5), None)
 
 
@@ -53,4 +53,4 @@ def test_only_the_newest_values_of_a_key_are_kept() -> None:
 def test_a_later_time_than_now_is_corrected_by_the_next_change() -> None:
     history = run((1000, RUNS), (5, RUNS | {"settings.quota": "4GiB"}))
     assert periods(history, "release") == [("3.6.16-aaaaaaaa", after(5), None)]
-    assert newest(history) == RUNS | {"settings.quota": "4GiB"}
+    assert running_values(history) == RUNS | {"settings.quota": "4GiB"}

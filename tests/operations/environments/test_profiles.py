@@ -6,13 +6,13 @@ from typing import Any
 import pytest
 
 from etcd_cluster.config.parse import parse
-from etcd_cluster.config.partial import draft
+from etcd_cluster.config.partial import parse_draft
 from etcd_cluster.config.promotion import Promotion
-from etcd_cluster.operations.environments import copied, gate
-from etcd_cluster.operations.environments.history import History, recorded, timestamp
+from etcd_cluster.operations.environments import config_changes, gate
+from etcd_cluster.operations.environments.history import History, timestamp, with_health_check
+from etcd_cluster.operations.environments.history_gaps import completed_history, doubtful_keys
 from etcd_cluster.operations.environments.profiles import effective_history
-from etcd_cluster.operations.environments.unrecorded import completed_history, doubtful_keys
-from etcd_cluster.operations.environments.values import values
+from etcd_cluster.operations.environments.values import comparable_values
 from tests.config.fixtures import FakeFiles, base
 from tests.operations.environments.histories import after, run
 
@@ -22,7 +22,7 @@ COUNT = "settings.snapshot_count"
 
 
 def runs(profile: str, **settings: object) -> dict[str, str]:
-    return values(parse(base() | {"profile": profile, "settings": settings}, files=FakeFiles()))
+    return comparable_values(parse(base() | {"profile": profile, "settings": settings}, files=FakeFiles()))
 
 
 ETCD = runs("etcd")
@@ -35,7 +35,7 @@ RELEASED = ETCD | {"profile": "kubernetes"}  # what 0.2.0 recorded for KUBERNETE
 def waiting(own: History, new: dict[str, str], staging: History, *exceptions: str, hours: int = 30) -> str:
     """Why the change has to wait at this hour."""
     promotion = Promotion.model_validate({"from": "staging", "healthy_for": timedelta(days=1)})
-    return "\n".join(gate.waiting(gate.changes(own, new, exceptions), promotion, staging, after(hours)))
+    return "\n".join(gate.reasons_to_wait(gate.gated_changes(own, new, exceptions), promotion, staging, after(hours)))
 
 
 @pytest.mark.parametrize("recorded", [KUBERNETES, RELEASED], ids=["today", "0.2.0"])
@@ -59,7 +59,7 @@ def test_a_setting_that_is_left_to_etcd_against_the_profile_waits() -> None:
 @pytest.mark.parametrize("own", [KUBERNETES, RELEASED, BY_HAND])
 @pytest.mark.parametrize("new", [KUBERNETES, BY_HAND, runs("kubernetes", **{NAME: "5s"})])
 def test_another_way_to_write_the_same_values_is_no_change(own: dict[str, str], new: dict[str, str]) -> None:
-    assert not gate.changes(run((0, own)), new, ())
+    assert not gate.gated_changes(run((0, own)), new, ())
 
 
 def test_a_new_profile_waits_for_its_values_and_not_for_its_name() -> None:
@@ -80,13 +80,13 @@ def test_exceptions_hold_for_the_values_of_a_new_profile() -> None:
 
 
 def test_a_return_to_a_profile_that_the_released_program_recorded_does_not_wait() -> None:
-    assert not gate.changes(run((0, RELEASED), (1, ETCD)), KUBERNETES, ())
-    assert not gate.changes(run((0, ETCD), (1, RELEASED)), ETCD, ())
+    assert not gate.gated_changes(run((0, RELEASED), (1, ETCD)), KUBERNETES, ())
+    assert not gate.gated_changes(run((0, ETCD), (1, RELEASED)), ETCD, ())
 
 
 def test_the_first_run_of_this_program_does_not_restart_the_time_of_a_profile() -> None:
     released = run((0, ETCD), (2, RELEASED))
-    staging = recorded(released, KUBERNETES, after(25))
+    staging = with_health_check(released, KUBERNETES, after(25))
     assert effective_history(staging) == effective_history(released)
     assert not doubtful_keys(staging)
     assert waiting(run((0, ETCD)), KUBERNETES, staging, hours=25)
@@ -109,8 +109,8 @@ def test_the_state_confirms_the_value_of_the_profile() -> None:
 
 def test_a_value_that_the_released_program_did_not_record_is_no_change() -> None:
     own = completed_history(run((0, RELEASED)), state(600), after(30))
-    assert not gate.changes(own, SLOW, ())
-    assert [str(change) for change in gate.changes(own, KUBERNETES, ())] == [f"{WATCH}: 10m -> 5s"]
+    assert not gate.gated_changes(own, SLOW, ())
+    assert [str(change) for change in gate.gated_changes(own, KUBERNETES, ())] == [f"{WATCH}: 10m -> 5s"]
 
 
 def test_a_value_that_the_released_program_did_not_record_counts_from_the_last_rollout() -> None:
@@ -140,7 +140,11 @@ def test_a_value_that_was_installed_but_not_rolled_out_has_not_run(resources: li
     ],
 )
 def test_promote_writes_the_values_that_the_own_profile_does_not_give(
-    profile: str, written: dict[str, str], staging: dict[str, str], exceptions: tuple[str, ...], changes: copied.Changes
+    profile: str,
+    written: dict[str, str],
+    staging: dict[str, str],
+    exceptions: tuple[str, ...],
+    changes: config_changes.ConfigChanges,
 ) -> None:
-    now = draft({"settings": written}, files=FakeFiles(), secrets=frozenset())
-    assert copied.settings(now, staging, exceptions, profile) == changes
+    now = parse_draft({"settings": written}, files=FakeFiles(), secrets=frozenset())
+    assert config_changes.settings_changes(now, staging, exceptions, profile) == changes

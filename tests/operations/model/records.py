@@ -3,8 +3,8 @@
 from functools import cache
 
 from etcd_cluster.etcd.members import initial_cluster
-from etcd_cluster.operations.state.observed import Identity, Initial
-from etcd_cluster.operations.state.restores import Origin, Restore
+from etcd_cluster.operations.state.observed import Identity, InitialSettings
+from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 from tests.operations.model import cluster as real
 from tests.operations.targets import etcd
 
@@ -21,10 +21,10 @@ def identity_of(number: int, identity: real.Data | None, former: int) -> Identit
 
 
 @cache
-def restore_of(number: int, restore: real.Restore | None, *, former_data_lost: bool) -> Restore | None:
+def restore_of(number: int, restore: real.Restore | None, *, former_data_lost: bool) -> RestoreRecord | None:
     if restore is None:
         return None
-    return Restore(
+    return RestoreRecord(
         token=f"t{restore.token}",
         members=initial_cluster([etcd(f"m{one}") for one in restore.members]),
         origin=Origin(former=(), sha256=SNAPSHOT),
@@ -40,8 +40,8 @@ def restore_of(number: int, restore: real.Restore | None, *, former_data_lost: b
 
 
 @cache
-def initial_of(initial: real.Initial | None) -> Initial | None:
+def initial_of(initial: real.Initial | None) -> InitialSettings | None:
     if initial is None:
         return None
     members = initial_cluster([etcd(f"m{number}") for number in initial.members])
-    return Initial(state=initial.state, token=f"t{initial.token}", cluster=members)
+    return InitialSettings(state=initial.state, token=f"t{initial.token}", cluster=members)

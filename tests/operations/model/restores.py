@@ -4,9 +4,9 @@ from collections.abc import Callable
 from functools import cache
 from itertools import count
 
-from etcd_cluster.operations.plan import restore
-from etcd_cluster.operations.plan import restore_steps as planned
-from etcd_cluster.operations.plan.restore_revisions import with_healthy_revisions
+from etcd_cluster.operations.plan.restore import planner
+from etcd_cluster.operations.plan.restore import steps as planned
+from etcd_cluster.operations.plan.restore.revisions import with_healthy_revisions
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
@@ -33,24 +33,24 @@ def fresh(one: Cluster) -> int:
 def restoring(one: Cluster, token: int) -> Plan | Refusal:
     """The plan of the command `restore`, in a run that makes the cluster with this number."""
     seen = observation(look(one))
-    members = restore.participants(seen, wanted(one.target), ())
+    members = planner.participants(seen, wanted(one.target), ())
     if isinstance(members, Refusal):
         return members
     seen = _only(seen, members)
     members = _with_revisions(one, seen, members)
-    if restore.refuse_restoring(seen, members):
-        return restore.restoring(seen, members)
+    if planner.refuse_during_restore(seen, members):
+        return planner.plan_restore(seen, members)
     origin = Origin(former=(f"c{one.token}",), sha256=SNAPSHOT)
     snapshot = planned.Snapshot(token=f"t{token}", origin=origin, source="a backup", bump=9)
-    return restore.restoring(seen, members, snapshot)
+    return planner.plan_restore(seen, members, snapshot)
 
 
 @cache
 def aborting(one: Cluster) -> Plan | Refusal:
     """The plan of the command `restore --abort`."""
     seen = observation(look(one))
-    members = restore.abort_participants(seen, wanted(one.target), ())
-    return members if isinstance(members, Refusal) else restore.aborting(_only(seen, members), members)
+    members = planner.abort_participants(seen, wanted(one.target), ())
+    return members if isinstance(members, Refusal) else planner.plan_abort(_only(seen, members), members)
 
 
 def _only(seen: Observation, members: Desired) -> Observation:

@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from etcd_cluster.operations.plan.leave import leaving
+from etcd_cluster.operations.plan.leave import plan_leave
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from tests.operations.model.cluster import Cluster, DesiredMember
@@ -45,7 +45,7 @@ class Search:
         key = look(one), one.target, leaves
         if key not in self.planned:
             there, desired = observation(key[0]), wanted(one.target)
-            self.planned[key] = leaving(there, desired, f"m{leaves}") if leaves else plan(there, desired)
+            self.planned[key] = plan_leave(there, desired, f"m{leaves}") if leaves else plan(there, desired)
         return self.planned[key]
 
     def after(self, one: Cluster) -> Doing:

@@ -7,8 +7,7 @@ from etcd_cluster.etcd.firewall import Networks, cluster_files
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state import observed
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Entry, Host, Observation, Status
-from etcd_cluster.operations.state.service import Unit
+from etcd_cluster.operations.state.observed import EndpointStatus, Entry, Observation, ObservedHost, Unit
 from tests.operations.model import cluster as real
 from tests.operations.model.records import identity_of, initial_of, restore_of
 from tests.operations.model.revisions import MINOR, revised
@@ -133,11 +132,11 @@ def digest(allowed: tuple[tuple[int, bool], ...], *, closed: bool = False) -> st
 
 
 @cache
-def _host(number: int, host: real.Host, report: Report | None) -> Host:
+def _host(number: int, host: real.Host, report: Report | None) -> ObservedHost:
     ran = revised(host.running) if host.running else None
     unit = "stopped" if not host.wanted else "crashes" if ran is None else "runs" if host.opened else "waits"
     made = revised(host.current) if host.current else None
-    return Host.model_construct(
+    return ObservedHost.model_construct(
         name=f"m{number}",
         unit=UNITS[unit],
         journal="",
@@ -160,10 +159,10 @@ def _host(number: int, host: real.Host, report: Report | None) -> Host:
     )
 
 
-def _status(number: int, host: real.Host, report: Report) -> Status:
+def _status(number: int, host: real.Host, report: Report) -> EndpointStatus:
     assert host.data
     version = revised(host.running or "").version
-    return Status(
+    return EndpointStatus(
         cluster_id=f"c{host.data.token}",
         member_id=f"{number}-{host.data.member}",
         leader=report.leader if report.listed else "0",

@@ -1,5 +1,5 @@
-from etcd_cluster.operations.observe.parse import read
-from etcd_cluster.operations.state.observed import Host, Unreachable
+from etcd_cluster.operations.observe.parse import parse_host
+from etcd_cluster.operations.state.observed import ObservedHost, Unreachable
 from tests.operations.machines import printed
 from tests.operations.targets import desired
 
@@ -17,20 +17,20 @@ MEMBERS = (
 EMPTY = {"clock": "1.5", "unit": "ActiveState=active\nSubState=running\nNRestarts=2"}
 
 
-def host(**said: str) -> Host | Unreachable:
-    return read(MEMBER, printed(EMPTY | said))
+def host(**said: str) -> ObservedHost | Unreachable:
+    return parse_host(MEMBER, printed(EMPTY | said))
 
 
 def test_an_empty_host_has_no_member() -> None:
     seen = host()
-    assert isinstance(seen, Host)
+    assert isinstance(seen, ObservedHost)
     assert (seen.current, seen.identity, seen.data, seen.status, seen.entries) == (None, None, False, None, None)
     assert seen.unit.restarts == 2
 
 
 def test_ids_are_hexadecimal_as_etcdctl_prints_them() -> None:
     seen = host(status=STATUS, members=MEMBERS)
-    assert isinstance(seen, Host)
+    assert isinstance(seen, ObservedHost)
     assert seen.status is not None
     assert (seen.status.member_id, seen.status.leader) == ("5d79b0b37c6339e0", "7e30b29bb0927f7c")
     assert seen.status.errors == ("memberID:1 alarm:NOSPACE ",)
@@ -38,15 +38,15 @@ def test_ids_are_hexadecimal_as_etcdctl_prints_them() -> None:
 
 def test_a_member_that_never_started_is_listed_by_its_peer_url() -> None:
     seen = host(members=MEMBERS)
-    assert isinstance(seen, Host)
+    assert isinstance(seen, ObservedHost)
     assert seen.entries is not None
     assert [(entry.name, entry.learner) for entry in seen.entries] == [("m1", False), ("", True)]
 
 
 def test_served_certificates_are_read_with_their_verification_errors() -> None:
     seen = host(served="client 0A 0A \npeer - 0B \npeer 0C 0C certificate has expired")
-    assert isinstance(seen, Host)
-    assert [(one.serial, one.wanted, one.complaint, one.wrong) for one in seen.served] == [
+    assert isinstance(seen, ObservedHost)
+    assert [(one.serial, one.wanted, one.complaint, one.is_wrong) for one in seen.served] == [
         ("0A", "0A", "", False),
         ("", "0B", "", False),
         ("0C", "0C", "certificate has expired", True),
@@ -55,12 +55,12 @@ def test_served_certificates_are_read_with_their_verification_errors() -> None:
 
 def test_a_json_line_of_the_journal_is_reduced_to_level_message_and_error() -> None:
     seen = host(journal='{"level":"warn","ts":"t","msg":"failed to verify flags","error":"too short"}\nStopped etcd.')
-    assert isinstance(seen, Host)
+    assert isinstance(seen, ObservedHost)
     assert seen.journal == "warn: failed to verify flags: too short\nStopped etcd."
 
 
 def test_a_host_with_invalid_output_is_unreachable() -> None:
     for said in ("", "\n", "{}", printed(EMPTY)[:-2], printed(EMPTY | {"clock": "!"})):
-        assert isinstance(read(MEMBER, said), Unreachable)
+        assert isinstance(parse_host(MEMBER, said), Unreachable)
     assert isinstance(host(initial="a: b"), Unreachable)
     assert isinstance(host(identity="{}"), Unreachable)

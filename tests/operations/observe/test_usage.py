@@ -33,7 +33,7 @@ class Host(Place):
     ],
 )
 def test_each_kind_of_object_of_kubernetes_has_its_own_prefix(key, prefix):
-    assert usage.prefix(key) == prefix
+    assert usage.key_prefix(key) == prefix
 
 
 @pytest.mark.engine
@@ -47,14 +47,14 @@ def test_all_keys_are_counted_and_the_size_of_very_many_is_estimated(version, tm
     puts = [f"/a/many/{n:02} {'x' * 90}" for n in range(30)]
     puts += ["/a/z/1 x", "/a/z/2 xx", '/a/z/3 ""', r'"\x1b $(id)/\x00\xff" xxx', "plain x"]
     with running(version, tmp_path / "data") as member:
-        assert asyncio.run(usage.usage("m1", member.endpoint, host)) == usage.Usage({}, 0)
+        assert asyncio.run(usage.read_usage("m1", member.endpoint, host)) == usage.Usage({}, 0)
         written = "\n" + "".join(f"put {one}\n" for one in puts) + "\n\n"
         subprocess.run(
             [etcdctl, "--endpoints", member.endpoint, "txn"], input=written.encode(), env=clean(), check=True
         )
-        found = asyncio.run(usage.usage("m1", member.endpoint, host))
+        found = asyncio.run(usage.read_usage("m1", member.endpoint, host))
         monkeypatch.setattr(usage, "SECONDS", 0)
-        assert asyncio.run(usage.usage("m1", member.endpoint, host)).unread == len(puts) - 4
+        assert asyncio.run(usage.read_usage("m1", member.endpoint, host)).unread == len(puts) - 4
     assert [(prefix, one.keys, one.size, bool(one.skipped)) for prefix, one in found.shares.items()] == [
         ("/a/many/", 30, 3000, True),
         ("/a/z/", 3, 21, False),

@@ -1,6 +1,6 @@
 """Hosts that lack files which only `pulumi up` installs."""
 
-from etcd_cluster.operations.plan.membership import entrances
+from etcd_cluster.operations.plan.membership import plan_joins
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Refusal, RemoveMember, Roll
 from etcd_cluster.operations.state.fixes import UP, Mount, SetKey
@@ -19,7 +19,7 @@ def reinstalled(seen: Observation, name: str) -> Observation:
 
 def test_a_member_is_not_removed_before_its_host_can_start_it_again() -> None:
     seen, wanted = confirmed()
-    for refused in (plan(reinstalled(seen, "m2"), wanted), entrances(reinstalled(seen, "m2"), wanted, "m2")):
+    for refused in (plan(reinstalled(seen, "m2"), wanted), plan_joins(reinstalled(seen, "m2"), wanted, "m2")):
         assert isinstance(refused, Refusal)
         assert f"the host of m2 lacks {RELEASE}" in refused.words
         assert [way.actions for way in refused.fix] == [(SetKey(key="probe", value="true"), UP), (UP,)]
@@ -28,7 +28,7 @@ def test_a_member_is_not_removed_before_its_host_can_start_it_again() -> None:
 
 def test_the_join_of_one_member_leaves_another_one_alone_whose_host_is_not_installed_yet() -> None:
     seen, wanted = confirmed()
-    assert entrances(reinstalled(seen, "m2"), wanted, "m1") == ()
+    assert plan_joins(reinstalled(seen, "m2"), wanted, "m1") == ()
 
 
 def test_without_quorum_the_data_that_are_left_are_restored_before_reinstalled_hosts_are_needed() -> None:

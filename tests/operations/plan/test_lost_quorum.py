@@ -1,6 +1,6 @@
 """A cluster without quorum: every command names the one that helps."""
 
-from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
@@ -12,7 +12,7 @@ MUTE = {"entries": None}
 
 
 def printed(seen: Observation, desired: Desired) -> str:
-    [restore] = advice(seen, desired)
+    [restore] = restore_ways(seen, desired)
     assert restore.loses_data
     return str(restore)
 
@@ -60,12 +60,12 @@ def test_without_any_data_the_command_asks_for_a_snapshot() -> None:
         seen = changed(seen, name, **BARE)
     known = desired.model_copy(update={"known_cluster": "c1"})
     assert "restore --from FILE --stack s" in printed(seen, known)
-    assert not advice(seen, desired), "there never was a cluster"
+    assert not restore_ways(seen, desired), "there never was a cluster"
 
 
 def test_a_cluster_with_quorum_needs_no_advice() -> None:
     seen, desired = confirmed()
-    assert not advice(changed(seen, "m3", **DOWN), desired)
+    assert not restore_ways(changed(seen, "m3", **DOWN), desired)
 
 
 def test_a_stopped_majority_beside_a_lost_host_is_started_before_any_restore() -> None:

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.plan.join import joining
-from etcd_cluster.operations.plan.leave import leaving
+from etcd_cluster.operations.plan.join import plan_join
+from etcd_cluster.operations.plan.leave import plan_leave
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.plan.steps import Refusal
@@ -105,18 +105,18 @@ def not_answering(*names: str) -> Observation:
 
 three = desired(3)
 CASES: dict[str, Callable[[], object]] = {
-    "join-beside-an-unhealthy-one": lambda: joining(changed(newcomer(), "m3", **DOWN), three, "m2"),
-    "join-without-quorum": lambda: joining(changed(changed(newcomer(), "m3", **DOWN), "m1", **DOWN), three, "m2"),
-    "join-from-an-unreachable-host": lambda: joining(without(newcomer(), "m2"), three, "m2"),
-    "join-with-strange-data": lambda: joining(changed(newcomer(), "m2", data=True), three, "m2"),
-    "join-in-the-place-of-another": lambda: joining(*renamed(), "m4"),
-    "join-with-another-minor": lambda: joining(newcomer(), desired(3, revision(release="3.7.3")), "m2"),
+    "join-beside-an-unhealthy-one": lambda: plan_join(changed(newcomer(), "m3", **DOWN), three, "m2"),
+    "join-without-quorum": lambda: plan_join(changed(changed(newcomer(), "m3", **DOWN), "m1", **DOWN), three, "m2"),
+    "join-from-an-unreachable-host": lambda: plan_join(without(newcomer(), "m2"), three, "m2"),
+    "join-with-strange-data": lambda: plan_join(changed(newcomer(), "m2", data=True), three, "m2"),
+    "join-in-the-place-of-another": lambda: plan_join(*renamed(), "m4"),
+    "join-with-another-minor": lambda: plan_join(newcomer(), desired(3, revision(release="3.7.3")), "m2"),
     "remove-beside-an-unhealthy-one": lambda: plan(*shrunk()),
-    "leave-beside-an-unhealthy-one": lambda: leaving(changed(confirmed()[0], "m3", **DOWN), three, "m2"),
-    "leave-beside-a-missing-one": lambda: leaving(removed(confirmed()[0], "m1"), three, "m2"),
-    "leave-without-quorum": lambda: leaving(silenced(), three, "m1"),
-    "leave-with-unreachable-hosts": lambda: leaving(not_answering("m2", "m3"), three, "m1"),
-    "leave-as-the-last-one": lambda: leaving(*confirmed(1), "m1"),
+    "leave-beside-an-unhealthy-one": lambda: plan_leave(changed(confirmed()[0], "m3", **DOWN), three, "m2"),
+    "leave-beside-a-missing-one": lambda: plan_leave(removed(confirmed()[0], "m1"), three, "m2"),
+    "leave-without-quorum": lambda: plan_leave(silenced(), three, "m1"),
+    "leave-with-unreachable-hosts": lambda: plan_leave(not_answering("m2", "m3"), three, "m1"),
+    "leave-as-the-last-one": lambda: plan_leave(*confirmed(1), "m1"),
     "rebuild-beside-an-unhealthy-one": lambda: (
         preview(changed(confirmed()[0], "m3", **DOWN), three, joining={"m2"}).refusal
     ),
@@ -129,7 +129,7 @@ CASES: dict[str, Callable[[], object]] = {
     "all-under-new-names": lambda: plan(emptied(), three.model_copy(update={"known_cluster": "c1"})),
     "all-unreachable": lambda: plan(not_answering("m1", "m2", "m3"), three.model_copy(update={"known_cluster": "c1"})),
     "another-peer-port": lambda: plan(confirmed()[0], three.model_copy(update={"peer_port": 2390})),
-    "another-address": lambda: joining(*rehoused(), "m2"),
+    "another-address": lambda: plan_join(*rehoused(), "m2"),
     "names-swapped": lambda: plan(confirmed()[0], swapped()),
     "two-clusters": lambda: plan(identified(confirmed()[0], "m3", cluster_id="c2"), three),
     "two-bootstraps": lambda: plan(identified(confirmed()[0], "m3", token="t2"), three),

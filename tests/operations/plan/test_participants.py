@@ -1,10 +1,10 @@
 """The members that take part in a restore."""
 
 from etcd_cluster.etcd.members import initial_cluster
-from etcd_cluster.operations.plan.restore import participants
+from etcd_cluster.operations.plan.restore.planner import participants
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.restores import Origin, Restore
+from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 from tests.operations.plan.test_lost_quorum import alone
 from tests.operations.targets import desired
 
@@ -12,7 +12,7 @@ from tests.operations.targets import desired
 def test_a_restore_that_began_without_lost_members_continues_without_naming_them_again() -> None:
     whole, seen = desired(3), alone()
     assert isinstance(participants(seen, whole, ()), Refusal)
-    begun = Restore(
+    begun = RestoreRecord(
         token="t2",
         members=initial_cluster([whole.member("m1")]),
         origin=Origin(former=("c1",), sha256="1f"),

@@ -48,7 +48,7 @@ def assert_safe(step: Step, seen: Observation, wanted: Desired) -> None:
     match step:
         case Bootstrap():
             assert not seen.unreachable
-            assert not any(host.touched for host in seen.hosts)
+            assert not any(host.has_member_files for host in seen.hosts)
             assert len(seen.hosts) == len(wanted.members)
         case SwitchRevision():
             assert not any(seen[name].identity and seen[name].status for name in step.members)

@@ -1,7 +1,7 @@
 """Several members are down, and block each other. The search over all states found these cases."""
 
 from etcd_cluster.etcd.members import initial_cluster
-from etcd_cluster.operations.plan.membership import membership
+from etcd_cluster.operations.plan.membership import plan_membership
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import (
     Plan,
@@ -12,7 +12,7 @@ from etcd_cluster.operations.plan.steps import (
     Start,
     SwitchRevision,
 )
-from etcd_cluster.operations.state.observed import Entry, Initial, Observation
+from etcd_cluster.operations.state.observed import Entry, InitialSettings, Observation
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.plan.test_join import as_learner, kinds, listed, newcomer
 from tests.operations.plan.test_leave import BARE, DOWN, removed
@@ -59,7 +59,7 @@ def test_a_stopped_member_is_started_before_another_one_is_removed() -> None:
 
 def test_an_outdated_member_that_is_down_is_changed_before_all_are_recorded() -> None:
     seen, _ = confirmed()
-    bootstrapped = Initial(state="new", token="t1", cluster=initial_cluster(desired(3).voters))
+    bootstrapped = InitialSettings(state="new", token="t1", cluster=initial_cluster(desired(3).voters))
     seen = changed(seen, "m3", **DOWN, identity=None, last_good=None, initial=bootstrapped)
     assert first(plan(seen, desired(3, revision("faster")))) == (Roll, ("m3",))
 
@@ -68,20 +68,20 @@ def test_of_members_that_leave_the_failed_ones_are_removed_first() -> None:
     seen, _ = confirmed()
     alone = Observation(hosts=seen.hosts[2:], failed=(desired(3).member("m2").peer_url,))
     whole = desired(3)
-    steps = membership(alone, whole.model_copy(update={"members": whole.members[2:]}))
+    steps = plan_membership(alone, whole.model_copy(update={"members": whole.members[2:]}))
     assert not isinstance(steps, Refusal)
     assert [step.members for step in steps] == [("m2",), ("m1",)]
 
 
 def test_settings_of_another_bootstrap_without_data_do_not_block_a_join() -> None:
-    other = Initial(state="new", token="t2", cluster="m2=https://192.0.2.2:2380")
+    other = InitialSettings(state="new", token="t2", cluster="m2=https://192.0.2.2:2380")
     assert kinds(plan(changed(newcomer(), "m2", initial=other), desired(3))) == [*JOIN]
 
 
 def test_a_learner_that_started_with_an_old_member_list_is_started_again() -> None:
     seen = listed(newcomer(), as_learner(""))
     urls = ",".join(f"{entry.name}={entry.peer_url}" for entry in seen.entries or ())
-    now = Initial(state="existing", token="t1", cluster=urls)
+    now = InitialSettings(state="existing", token="t1", cluster=urls)
     begun = {"unit": UNITS[1], "current": revision().id}
     assert kinds(plan(changed(seen, "m2", initial=now, **begun), desired(3))) == [PromoteLearner, RecordNewMember]
     before = now.model_copy(update={"cluster": urls + ",m4=https://192.0.2.4:2380"})

@@ -5,20 +5,19 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.restore_errors import with_fix
-from etcd_cluster.operations.commands.restore_texts import finished
+from etcd_cluster.operations.commands.restore.result import restore_result
+from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.errors import ScriptError
-from etcd_cluster.operations.plan.grown import reminders
-from etcd_cluster.operations.plan.lost_quorum import advice
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.ownership import refuse_foreign
-from etcd_cluster.operations.plan.restore import participants
+from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
+from etcd_cluster.operations.plan.restore.planner import participants
 from etcd_cluster.operations.plan.steps import RecordNewMember, Refusal
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi, way
-from etcd_cluster.operations.state.observed import Observation, Unreachable
+from etcd_cluster.operations.state.observed import Observation, Unit, Unreachable
 from etcd_cluster.operations.state.restores import Origin
-from etcd_cluster.operations.state.service import Unit
 from tests.operations.drawn import confirmed
 from tests.operations.plan.test_planner import changed
 
@@ -55,7 +54,7 @@ def members(chosen: Desired | Refusal) -> list[str]:
 @pytest.mark.parametrize("lost", [(), ("m2",), ("m2", "m3")])
 def test_reinstalled_hosts_are_left_out_whether_they_are_called_lost_or_not(lost: tuple[str, ...]) -> None:
     seen, desired = reinstalled("m2", "m3")
-    assert advice(seen, desired)[0].actions == (restore("--from", "m1"),)
+    assert restore_ways(seen, desired)[0].actions == (restore("--from", "m1"),)
     assert members(participants(seen, desired, lost)) == ["m1"]
 
 
@@ -79,18 +78,18 @@ def test_if_all_hosts_are_reinstalled_etcd_is_installed_first() -> None:
     seen, desired = reinstalled("m1", "m2", "m3")
     refused = participants(seen, desired, ())
     assert isinstance(refused, Refusal)
-    assert refused.fix[0].actions == advice(seen, desired)[0].actions == (INSTALL,)
+    assert refused.fix[0].actions == restore_ways(seen, desired)[0].actions == (INSTALL,)
 
 
 def test_the_advised_member_has_data_that_etcd_can_read_and_every_host_gets_a_disk() -> None:
     seen, desired = without_quorum(m1=DAMAGED, m2=STOPPED | {"unmounted": "/d"}, m3=STOPPED)
-    [only] = advice(seen, desired)
+    [only] = restore_ways(seen, desired)
     assert only.actions == (Mount(member="m2", path="/d", empty=True), restore("--from", "m3"))
 
 
 def test_the_database_of_a_member_with_a_damaged_log_is_the_last_way() -> None:
     copy = CopyFile(member="m1", path="/opt/etcd/data/member/snap/db", to="./etcd.db")
-    last = advice(*without_quorum(m1=DAMAGED, m2=EMPTY, m3=EMPTY))[-1]
+    last = restore_ways(*without_quorum(m1=DAMAGED, m2=EMPTY, m3=EMPTY))[-1]
     assert last.actions == (copy, restore("--from", "./etcd.db", "--no-checksum"))
 
 
@@ -127,21 +126,21 @@ def joined(*names: str) -> Iterable[RecordNewMember]:
 def test_a_restore_without_lost_members_says_to_put_their_addresses_back() -> None:
     seen, desired = restored_without("m2", "m3")
     alone = desired.model_copy(update={"members": desired.members[:1]})
-    assert "put their addresses into --etcd-servers" in str(finished(Observation(hosts=seen.hosts[:1]), alone))
+    assert "put their addresses into --etcd-servers" in str(restore_result(Observation(hosts=seen.hosts[:1]), alone))
 
 
 @pytest.mark.parametrize("lost", ["m3", "m9"])
 def test_the_run_that_adds_the_last_missing_member_prints_all_addresses(lost: str) -> None:
     seen, desired = restored_without(lost)
-    [reminder] = reminders(joined("m3"), seen, desired)
+    [reminder] = endpoint_reminders(joined("m3"), seen, desired)
     assert reminder.endswith(f"--etcd-servers={','.join(member.client_url for member in desired.voters)}")
-    assert not reminders(joined(), seen, desired)
-    assert not reminders(joined("m3"), changed(seen, "m1", entries=(seen.entries or ())[1:]), desired)
+    assert not endpoint_reminders(joined(), seen, desired)
+    assert not endpoint_reminders(joined("m3"), changed(seen, "m1", entries=(seen.entries or ())[1:]), desired)
 
 
 def test_other_members_join_without_the_reminder() -> None:
-    assert not reminders(joined("m2"), *restored_without("m3"))
-    assert not reminders(joined("m2"), *restored_without())
+    assert not endpoint_reminders(joined("m2"), *restored_without("m3"))
+    assert not endpoint_reminders(joined("m2"), *restored_without())
 
 
 @pytest.mark.parametrize(

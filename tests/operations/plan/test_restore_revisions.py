@@ -2,8 +2,8 @@
 
 import pytest
 
-from etcd_cluster.operations.plan.restore_revisions import with_healthy_revisions
-from etcd_cluster.operations.plan.restore_snapshot import refuse_later_data
+from etcd_cluster.operations.plan.restore.revisions import with_healthy_revisions
+from etcd_cluster.operations.plan.restore.snapshot import refuse_later_data
 from etcd_cluster.operations.state.desired import Revision
 from etcd_cluster.operations.state.restores import LastGood
 from tests.operations.drawn import confirmed

@@ -1,6 +1,6 @@
 """A cluster that was restored from a snapshot has another ID. The stack accepts it only with consent for this ID."""
 
-from etcd_cluster.operations.plan.join import joining
+from etcd_cluster.operations.plan.join import plan_join
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import AddLearner, RecordMembers, Refusal, RemoveMember
 from etcd_cluster.operations.state.desired import Desired
@@ -52,8 +52,8 @@ def test_with_consent_only_the_new_ids_are_recorded() -> None:
 def test_no_member_of_a_restored_cluster_is_replaced() -> None:
     """Its recorded ID is not in the member list any more, like that of a member that lost its data."""
     seen, wanted = restored("m1", "m2", "m3")
-    assert [joining(seen, wanted, name) for name in ("m1", "m2", "m3")] == [(), (), ()]
-    down = joining(changed(seen, "m3", **DOWN), wanted, "m3")
+    assert [plan_join(seen, wanted, name) for name in ("m1", "m2", "m3")] == [(), (), ()]
+    down = plan_join(changed(seen, "m3", **DOWN), wanted, "m3")
     assert isinstance(down, Refusal), "its data may be those of the restored cluster"
 
 
@@ -90,7 +90,7 @@ def test_a_lost_host_that_returns_with_its_former_data_is_named_in_every_refusal
     known = {"cluster_id": "c2", "member_id": status.member_id, "origin": Origin(former=("c1",), sha256="")}
     seen = changed(changed(seen, "m1", identity=identity.model_copy(update=known)), "m2", **DOWN)
     seen = changed(seen, "m3", **BARE)
-    joined = joining(seen, wanted, "m3")
+    joined = plan_join(seen, wanted, "m3")
     assert isinstance(joined, Refusal)
     for text in (words(seen, wanted), joined.words):
         assert text.startswith("the data on m2 are from before the restore of this cluster")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from etcd_cluster.operations.plan.restore import LEAST_BUMP, skipped_revisions
+from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP, skipped_revisions
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,7 @@
-from etcd_cluster.operations.commands.machine import Before, unhealthy
+from etcd_cluster.operations.commands.members.guard import HealthBefore, awaited_issues
 from etcd_cluster.operations.plan.stop import can_stop, refuse_stop
 from etcd_cluster.operations.state.health import HealthIssue
-from etcd_cluster.operations.state.service import Unit
+from etcd_cluster.operations.state.observed import Unit
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.plan.test_leave import BARE, removed
 from tests.operations.plan.test_planner import changed
@@ -61,13 +61,13 @@ def test_an_only_member_can_be_stopped() -> None:
 
 def test_guard_waits_until_all_members_of_the_cluster_are_healthy() -> None:
     seen, _ = confirmed()
-    assert unhealthy("m1", seen, THREE, well("m1", "m2", "m3"), Before()) == ()
-    assert [issue.member for issue in unhealthy("m1", seen, THREE, well("m1", "m3"), Before())] == ["m2"]
+    assert awaited_issues("m1", seen, THREE, well("m1", "m2", "m3"), HealthBefore()) == ()
+    assert [issue.member for issue in awaited_issues("m1", seen, THREE, well("m1", "m3"), HealthBefore())] == ["m2"]
 
 
 def test_guard_waits_for_a_recorded_member_without_quorum() -> None:
     seen, _ = confirmed()
-    [issue] = unhealthy("m1", changed(seen, "m1", status=None, entries=None), THREE, (), Before())
+    [issue] = awaited_issues("m1", changed(seen, "m1", status=None, entries=None), THREE, (), HealthBefore())
     assert issue.member == "m1"
 
 
@@ -76,21 +76,25 @@ def test_guard_does_not_wait_for_ever_for_a_member_that_crashes() -> None:
     issues: list[HealthIssue] = []
     for restarts in (4, 5):
         unit = Unit(load="loaded", active="activating", sub="auto-restart", restarts=restarts)
-        issues += unhealthy("m1", changed(seen, "m1", status=None, entries=None, unit=unit), THREE, (), Before())
+        issues += awaited_issues(
+            "m1", changed(seen, "m1", status=None, entries=None, unit=unit), THREE, (), HealthBefore()
+        )
     assert [issue.restarts for issue in issues] == [4, 5]
     assert issues[0].words == issues[1].words, "another text would start the time limit again after each crash"
 
 
 def test_guard_does_not_wait_for_an_unchanged_machine_without_a_cluster() -> None:
     seen, _ = confirmed()
-    assert unhealthy("m1", changed(seen, "m1", **BARE), THREE, (), Before(), awaited=False) == ()
-    [issue] = unhealthy("m1", changed(seen, "m1", status=None, entries=None), THREE, (), Before(), awaited=False)
+    assert awaited_issues("m1", changed(seen, "m1", **BARE), THREE, (), HealthBefore(), awaited=False) == ()
+    [issue] = awaited_issues(
+        "m1", changed(seen, "m1", status=None, entries=None), THREE, (), HealthBefore(), awaited=False
+    )
     assert issue.member == "m1"
 
 
 def test_guard_waits_until_the_member_on_a_recreated_machine_has_joined() -> None:
     seen, _ = confirmed()
-    [issue] = unhealthy("m1", changed(seen, "m1", **BARE), THREE, (), Before())
+    [issue] = awaited_issues("m1", changed(seen, "m1", **BARE), THREE, (), HealthBefore())
     assert issue.member == "m1"
 
 

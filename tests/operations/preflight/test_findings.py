@@ -3,17 +3,17 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.operations.preflight.evaluate import findings
-from etcd_cluster.operations.preflight.facts import Reach, Unreachable
-from etcd_cluster.operations.preflight.finding import table
-from etcd_cluster.operations.state.packets import Loss
+from etcd_cluster.operations.preflight.evaluate import all_findings
+from etcd_cluster.operations.preflight.facts import Reach, UnreachableHost
+from etcd_cluster.operations.preflight.finding import findings_table
+from etcd_cluster.operations.state.packets import PacketLoss
 from tests.operations.looks import GIB, bad, look, wanted
 
 GOLDEN = Path(__file__).parent / "findings.txt"
 
 
 def test_a_good_host_has_only_its_measured_value() -> None:
-    found = findings(wanted(), look())
+    found = all_findings(wanted(), look())
     assert {(one.host, one.check, one.level) for one in found} == {(f"m{n}", "fdatasync", "ok") for n in (1, 2, 3)}
     assert "p99 of 2 synchronous writes on /: 1.00 ms" in found[0].found
 
@@ -65,7 +65,7 @@ def test_each_problem_of_a_host_is_found_and_has_a_fix(case: str) -> None:
 
 
 def test_lost_large_packets_are_an_error_that_names_the_mtu() -> None:
-    reach = Reach(source="m1", target="m2", port=2380, failure="", loss=Loss(source="m1", target="m2", mtu=1500))
+    reach = Reach(source="m1", target="m2", port=2380, failure="", loss=PacketLoss(source="m1", target="m2", mtu=1500))
     [found] = bad(look().model_copy(update={"reaches": (reach,)}))
     assert (found.host, found.check, found.level) == ("m2", "reach", "error")
     assert "large ones are lost from m1 to m2: the network does not carry the MTU of 1500 bytes" in found.found
@@ -108,14 +108,14 @@ def test_a_host_that_downloads_the_release_needs_curl_but_no_space_for_an_upload
     assert [one.found for one in bad(seen)] == ["1 MiB free for /root, on /"]
     asked = wanted()
     asked = asked.model_copy(update={"preflight": asked.preflight.model_copy(update={"url": URL})})
-    assert [one.found for one in findings(asked, seen) if one.level != "ok"] == ["curl is not installed"]
+    assert [one.found for one in all_findings(asked, seen) if one.level != "ok"] == ["curl is not installed"]
 
 
 def test_a_failed_download_is_an_error() -> None:
     asked = wanted()
     asked = asked.model_copy(update={"preflight": asked.preflight.model_copy(update={"url": URL})})
     seen = look().model_copy(update={"failed_downloads": {"m1": "(6) Could not resolve host: example.org"}})
-    [found] = [one for one in findings(asked, seen) if one.level != "ok"]
+    [found] = [one for one in all_findings(asked, seen) if one.level != "ok"]
     assert (found.host, found.check, found.level) == ("m1", "release", "error")
     assert found.found == f"{URL} cannot be downloaded: (6) Could not resolve host: example.org"
     assert "release.delivery: push" in found.fix
@@ -137,7 +137,7 @@ def test_an_unsynchronised_clock_is_no_finding_on_a_new_machine_or_if_time_serve
     assert not bad(seen, existing=("m2", "m3"))
     asked = wanted()
     asked = asked.model_copy(update={"preflight": asked.preflight.model_copy(update={"timed": True})})
-    assert not [one for one in findings(asked, seen) if one.level != "ok"]
+    assert not [one for one in all_findings(asked, seen) if one.level != "ok"]
 
 
 def test_data_of_a_member_are_no_finding() -> None:
@@ -148,8 +148,8 @@ def test_the_free_space_below_an_unmounted_data_volume_does_not_matter() -> None
     target = wanted()
     first = target.members[0].model_copy(update={"data_volume": True})
     target = target.model_copy(update={"members": (first, *target.members[1:])})
-    assert not [one for one in findings(target, look(free=1)) if one.level != "ok"]
-    assert [one.check for one in findings(target, look("mounted yes", free=1)) if one.level != "ok"] == ["disk"]
+    assert not [one for one in all_findings(target, look(free=1)) if one.level != "ok"]
+    assert [one.check for one in all_findings(target, look("mounted yes", free=1)) if one.level != "ok"] == ["disk"]
 
 
 def test_a_failed_connection_is_a_finding_of_its_target() -> None:
@@ -178,19 +178,19 @@ def test_slow_answers_do_not_cause_a_clock_finding() -> None:
 
 def test_the_table_has_a_row_for_each_finding() -> None:
     seen = look("foreign 7 /usr/bin/etcd", free=GIB, lacks=("nft",))
-    assert table(findings(wanted(), seen)) + "\n" == GOLDEN.read_text()
+    assert findings_table(all_findings(wanted(), seen)) + "\n" == GOLDEN.read_text()
 
 
 def test_a_missing_program_of_a_vm_belongs_into_its_image() -> None:
     asked, seen = wanted(), look(lacks=("nft",))
     virtual = asked.members[0].model_copy(update={"data_volume": True})
     for first, words in ((asked.members[0], "install the package"), (virtual, "use an image that has the package")):
-        told = findings(asked.model_copy(update={"members": (first, *asked.members[1:])}), seen)
+        told = all_findings(asked.model_copy(update={"members": (first, *asked.members[1:])}), seen)
         assert [one.fix.partition(" nftables")[0] for one in told if one.check == "programs"] == [words]
 
 
 def test_a_host_without_a_route_gets_advice_about_its_address_and_not_about_the_login() -> None:
-    no_route = Unreachable(why="the host is unreachable: Network is unreachable", refuses=False)
-    [found, *_] = findings(wanted(), look().model_copy(update={"hosts": {}, "unreachable": {"m1": no_route}}))
+    no_route = UnreachableHost(why="the host is unreachable: Network is unreachable", refuses=False)
+    [found, *_] = all_findings(wanted(), look().model_copy(update={"hosts": {}, "unreachable": {"m1": no_route}}))
     assert "`ssh_address`" in found.fix
     assert "log in" not in found.fix

@@ -7,8 +7,8 @@ import asyncssh
 import pytest
 
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.preflight.run import outdated, preflight
-from etcd_cluster.operations.state.desired import Access, Limits
+from etcd_cluster.operations.preflight.run import is_visit_outdated, run_preflight
+from etcd_cluster.operations.state.desired import DesiredLimits, SshAccess
 from tests.operations.looks import unreachable
 from tests.operations.targets import desired
 
@@ -20,14 +20,14 @@ def test_facts_are_gathered_only_once_if_hosts_stay_unreachable(
     with socket.socket() as closed:  # a port on which no process listens
         closed.bind(("127.0.0.1", 0))
         key = asyncssh.generate_private_key("ssh-ed25519").export_public_key().decode().strip()
-        host = Access(address="127.0.0.1", port=closed.getsockname()[1], user="root", host_key=key)
+        host = SshAccess(address="127.0.0.1", port=closed.getsockname()[1], user="root", host_key=key)
         plain = desired(2)
         members = tuple(one.model_copy(update={"host": host}) for one in plain.members)
-        wanted = plain.model_copy(update={"members": members, "limits": Limits(connect=0)})
+        wanted = plain.model_copy(update={"members": members, "limits": DesiredLimits(connect=0)})
         looks = set()
         for name in ("m1", "m2"):
             with pytest.raises(RefusalError):
-                preflight(wanted, name)
+                run_preflight(wanted, name)
             [kept] = tmp_path.rglob("*.json")
             looks.add(kept.read_text())
     assert len(looks) == 1
@@ -35,11 +35,11 @@ def test_facts_are_gathered_only_once_if_hosts_stay_unreachable(
 
 def test_facts_are_outdated_if_an_unreachable_host_has_answered_since() -> None:
     seen = unreachable().model_copy(update={"began": 10.0, "ended": 12.0})  # m1 was unreachable
-    assert not outdated(seen, 9.0, {})
-    assert not outdated(seen, 9.0, {"m1": 9.5})
-    assert not outdated(seen, 9.0, {"m2": 11.0})
-    assert outdated(seen, 9.0, {"m1": 11.0})
+    assert not is_visit_outdated(seen, 9.0, {})
+    assert not is_visit_outdated(seen, 9.0, {"m1": 9.5})
+    assert not is_visit_outdated(seen, 9.0, {"m2": 11.0})
+    assert is_visit_outdated(seen, 9.0, {"m1": 11.0})
 
 
 def test_facts_from_before_the_start_of_a_command_are_outdated() -> None:
-    assert outdated(unreachable().model_copy(update={"began": 10.0, "ended": 12.0}), 13.0, {})
+    assert is_visit_outdated(unreachable().model_copy(update={"began": 10.0, "ended": 12.0}), 13.0, {})

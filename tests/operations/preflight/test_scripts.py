@@ -11,7 +11,7 @@ from threading import Thread
 
 import pytest
 
-from etcd_cluster.operations.preflight.facts import read
+from etcd_cluster.operations.preflight.facts import parse_facts
 from etcd_cluster.operations.preflight.gather import ROUTE
 from etcd_cluster.operations.ssh.script import Script
 
@@ -74,7 +74,7 @@ def free_port() -> int:
 
 def test_the_preflight_leaves_no_files_on_an_empty_host(place: Path) -> None:
     before = sorted(place.rglob("*"))
-    facts = read(asked(place, "facts", ports=str(free_port()))[0])
+    facts = parse_facts(asked(place, "facts", ports=str(free_port()))[0])
     assert sorted(place.rglob("*")) == before
     assert (facts.systemd, facts.data, facts.marks, facts.holders, facts.unit) == (252, "", (), (), "")
     assert "127.0.0.1" in facts.addresses
@@ -94,35 +94,35 @@ def test_existing_data_units_and_listeners_are_reported(place: Path) -> None:
     (place / "opt/data/left-2026").mkdir()
     (place / "etcd.service").write_text("[Service]\nExecStart=/usr/bin/etcd\n")
     with socket.create_server(("127.0.0.1", 0)) as held:
-        facts = read(asked(place, "facts", ports=str(held.getsockname()[1]))[0])
+        facts = parse_facts(asked(place, "facts", ports=str(held.getsockname()[1]))[0])
         assert [(one.port, one.pid) for one in facts.holders] == [(held.getsockname()[1], str(os.getpid()))]
     assert (facts.data, facts.unit) == ("member", str(place / "etcd.service"))
     (place / "opt/identity.json").write_text("{}")
     (place / "etcd.service").write_text(f"[Service]\nExecStart={place}/opt/current/bin/etcd\n")
-    facts = read(asked(place, "facts")[0])
+    facts = parse_facts(asked(place, "facts")[0])
     assert (facts.marks, facts.unit) == (("identity.json",), "")
 
 
 def test_the_login_shell_is_reported(place: Path) -> None:
-    assert read(asked(place, "facts")[0]).shell == "/bin/bash"
+    assert parse_facts(asked(place, "facts")[0]).shell == "/bin/bash"
 
 
 def test_a_masked_unit_is_not_the_unit_of_another_etcd(place: Path) -> None:
     (place / "etcd.service").symlink_to("/dev/null")
-    facts = read(asked(place, "facts")[0])
+    facts = parse_facts(asked(place, "facts")[0])
     assert (facts.masked, facts.unit) == (True, "")
 
 
 def test_a_container_that_may_not_use_the_firewall_is_reported(place: Path) -> None:
     (place / "bin/nft").write_text("#!/bin/bash\necho 'Operation not permitted (you must be root)' >&2\nexit 1\n")
     (place / "bin/nft").chmod(0o755)
-    assert read(asked(place, "facts")[0]).no_firewall == "Operation not permitted (you must be root)"
+    assert parse_facts(asked(place, "facts")[0]).no_firewall == "Operation not permitted (you must be root)"
 
 
 def test_files_of_a_killed_preflight_are_no_data_and_are_deleted(place: Path) -> None:
     (place / "opt/data").mkdir(parents=True)
     (place / "opt/data/.preflight.a1B2c3").write_text("x")
-    assert read(asked(place, "facts")[0]).data == ""
+    assert parse_facts(asked(place, "facts")[0]).data == ""
     assert list((place / "opt/data").iterdir()) == []
 
 
@@ -194,4 +194,4 @@ def test_facts_are_gathered_even_if_programs_are_missing(place: Path) -> None:
     for name in ("ip", "ss", "nft", "curl"):
         (place / "bin" / name).write_text("#!/bin/bash\nexit 127\n")
         (place / "bin" / name).chmod(0o755)
-    assert read(asked(place, "facts")[0]).addresses == ()
+    assert parse_facts(asked(place, "facts")[0]).addresses == ()

@@ -1,13 +1,13 @@
 """Which findings stop a run, for which members, and the error text."""
 
-from etcd_cluster.operations.preflight.evaluate import findings, refusal, stopping
-from etcd_cluster.operations.preflight.facts import Look
+from etcd_cluster.operations.preflight.evaluate import all_findings, blocking_errors, preflight_refusal
+from etcd_cluster.operations.preflight.facts import HostVisit
 from tests.operations.looks import bad, facts, look, unreachable, wanted
 
 
-def stops(seen: Look, member: str, existing: tuple[str, ...] = ("m1", "m2", "m3")) -> bool:
+def stops(seen: HostVisit, member: str, existing: tuple[str, ...] = ("m1", "m2", "m3")) -> bool:
     asked = wanted(existing=existing)
-    return bool(stopping(findings(asked, seen), asked, seen, {member}))
+    return bool(blocking_errors(all_findings(asked, seen), asked, seen, {member}))
 
 
 def test_before_a_bootstrap_an_error_on_one_host_stops_all_members() -> None:
@@ -28,8 +28,8 @@ def test_an_unreachable_host_is_a_finding() -> None:
 
 
 def test_after_a_passed_preflight_only_a_rejected_login_stops_a_member() -> None:
-    def again(seen: Look, member: str) -> bool:
-        return bool(stopping(findings(wanted(), seen), wanted(), seen, {member}, again=True))
+    def again(seen: HostVisit, member: str) -> bool:
+        return bool(blocking_errors(all_findings(wanted(), seen), wanted(), seen, {member}, again=True))
 
     assert not again(unreachable(), "m1")
     assert again(unreachable(refuses=True), "m1")
@@ -40,8 +40,8 @@ def test_after_a_passed_preflight_only_a_rejected_login_stops_a_member() -> None
 
 
 def test_only_the_member_that_gathered_the_facts_prints_the_table() -> None:
-    def printed(seen: Look, member: str) -> str:
-        return str(refusal(findings(wanted(), seen), wanted(), seen, member))
+    def printed(seen: HostVisit, member: str) -> str:
+        return str(preflight_refusal(all_findings(wanted(), seen), wanted(), seen, member))
 
     new = look(lacks=("nft",))
     assert "┃ host" in printed(new, "m1")

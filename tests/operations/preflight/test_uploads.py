@@ -6,7 +6,7 @@ import asyncssh
 import pytest
 
 from etcd_cluster.operations.preflight.uploads import Uploads
-from etcd_cluster.operations.state.desired import DesiredMember, Limits
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
 from tests.operations.ssh.test_auth import access
 from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public
 
@@ -19,7 +19,7 @@ async def failed(**sftp: object) -> dict[str, str]:
     )
     way = access(listening.get_port(), HOST, private(USER))
     target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
-    async with Uploads((target,), Limits(), patience=0) as hosts:
+    async with Uploads((target,), DesiredLimits(), patience=0) as hosts:
         try:
             return await hosts.failed(["m1"])
         finally:

@@ -17,7 +17,7 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh import auth
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import Access, DesiredMember, Limits
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
 from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public, serve
 
 BETWEEN = asyncssh.generate_private_key("ssh-ed25519")
@@ -48,14 +48,14 @@ async def server(key: asyncssh.SSHKey) -> AsyncIterator[int]:
         await listening.wait_closed()
 
 
-def access(port: int, host: asyncssh.SSHKey, key: SecretStr | None, jump: Access | None = None) -> Access:
-    return Access(address=LOOPBACK, port=port, user="root", host_key=public(host), private_key=key, jump=jump)
+def access(port: int, host: asyncssh.SSHKey, key: SecretStr | None, jump: SshAccess | None = None) -> SshAccess:
+    return SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(host), private_key=key, jump=jump)
 
 
-async def log_in(way: Access) -> None:
+async def log_in(way: SshAccess) -> None:
     """Runs a script that fails on the host, because the directory of its lock is missing: so the login works."""
     target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
-    async with Connections((target,), Limits(), patience=0) as hosts:
+    async with Connections((target,), DesiredLimits(), patience=0) as hosts:
         with pytest.raises(ScriptError):
             await hosts.run("m1", Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"}))
 

@@ -23,7 +23,7 @@ def started(tmp_path: Path, silence: int) -> tuple[Place, "subprocess.Popen[str]
     shell = subprocess.Popen(["bash", "-s"], stdin=pipe, stdout=pipe, text=True, env=place.environment)
     assert shell.stdin
     assert shell.stdout
-    shell.stdin.write(Script("backup_program", place.values | values).sent)
+    shell.stdin.write(Script("backup_program", place.values | values).shell_input)
     shell.stdin.flush()
     assert shell.stdout.readline() == BEGUN
     assert shell.stdout.readline() == "started\n"

@@ -12,7 +12,7 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh import connections
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import Access, DesiredMember, Limits
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
 
 HOST, OTHER, USER = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(3))
 LOOPBACK = "127.0.0.1"
@@ -60,7 +60,7 @@ async def host(pinned: asyncssh.SSHKey = HOST, key: asyncssh.SSHKey = USER) -> A
     server = await asyncssh.listen(
         LOOPBACK, 0, server_host_keys=[HOST], authorized_client_keys=authorized, process_factory=serve
     )
-    access = Access(
+    access = SshAccess(
         address=LOOPBACK,
         port=server.get_port(),
         user="root",
@@ -69,7 +69,7 @@ async def host(pinned: asyncssh.SSHKey = HOST, key: asyncssh.SSHKey = USER) -> A
     )
     target = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x")
     try:
-        async with Connections((target,), Limits(), patience=0) as hosts:
+        async with Connections((target,), DesiredLimits(), patience=0) as hosts:
             yield hosts
     finally:
         server.close()
@@ -103,7 +103,7 @@ def test_a_script_that_is_too_slow_is_reported_with_its_time_limit() -> None:
 
 def test_a_script_that_limits_step_ends_is_reported_with_that_key() -> None:
     async def use(hosts: Connections) -> None:
-        hosts._limits = Limits(step=0)
+        hosts._limits = DesiredLimits(step=0)
         with pytest.raises(UnreachableError, match=r"'observe' did not end within limits\.step, 0 s"):
             await hosts.run("m1", Script("observe"))
 
@@ -114,9 +114,9 @@ def test_a_host_that_does_not_answer_is_reported_with_the_waiting_time(monkeypat
     monkeypatch.setattr(connections, "ATTEMPT", 0.2)
 
     async def run(port: int) -> None:
-        access = Access(address=LOOPBACK, port=port, user="root", host_key=public(HOST), private_key=private(OTHER))
+        access = SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(HOST), private_key=private(OTHER))
         target = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x")
-        async with Connections((target,), Limits(connect=1, observe=0.8)) as hosts:
+        async with Connections((target,), DesiredLimits(connect=1, observe=0.8)) as hosts:
             with pytest.raises(UnreachableError, match="m1: the host is unreachable: no answer to SSH within 1 s"):
                 await hosts.run("m1", Script("observe"))
 
@@ -143,11 +143,11 @@ def test_a_rejected_key_is_reported() -> None:
 
 
 def test_an_invalid_key_is_reported() -> None:
-    access = Access(address=LOOPBACK, user="root", host_key="ssh-ed25519 nonsense")
+    access = SshAccess(address=LOOPBACK, user="root", host_key="ssh-ed25519 nonsense")
     target = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x")
 
     async def run() -> None:
-        async with Connections((target,), Limits(), patience=0) as hosts:
+        async with Connections((target,), DesiredLimits(), patience=0) as hosts:
             with pytest.raises(UnreachableError, match="cannot be read"):
                 await hosts.run("m1", Script("observe"))
 
@@ -155,11 +155,11 @@ def test_an_invalid_key_is_reported() -> None:
 
 
 def test_a_closed_port_is_reported_as_connection_refused() -> None:
-    access = Access(address=LOOPBACK, port=1, user="root", host_key=public(HOST), private_key=private(USER))
+    access = SshAccess(address=LOOPBACK, port=1, user="root", host_key=public(HOST), private_key=private(USER))
     target = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x")
 
     async def run() -> None:
-        async with Connections((target,), Limits(), patience=0) as hosts:
+        async with Connections((target,), DesiredLimits(), patience=0) as hosts:
             with pytest.raises(UnreachableError, match="m1: the host is unreachable: Connection refused"):
                 await hosts.run("m1", Script("observe"))
 

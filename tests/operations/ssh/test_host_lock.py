@@ -12,13 +12,13 @@ from pathlib import Path
 import asyncssh
 import pytest
 
-from etcd_cluster.operations.commands.arguments import Arguments
+from etcd_cluster.operations.commands.shared.arguments import Arguments
 from etcd_cluster.operations.commands.show import answer
 from etcd_cluster.operations.errors import RefusalError, UnreachableError
 from etcd_cluster.operations.ssh import host_lock, script
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import Access, Desired, DesiredMember, Limits
+from etcd_cluster.operations.state.desired import Desired, DesiredLimits, DesiredMember, SshAccess
 from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public, serve
 
 PROJECT = Path(__file__).parents[3]
@@ -29,13 +29,13 @@ OTHER_RUN = """
     from etcd_cluster.operations.ssh import host_lock, script
     from etcd_cluster.operations.ssh.connections import Connections
     from etcd_cluster.operations.ssh.script import Script
-    from etcd_cluster.operations.state.desired import Limits, DesiredMember
+    from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
 
     async def run():
         script.PLACES.update(json.loads(sys.argv[1]))
-        host_lock.SILENCE = int(sys.argv[2])
+        host_lock.HEARTBEAT_TIMEOUT = int(sys.argv[2])
         target = DesiredMember.model_validate_json(sys.stdin.readline())
-        async with Connections((target,), Limits(), patience=0, run="other@elsewhere") as hosts:
+        async with Connections((target,), DesiredLimits(), patience=0, run="other@elsewhere") as hosts:
             assert await hosts.lock(["m1"])
             print("held", flush=True)
             await asyncio.to_thread(sys.stdin.readline)
@@ -72,12 +72,12 @@ async def host() -> AsyncIterator[DesiredMember]:
 
 def target(name: str, port: int) -> DesiredMember:
     key = private(USER)
-    access = Access(address=LOOPBACK, port=port, user="root", host_key=public(HOST), private_key=key)
+    access = SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(HOST), private_key=key)
     return DesiredMember(name=name, address="192.0.2.1", host=access, host_identity="x")
 
 
 def run(name: str, *targets: DesiredMember, seconds: float = 20) -> Connections:
-    return Connections(targets, Limits(), patience=0, run=name, turn=seconds)
+    return Connections(targets, DesiredLimits(), patience=0, run=name, turn=seconds)
 
 
 def test_a_host_is_locked_for_a_second_run_until_the_first_run_ends() -> None:
@@ -100,7 +100,7 @@ async def elsewhere(there: DesiredMember) -> AsyncIterator[asyncio.subprocess.Pr
     """A process that has locked the host. It changes the host after it has read a line."""
     pipe = asyncio.subprocess.PIPE
     code = textwrap.dedent(OTHER_RUN)
-    given = (json.dumps(script.PLACES), str(host_lock.SILENCE))
+    given = (json.dumps(script.PLACES), str(host_lock.HEARTBEAT_TIMEOUT))
     process = await asyncio.create_subprocess_exec(
         sys.executable, "-c", code, *given, cwd=PROJECT, stdin=pipe, stdout=pipe
     )
@@ -133,7 +133,7 @@ def test_a_killed_run_locks_no_host_any_more() -> None:
 def test_a_suspended_run_loses_its_locks_and_changes_nothing_after_another_run_had_them(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(host_lock, "SILENCE", 1)
+    monkeypatch.setattr(host_lock, "HEARTBEAT_TIMEOUT", 1)
 
     async def use() -> None:
         async with host() as there, elsewhere(there) as other:

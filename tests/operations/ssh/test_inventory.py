@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.observe.parse import read
+from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.state.inventory import Inventory
-from etcd_cluster.operations.state.observed import Host
+from etcd_cluster.operations.state.observed import ObservedHost
 from tests.operations.directory import Place
 from tests.operations.targets import etcd
 
@@ -25,10 +25,10 @@ def place(tmp_path: Path) -> Place:
     return made
 
 
-def observed(place: Place) -> Host:
+def observed(place: Place) -> ObservedHost:
     printed = place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1", STORES=" ".join(STORES))
-    host = read(etcd("m1"), printed.stdout)
-    assert isinstance(host, Host), printed.stderr
+    host = parse_host(etcd("m1"), printed.stdout)
+    assert isinstance(host, ObservedHost), printed.stderr
     return host
 
 

@@ -12,7 +12,7 @@ import pytest
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import DesiredMember, Limits
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
 from tests.operations.ssh.test_auth import access, server
 from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public
 
@@ -38,7 +38,7 @@ def with_host(use: Callable[[Connections], Coroutine[Any, Any, None]], user: str
         async with server(HOST) as port:
             way = access(port, HOST, private(USER)).model_copy(update={"user": user})
             target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
-            async with Connections((target,), Limits(), patience=0) as hosts:
+            async with Connections((target,), DesiredLimits(), patience=0) as hosts:
                 await use(hosts)
 
     asyncio.run(run())
@@ -106,7 +106,7 @@ def test_a_sudo_that_fails_before_the_script_is_sent_is_not_reported_as_an_unrea
         async with asyncssh.listen(LOOPBACK, 0, server_factory=EndsAtOnce, **keys) as listener:
             way = access(listener.get_port(), HOST, private(USER)).model_copy(update={"user": "admin"})
             target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
-            async with Connections((target,), Limits(), patience=0) as hosts:
+            async with Connections((target,), DesiredLimits(), patience=0) as hosts:
                 await start(hosts, "m1", Script("clock"))
 
     with pytest.raises(UnreachableError, match=r"admin cannot use sudo.*a password is required") as failed:

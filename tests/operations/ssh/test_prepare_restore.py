@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.observe.snapshot import Contents, read_contents
+from etcd_cluster.operations.observe.snapshot import SnapshotContents, read_contents
 from tests.etcd.cases import RELEASES
 from tests.etcd.test_start import release
 from tests.operations.directory import Place
@@ -59,7 +59,7 @@ def prepare(
     )
 
 
-def contents(snapshot: bytes) -> Contents:
+def contents(snapshot: bytes) -> SnapshotContents:
     async def read(offset: int, length: int) -> bytes:
         return snapshot[offset : offset + length]
 
@@ -110,7 +110,7 @@ def test_every_release_restores_data_of_its_own_and_of_earlier_minor_versions(
 @pytest.mark.engine
 @pytest.mark.parametrize("version", RELEASES)
 def test_a_snapshot_shows_the_minor_version_that_it_needs(snapshots: Snapshots, version: str) -> None:
-    assert contents(snapshots[version]) == Contents(minor=version[:3] if version >= "3.6" else "")
+    assert contents(snapshots[version]) == SnapshotContents(minor=version[:3] if version >= "3.6" else "")
 
 
 @pytest.mark.engine

@@ -23,7 +23,7 @@ SUM = sha256(b"".join(PARTS)).hexdigest()
 @contextmanager
 def receiving(place: Place, silence: int = 30, **values: str) -> Iterator["subprocess.Popen[str]"]:
     given = {"FILE": str(place.root / "restore/etcd.db"), "SIZE": "1", "SHA256": SUM, "SILENCE": str(silence)}
-    text = Script("receive_file", place.values | given | values).sent
+    text = Script("receive_file", place.values | given | values).shell_input
     pipe = subprocess.PIPE
     with subprocess.Popen(
         ["bash", "-s"], stdin=pipe, stdout=pipe, stderr=pipe, text=True, env=place.environment

@@ -7,12 +7,12 @@ from dataclasses import dataclass
 import asyncssh
 import pytest
 
-from etcd_cluster.operations.commands.uninstall import uninstall
+from etcd_cluster.operations.commands.members.vacate import uninstall_etcd
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.attempts import Attempts
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import Access, DesiredMember, Limits
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
 from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public, serve
 from tests.operations.targets import desired
 
@@ -52,7 +52,7 @@ def ask(sshd: Sshd, use: Callable[[Connections], object], *, patience: float = 0
         async with await asyncssh.listen(
             LOOPBACK, 0, server_host_keys=[HOST], server_factory=sshd.server, process_factory=serve
         ) as listening:
-            access = Access(
+            access = SshAccess(
                 address=LOOPBACK,
                 port=listening.get_port(),
                 user="root",
@@ -60,7 +60,7 @@ def ask(sshd: Sshd, use: Callable[[Connections], object], *, patience: float = 0
                 private_key=private(USER),
             )
             target = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x", data_volume=is_vm)
-            async with Connections((target,), Limits(), patience=patience) as hosts:
+            async with Connections((target,), DesiredLimits(), patience=patience) as hosts:
                 await use(hosts)  # type: ignore[misc]
 
     asyncio.run(run())
@@ -93,7 +93,7 @@ def test_the_first_refusal_stays_the_reason_when_the_host_closes_later_connectio
 
 def test_etcd_is_not_left_on_a_host_that_closes_connections() -> None:
     async def use(hosts: Connections) -> None:
-        await uninstall("m1", desired(1), hosts)
+        await uninstall_etcd("m1", desired(1), hosts)
 
     with pytest.raises(UnreachableError, match=r"sshd or fail2ban blocks this machine; wait .* Then run the command"):
         ask(Sshd(refuses=0), use)

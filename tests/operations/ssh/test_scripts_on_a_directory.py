@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.etcd.render import initial
+from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.operations.ssh.script import FOLDER, Script
 from tests.forged import forged, stranger
 from tests.operations.directory import Place
@@ -150,7 +150,7 @@ def test_variables_from_the_login_of_root_do_not_reach_etcdctl(place: Place) -> 
 
 
 def test_an_incomplete_script_does_nothing(place: Place) -> None:
-    text = Script("archive_data", place.values).sent
+    text = Script("archive_data", place.values).shell_input
     place.upload("identity.json", "{}")
     path = {"PATH": f"{place.bin}:/usr/bin:/bin"}
     subprocess.run(["bash", "-s"], input=text[: text.rindex("sync")], env=path, capture_output=True, text=True)
@@ -179,7 +179,7 @@ def test_the_reason_of_the_last_crash_is_in_the_journal_lines(place: Place) -> N
 
 
 def test_a_host_is_stopped_only_if_it_has_the_member_with_that_peer_url(place: Place) -> None:
-    place.upload("initial.yml", initial([etcd("m1")], etcd("m1"), state="existing", token="t"))
+    place.upload("initial.yml", render_initial([etcd("m1")], etcd("m1"), state="existing", token="t"))
     assert place.run("stop", PEER_URL=etcd("m1").peer_url).returncode == 0
     assert place.run("stop").returncode == 0
     done = place.run("stop", PEER_URL=etcd("m2").peer_url)

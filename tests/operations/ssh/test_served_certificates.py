@@ -12,7 +12,7 @@ import pytest
 
 from etcd_cluster.etcd.members import LOOPBACK
 from etcd_cluster.operations.ssh.script import FOLDER
-from etcd_cluster.operations.state.served import Served
+from etcd_cluster.operations.state.observed import ServedCertificate
 from tests.forged import Authority, forged, of_company, stranger
 
 AUTHORITIES = {"client": stranger(), "peer": stranger()}
@@ -82,7 +82,8 @@ class Place:
             done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, check=True, timeout=60)
             assert done.stderr == ""
         return [
-            (one.port, one.serial == one.wanted, one.complaint) for one in map(Served.read, done.stdout.splitlines())
+            (one.port, one.serial == one.wanted, one.complaint)
+            for one in map(ServedCertificate.read, done.stdout.splitlines())
         ]
 
 

@@ -7,12 +7,12 @@ from typing import Any
 import asyncssh
 import pytest
 
-from etcd_cluster.operations.commands.membership import leave
+from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.stack import configured, export
-from etcd_cluster.operations.stack.configured import login, understood
-from etcd_cluster.operations.stack.refreshed import as_configured, for_restore, refreshed
-from etcd_cluster.operations.state.desired import Access, Desired, DesiredMember
+from etcd_cluster.operations.stack import current_config, export
+from etcd_cluster.operations.stack.current_config import configured_login, parse_spec
+from etcd_cluster.operations.stack.refresh import refresh_desired, refresh_for_restore, with_configuration
+from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAccess
 from tests.components.stacks import RELEASE, existing, host_key
 from tests.operations.apply.test_killed_anywhere import run
 from tests.operations.world import world
@@ -32,15 +32,15 @@ def printed(**keys: Any) -> str:
 def recorded(name: str = "m2", place: int = 2, **host: Any) -> DesiredMember:
     """A member as its stack recorded it."""
     address = f"192.0.2.{20 + place}"
-    access = Access(address=address, user="former", host_key=host_key(place), port=2222, **host)
+    access = SshAccess(address=address, user="former", host_key=host_key(place), port=2222, **host)
     return DesiredMember(name=name, address=address, host=access, host_identity="one")
 
 
 def test_a_member_gets_its_user_key_port_and_jump_host_from_the_configuration() -> None:
     jump = {"address": "192.0.2.9", "user": "through", "host_key": host_key(9)}
-    spec = understood(printed(ssh={"private_key": KEY, "jump": jump}), "c")
+    spec = parse_spec(printed(ssh={"private_key": KEY, "jump": jump}), "c")
     assert spec
-    now = login(recorded(private_key="former"), spec)
+    now = configured_login(recorded(private_key="former"), spec)
     assert (now.user, now.port) == ("root", 22)
     assert now.private_key
     assert now.private_key.get_secret_value() == KEY
@@ -51,58 +51,60 @@ def test_a_member_gets_its_user_key_port_and_jump_host_from_the_configuration() 
 def test_another_address_for_ssh_is_used_at_once() -> None:
     members = existing("m1", "m2", "m3")
     members["m2"]["ssh_address"] = "198.51.100.22"
-    spec = understood(printed(members=members), "c")
+    spec = parse_spec(printed(members=members), "c")
     assert spec
-    assert login(recorded(), spec).address == "198.51.100.22"
-    assert as_configured(Desired(cluster="c", stack="s", members=(recorded(),)), "m2", spec).target("m2").address == (
-        "192.0.2.22"
-    )
+    assert configured_login(recorded(), spec).address == "198.51.100.22"
+    assert with_configuration(Desired(cluster="c", stack="s", members=(recorded(),)), "m2", spec).target(
+        "m2"
+    ).address == ("192.0.2.22")
 
 
 def test_a_removed_member_gets_the_configured_key_and_keeps_its_recorded_user() -> None:
-    spec = understood(printed(ssh={"private_key": KEY}), "c")
+    spec = parse_spec(printed(ssh={"private_key": KEY}), "c")
     assert spec
-    now = login(recorded("m9", 9, private_key="wrong"), spec)
+    now = configured_login(recorded("m9", 9, private_key="wrong"), spec)
     assert (now.user, now.port) == ("former", 2222)
     assert now.private_key
     assert now.private_key.get_secret_value() == KEY
 
 
 def test_the_key_of_a_vm_is_not_in_the_configuration() -> None:
-    spec = understood(printed(), "c")
+    spec = parse_spec(printed(), "c")
     assert spec
     vm = recorded(private_key="made by Pulumi").model_copy(update={"data_volume": True})
-    assert login(vm, spec) == vm.host
+    assert configured_login(vm, spec) == vm.host
 
 
 def test_the_id_of_a_restored_cluster_can_have_only_digits() -> None:
-    spec = understood(printed(restored_cluster="4190581883240112"), "c")
+    spec = parse_spec(printed(restored_cluster="4190581883240112"), "c")
     assert spec
     assert spec.restored_cluster == "4190581883240112"
 
 
 def test_a_configuration_of_another_cluster_is_not_used() -> None:
-    assert understood(printed(), "other") is None
+    assert parse_spec(printed(), "other") is None
 
 
 def test_a_member_does_not_leave_if_it_cannot_join_again_with_the_new_release() -> None:
     place = world(3)
     run(place)
     place.held = set()
-    spec = understood(printed(release=RELEASE | {"version": "3.7.3"}), "c")
+    spec = parse_spec(printed(release=RELEASE | {"version": "3.7.3"}), "c")
     assert spec
     with pytest.raises(RefusalError, match=r"m2 cannot join with etcd 3\.7\.3, because the other members run 3\.6"):
-        asyncio.run(leave("m2", as_configured(place.wanted, "m2", spec), place))
+        asyncio.run(leave_cluster("m2", with_configuration(place.wanted, "m2", spec), place))
     assert "m2" in place.listed
-    gone = as_configured(place.wanted, "m2", spec).model_copy(update={"returning": ""})
-    asyncio.run(leave("m2", gone, place))
+    gone = with_configuration(place.wanted, "m2", spec).model_copy(update={"returning": ""})
+    asyncio.run(leave_cluster("m2", gone, place))
     assert "m2" not in place.listed
 
 
 def test_the_last_backup_uses_the_logins_of_the_configuration_and_the_members_of_its_last_run(monkeypatch) -> None:
-    monkeypatch.setattr(configured, "configured", lambda *_: understood(printed(), "c"))
-    monkeypatch.setattr(export, "exported", None)  # a run that was interrupted may have recorded members that never ran
-    now = refreshed("last-backup", Desired(cluster="c", stack="s", members=(recorded(),)), "")
+    monkeypatch.setattr(current_config, "read_spec", lambda *_: parse_spec(printed(), "c"))
+    monkeypatch.setattr(
+        export, "export_stack", None
+    )  # a run that was interrupted may have recorded members that never ran
+    now = refresh_desired("last-backup", Desired(cluster="c", stack="s", members=(recorded(),)), "")
     assert [(target.name, target.host.user) for target in now.members] == [("m2", "root")]
 
 
@@ -116,8 +118,8 @@ def test_the_written_key_of_a_reinstalled_host_is_used_before_a_run_has_recorded
     members = existing("m1", "m2", "m3")
     members["m2"]["host_key"] = host_key(7)
     members["m3"] |= {"host_key": host_key(8), "address": "192.0.2.99"}
-    monkeypatch.setattr(configured, "configured", lambda *_: understood(printed(members=members), "c"))
-    monkeypatch.setattr(export, "exported", lambda _: {})
+    monkeypatch.setattr(current_config, "read_spec", lambda *_: parse_spec(printed(members=members), "c"))
+    monkeypatch.setattr(export, "export_stack", lambda _: {})
     desired = Desired(cluster="c", stack="s", members=tuple(recorded(f"m{place}", place) for place in (1, 2, 3)))
-    now = for_restore(desired)[0] if command == "restore" else refreshed(command, desired, name)
+    now = refresh_for_restore(desired)[0] if command == "restore" else refresh_desired(command, desired, name)
     assert [one.host.host_key for one in now.members] == [*map(host_key, keys)]

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from etcd_cluster.operations.stack import configured, export
-from etcd_cluster.operations.stack.former import former_members
+from etcd_cluster.operations.stack import current_config, export
+from etcd_cluster.operations.stack.former_hosts import former_members
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 from tests.operations.stack.test_refreshed import exported, only, through
 from tests.operations.targets import desired
@@ -14,8 +14,8 @@ NOW = only(desired(4), "m1", "m2", "m3").model_copy(update={"known_cluster": "c1
 
 
 def test_a_member_that_left_the_configuration_is_read_from_the_stack(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(export, "exported", lambda _: exported(through(desired(4), "recorded")))
-    monkeypatch.setattr(configured, "configured", lambda *_: None)
+    monkeypatch.setattr(export, "export_stack", lambda _: exported(through(desired(4), "recorded")))
+    monkeypatch.setattr(current_config, "read_spec", lambda *_: None)
     monkeypatch.setenv(PREVIOUS, json.dumps({"members": {"m1": "1", "m2": "2", "m3": "3", "m4": "4"}}))
     assert [(target.name, target.host.user) for target in former_members(NOW)] == [("m4", "recorded")]
     monkeypatch.delenv(PREVIOUS)
@@ -23,7 +23,7 @@ def test_a_member_that_left_the_configuration_is_read_from_the_stack(monkeypatch
 
 
 def test_the_stack_is_not_read_if_no_member_has_left(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(export, "exported", lambda _: pytest.fail("the stack was read"))
+    monkeypatch.setattr(export, "export_stack", lambda _: pytest.fail("the stack was read"))
     monkeypatch.setenv(PREVIOUS, json.dumps({"members": {"m1": "1", "m2": "2"}}))
     assert former_members(NOW) == ()
     monkeypatch.delenv(PREVIOUS)

@@ -22,18 +22,18 @@ def wanted(stack: str = "s", **hosts: str) -> str:
 
 
 def test_the_note_is_valid_until_the_bootstrap() -> None:
-    assert not no_cluster.noted(wanted(**HOSTS))
-    no_cluster.note("s", HOSTS)
-    assert no_cluster.noted(wanted(**HOSTS))
-    no_cluster.forget("s")
-    no_cluster.forget("s")
-    assert not no_cluster.noted(wanted(**HOSTS))
+    assert not no_cluster.has_no_cluster_note(wanted(**HOSTS))
+    no_cluster.note_no_cluster("s", HOSTS)
+    assert no_cluster.has_no_cluster_note(wanted(**HOSTS))
+    no_cluster.forget_no_cluster("s")
+    no_cluster.forget_no_cluster("s")
+    assert not no_cluster.has_no_cluster_note(wanted(**HOSTS))
 
 
 def test_the_note_is_not_valid_for_other_stacks_other_hosts_or_later_times(monkeypatch: pytest.MonkeyPatch) -> None:
-    no_cluster.note("s", HOSTS)
-    assert not no_cluster.noted(wanted("t", **HOSTS))
-    assert not no_cluster.noted(wanted(**HOSTS, m3="ssh-ed25519 C"))
-    assert not no_cluster.noted(wanted(**HOSTS | {"m2": "ssh-ed25519 C"}))
+    no_cluster.note_no_cluster("s", HOSTS)
+    assert not no_cluster.has_no_cluster_note(wanted("t", **HOSTS))
+    assert not no_cluster.has_no_cluster_note(wanted(**HOSTS, m3="ssh-ed25519 C"))
+    assert not no_cluster.has_no_cluster_note(wanted(**HOSTS | {"m2": "ssh-ed25519 C"}))
     monkeypatch.setattr(time, "time", lambda: float("inf"))
-    assert not no_cluster.noted(wanted(**HOSTS))
+    assert not no_cluster.has_no_cluster_note(wanted(**HOSTS))

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack.project import circle, configuration_file
-from etcd_cluster.operations.stack.text_file import read, write
+from etcd_cluster.operations.stack.project import configuration_file, promotion_circle
+from etcd_cluster.operations.stack.text_file import read_text_file, replace_text_file
 
 OWN = "organization/etcd/production"
 
@@ -39,24 +39,24 @@ def test_a_stack_of_another_project_has_no_file_here(project: Path) -> None:
 
 def test_stacks_that_wait_for_each_other_are_a_circle(project: Path) -> None:
     follow(project, "staging", "dev")
-    assert not circle(OWN, "staging")
+    assert not promotion_circle(OWN, "staging")
     follow(project, "dev", "organization/etcd/production")
-    assert circle(OWN, "staging") == ("production", "staging", "dev", "production")
+    assert promotion_circle(OWN, "staging") == ("production", "staging", "dev", "production")
     follow(project, "dev", "staging")
-    assert circle(OWN, "staging") == ("production", "staging", "dev", "staging")
-    assert circle(OWN, "production") == ("production", "production")
+    assert promotion_circle(OWN, "staging") == ("production", "staging", "dev", "staging")
+    assert promotion_circle(OWN, "production") == ("production", "production")
 
 
 def test_a_stack_of_another_organization_can_have_the_same_name(project: Path) -> None:
     follow(project, "production", "trials/production")
-    assert not circle("acme/etcd/production", "trials/production")
-    assert circle("acme/etcd/production", "acme/production") == ("production", "production")
+    assert not promotion_circle("acme/etcd/production", "trials/production")
+    assert promotion_circle("acme/etcd/production", "acme/production") == ("production", "production")
 
 
 def test_a_stack_of_another_project_can_have_the_same_name(project: Path) -> None:
-    assert not circle(OWN, "organization/staging/production")
+    assert not promotion_circle(OWN, "organization/staging/production")
     follow(project, "dev", "organization/staging/production")
-    assert not circle(OWN, "dev")
+    assert not promotion_circle(OWN, "dev")
 
 
 @pytest.mark.parametrize(
@@ -70,7 +70,7 @@ def test_a_file_keeps_its_encoding_its_mode_and_the_link_to_it(tmp_path: Path, d
         os.chown(file, 1234, 1234)  # of a user who runs the command with sudo
     owner = file.stat().st_uid
     link.symlink_to(file)
-    write(link, *read(link))
+    replace_text_file(link, *read_text_file(link))
     assert file.read_bytes() == data
     assert (link.is_symlink(), file.stat().st_mode & 0o777, file.stat().st_uid) == (True, 0o640, owner)
 
@@ -78,4 +78,4 @@ def test_a_file_keeps_its_encoding_its_mode_and_the_link_to_it(tmp_path: Path, d
 def test_a_file_in_a_former_encoding_is_named(tmp_path: Path) -> None:
     (tmp_path / "file").write_bytes("a: é".encode("latin-1"))
     with pytest.raises(OperationError, match="file is not in UTF-8: save the file in UTF-8"):
-        read(tmp_path / "file")
+        read_text_file(tmp_path / "file")

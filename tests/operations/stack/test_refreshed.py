@@ -2,7 +2,7 @@
 
 import json
 
-from etcd_cluster.operations.stack.refreshed import caught_up
+from etcd_cluster.operations.stack.refresh import with_newest_state
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.targets import desired
 
@@ -30,16 +30,16 @@ def only(wanted: Desired, *names: str) -> Desired:
 
 
 def test_a_leaving_member_gets_the_current_logins_of_the_other_members() -> None:
-    now = caught_up(desired(3), "m3", exported(through(only(desired(4), "m1", "m2", "m4"), "new")), whole=False)
+    now = with_newest_state(desired(3), "m3", exported(through(only(desired(4), "m1", "m2", "m4"), "new")), whole=False)
     assert [(target.name, target.host.user) for target in now.members] == [("m1", "new"), ("m2", "new"), ("m3", "root")]
     assert now.known_cluster == "c1"
 
 
 def test_commands_with_only_their_own_member_get_the_other_members() -> None:
-    now = caught_up(only(desired(3), "m2"), "m2", exported(through(desired(4), "new")), whole=True)
+    now = with_newest_state(only(desired(3), "m2"), "m2", exported(through(desired(4), "new")), whole=True)
     assert sorted((target.name, target.host.user) for target in now.members) == [(f"m{n}", "new") for n in (1, 2, 3, 4)]
     alone = only(desired(3), "m2")
-    assert caught_up(alone, "m2", exported(None), whole=True) == alone
+    assert with_newest_state(alone, "m2", exported(None), whole=True) == alone
 
 
 def test_a_deleted_machine_does_not_get_the_login_of_a_new_machine_at_its_address() -> None:
@@ -47,16 +47,18 @@ def test_a_deleted_machine_does_not_get_the_login_of_a_new_machine_at_its_addres
     reinstalled = newest.members[1].host.model_copy(update={"host_key": "ssh-ed25519 BBBB"})
     members = (newest.members[0], newest.members[1].model_copy(update={"host": reinstalled}), newest.members[2])
     told = exported(newest.model_copy(update={"members": members}))
-    assert caught_up(desired(3), "m2", told, whole=False).target("m2") == desired(3).target("m2")
-    assert caught_up(desired(3), "m1", told, whole=False).target("m2").host == reinstalled
+    assert with_newest_state(desired(3), "m2", told, whole=False).target("m2") == desired(3).target("m2")
+    assert with_newest_state(desired(3), "m1", told, whole=False).target("m2").host == reinstalled
 
 
 def test_a_vm_that_is_not_in_the_state_any_more_is_gone() -> None:
     own = desired(1).members[0].model_copy(update={"host_identity": "uuid", "data_volume": True})
     alone = desired(1).model_copy(update={"members": (own,)})
-    assert not caught_up(alone, "m1", exported(None, "uuid"), whole=True).vm_deleted
-    assert caught_up(alone, "m1", exported(None, "another"), whole=True).vm_deleted
-    assert not caught_up(alone, "m1", exported(None), whole=True).vm_deleted, "the state has no resources with IDs"
-    assert not caught_up(desired(1), "m1", exported(None, "another"), whole=True).vm_deleted, (
+    assert not with_newest_state(alone, "m1", exported(None, "uuid"), whole=True).vm_deleted
+    assert with_newest_state(alone, "m1", exported(None, "another"), whole=True).vm_deleted
+    assert not with_newest_state(alone, "m1", exported(None), whole=True).vm_deleted, (
+        "the state has no resources with IDs"
+    )
+    assert not with_newest_state(desired(1), "m1", exported(None, "another"), whole=True).vm_deleted, (
         "existing hosts are not resources of the stack"
     )

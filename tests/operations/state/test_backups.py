@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from etcd_cluster.operations.state.backups import HostBackups, judged, read
+from etcd_cluster.operations.state.backups import HostBackups, parse_host_backups, summarize_backups
 
 HOUR = 3600
 NOON = 1_798_027_200  # 2026-12-23 12:00 UTC
@@ -19,26 +19,26 @@ def host(
 ) -> HostBackups:
     """What a host reports that has looked for a backup at this hour."""
     attempt = {"time": f"2026-12-23T{hour:02}:00:00Z", "ended": ended, "reason": reason, "newest": newest}
-    known = read(json.dumps({"every": 6 * HOUR, "backup": attempt, "drill": drill}))
+    known = parse_host_backups(json.dumps({"every": 6 * HOUR, "backup": attempt, "drill": drill}))
     assert known
     return known
 
 
 def warnings(*hosts: HostBackups | None, now: float = NOON) -> tuple[str, ...]:
-    judgement = judged({f"m{number}": one for number, one in enumerate(hosts, 1)}, now)
+    judgement = summarize_backups({f"m{number}": one for number, one in enumerate(hosts, 1)}, now)
     assert judgement
     return judgement.warnings
 
 
 def test_a_cluster_without_backups_has_nothing_to_report() -> None:
-    assert read("") is None
-    assert judged({"m1": None, "m2": None}, NOON) is None
+    assert parse_host_backups("") is None
+    assert summarize_backups({"m1": None, "m2": None}, NOON) is None
 
 
 def test_the_newest_backup_and_the_newest_drill_of_all_hosts_are_reported() -> None:
     drills = [{"id": "a", "time": f"2026-12-{day}T12:00:00Z", "ended": "passed"} for day in (13, 20)]
     old, new = host(backup("2026-12-23T04:00:00Z"), drill=drills[1]), host(backup(), drill=drills[0])
-    judgement = judged({"m1": old, "m2": new, "m3": None}, NOON)
+    judgement = summarize_backups({"m1": old, "m2": new, "m3": None}, NOON)
     assert str(judgement) == "newest backup: 2 h ago, 41 MiB, by m2; newest drill: passed 3 d ago"
     assert judgement
     assert not judgement.warnings
@@ -64,7 +64,7 @@ def test_hosts_with_the_same_problem_share_a_line() -> None:
 
 def test_hosts_with_the_same_cause_share_a_line_and_a_fix_although_their_errors_differ() -> None:
     reasons = {f"m{port}": f"the backup store refuses the connection: from port {port}" for port in (1, 2)}
-    judgement = judged({name: host(ended="failed", reason=reason) for name, reason in reasons.items()}, NOON)
+    judgement = summarize_backups({name: host(ended="failed", reason=reason) for name, reason in reasons.items()}, NOON)
     assert judgement
     assert judgement.warnings == (f"m1, m2: the last backup failed 2 h ago: {reasons['m1']}",)
     assert judgement.model_dump()["fixes"]["refused"][0]["actions"][0]["task"] == "bring_back_store"
@@ -92,12 +92,12 @@ def test_drills_that_stopped_are_a_warning() -> None:
 
 @pytest.mark.parametrize("printed", ["unknown", "{", '{"every": 60, "backup": {"time": "yesterday"}}', "[]"])
 def test_a_host_with_an_invalid_report_is_named_and_is_no_error(printed: str) -> None:
-    [warning] = warnings(read(printed))
+    [warning] = warnings(parse_host_backups(printed))
     assert warning.startswith("m1: the host does not report its backups. Run '/opt/etcd/backup/bin/state'")
 
 
 def test_keys_of_a_later_version_are_no_error() -> None:
-    assert read('{"every": 60, "backup": null, "drill": null, "new": 1}') == HostBackups(every=60)
+    assert parse_host_backups('{"every": 60, "backup": null, "drill": null, "new": 1}') == HostBackups(every=60)
 
 
 def test_a_member_that_has_not_joined_yet_causes_no_warning() -> None:
@@ -107,7 +107,7 @@ def test_a_member_that_has_not_joined_yet_causes_no_warning() -> None:
 def test_the_newest_backup_is_the_one_made_last_whatever_its_revision_and_the_clocks_say() -> None:
     ahead = backup("2030-01-01T00:00:00Z", revision=900)
     last = backup(id="c07d55e9", revision=2, order="2030-01-01T00:00:01Z")
-    judgement = judged({"m1": host(ahead), "m2": host(last)}, NOON)
+    judgement = summarize_backups({"m1": host(ahead), "m2": host(last)}, NOON)
     assert judgement
     assert judgement.newest
     assert (judgement.newest.id, judgement.warnings) == ("c07d55e9", ())
@@ -115,7 +115,7 @@ def test_the_newest_backup_is_the_one_made_last_whatever_its_revision_and_the_cl
 
 def test_a_drill_that_has_never_run_is_a_warning_after_three_days() -> None:
     def since(hours: int) -> HostBackups | None:
-        return read(json.dumps({"every": 6 * HOUR, "since": NOON - hours * HOUR}))
+        return parse_host_backups(json.dumps({"every": 6 * HOUR, "since": NOON - hours * HOUR}))
 
     assert not warnings(since(72), since(1))
     [warning] = warnings(since(73), since(1))
@@ -125,6 +125,8 @@ def test_a_drill_that_has_never_run_is_a_warning_after_three_days() -> None:
 
 def test_an_empty_cluster_that_waits_for_a_restore_says_so_once_and_only_until_the_restore() -> None:
     attempt = {"time": "2026-12-23T10:00:00Z", "ended": "skipped", "reason": "restore it", "awaits_restore": True}
-    waiting, restored = (read(json.dumps({"every": 60, "backup": attempt, "restored": one})) for one in (False, True))
+    waiting, restored = (
+        parse_host_backups(json.dumps({"every": 60, "backup": attempt, "restored": one})) for one in (False, True)
+    )
     assert warnings(waiting, waiting) == ("restore it",)
     assert not warnings(restored, restored)

@@ -4,11 +4,10 @@ import pytest
 
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import preview
-from etcd_cluster.operations.sentences import advised
-from etcd_cluster.operations.state.causes import damage
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.health import health_issues
-from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.service import Unit
+from etcd_cluster.operations.state.observed import Observation, Unit
 from tests.operations.drawn import confirmed
 from tests.operations.plan.test_planner import changed
 
@@ -23,8 +22,8 @@ def crashed(journal: str, unit: Unit = CRASHES, *, quorum: bool = True) -> Obser
 
 
 def reason(seen: Observation) -> str:
-    found = damage(seen["m3"], seen)
-    return advised(found.words, found.fix) if found else ""
+    found = damage_cause(seen["m3"], seen)
+    return problem_with_fix(found.words, found.fix) if found else ""
 
 
 def test_a_damaged_log_leads_to_the_rebuild_of_the_member() -> None:
@@ -99,7 +98,7 @@ def named(seen: Observation) -> str:
 def test_a_fault_of_the_host_is_named_and_the_plan_tries_a_start(journal: str, words: str) -> None:
     seen = crashed(journal)
     [issue] = health_issues(seen, confirmed()[1])
-    assert words in advised(issue.words, issue.fix)
+    assert words in problem_with_fix(issue.words, issue.fix)
     assert preview(seen, confirmed()[1]).advice == f"m3: {issue.fix[0]}"
     assert [str(step) for step in plan(seen, confirmed()[1])] == ["restart m3 (unhealthy)"]
 

@@ -7,8 +7,7 @@ import pytest
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.observe import wait
 from etcd_cluster.operations.state.health import disagreements, health_issues
-from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.served import Served
+from etcd_cluster.operations.state.observed import Observation, ServedCertificate
 from tests.operations.drawn import confirmed
 from tests.operations.world import world
 
@@ -20,7 +19,7 @@ def with_status(seen: Observation, name: str, **fields: object) -> Observation:
     return Observation(hosts=tuple(fresh if host.name == name else host for host in seen.hosts))
 
 
-def with_served(seen: Observation, name: str, *served: Served) -> Observation:
+def with_served(seen: Observation, name: str, *served: ServedCertificate) -> Observation:
     fresh = seen[name].model_copy(update={"served": served})
     return Observation(hosts=tuple(fresh if host.name == name else host for host in seen.hosts))
 
@@ -58,7 +57,7 @@ def test_entries_written_after_the_last_check_do_not_count() -> None:
     assert disagreements(with_status(before, "m1", index=900, applied=900), before, wanted) == ()
 
 
-EXPIRED = Served(port="peer", serial="0A", wanted="0A", complaint="certificate has expired")
+EXPIRED = ServedCertificate(port="peer", serial="0A", wanted="0A", complaint="certificate has expired")
 
 
 @pytest.mark.parametrize(
@@ -66,20 +65,22 @@ EXPIRED = Served(port="peer", serial="0A", wanted="0A", complaint="certificate h
     [
         (EXPIRED, "the certificate on the peer port is not valid: certificate has expired", True),
         (
-            Served(port="client", serial="0A", wanted="0B"),
+            ServedCertificate(port="client", serial="0A", wanted="0B"),
             "the client port serves the certificate with serial 0A; it must serve the certificate with serial 0B",
             True,
         ),
         (
-            Served(port="client", serial="", wanted="0B"),
+            ServedCertificate(port="client", serial="", wanted="0B"),
             "the client port serves no certificate; it must serve the certificate with serial 0B",
             False,
         ),
     ],
 )
-def test_a_wrong_certificate_of_a_healthy_member_is_a_health_issue(served: Served, words: str, *, final: bool) -> None:
+def test_a_wrong_certificate_of_a_healthy_member_is_a_health_issue(
+    served: ServedCertificate, words: str, *, final: bool
+) -> None:
     seen, wanted = confirmed()
-    fine = Served(port="client", serial="0B", wanted="0B")
+    fine = ServedCertificate(port="client", serial="0B", wanted="0B")
     [issue] = health_issues(with_served(seen, "m2", fine, served), wanted)
     assert issue.headline.startswith(f"m2: {words}")
     assert issue.final == final
@@ -88,7 +89,7 @@ def test_a_wrong_certificate_of_a_healthy_member_is_a_health_issue(served: Serve
 
 def test_a_member_that_does_not_answer_has_no_issue_with_its_certificate() -> None:
     seen, wanted = confirmed()
-    seen = with_served(seen, "m2", Served(port="client", serial="", wanted="0B"))
+    seen = with_served(seen, "m2", ServedCertificate(port="client", serial="", wanted="0B"))
     mute = seen["m2"].model_copy(update={"status": None, "complaint": "context deadline exceeded"})
     hosts = tuple(mute if host.name == "m2" else host for host in seen.hosts)
     [issue] = health_issues(Observation(hosts=hosts), wanted)

@@ -1,8 +1,8 @@
 """The member list compared with the hosts."""
 
-from etcd_cluster.operations.plan.join import joining
+from etcd_cluster.operations.plan.join import plan_join
 from etcd_cluster.operations.plan.steps import AddLearner, PromoteLearner, RecordNewMember, RemoveMember
-from etcd_cluster.operations.state.observed import Initial
+from etcd_cluster.operations.state.observed import InitialSettings
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.plan.test_join import as_learner, kinds, listed, newcomer
 from tests.operations.plan.test_planner import changed
@@ -18,9 +18,9 @@ def test_a_learner_is_not_lost_if_its_host_was_observed_before_its_data_and_the_
     started = {
         "unit": UNITS[1],
         "current": revision().id,
-        "initial": Initial(state="existing", token=token, cluster=cluster),
+        "initial": InitialSettings(state="existing", token=token, cluster=cluster),
     }
-    assert kinds(joining(changed(seen, "m2", **started), wanted, "m2")) == [PromoteLearner, RecordNewMember]
+    assert kinds(plan_join(changed(seen, "m2", **started), wanted, "m2")) == [PromoteLearner, RecordNewMember]
     again = UNITS[1].model_copy(update={"restarts": 1})
-    steps = joining(changed(seen, "m2", **started | {"unit": again}), wanted, "m2")
+    steps = plan_join(changed(seen, "m2", **started | {"unit": again}), wanted, "m2")
     assert kinds(steps)[:2] == [RemoveMember, AddLearner], "etcd has restarted and still has no data"

@@ -2,9 +2,9 @@
 
 import pytest
 
-from etcd_cluster.operations.commands.status import judged
-from etcd_cluster.operations.commands.table import table
-from etcd_cluster.operations.state.desired import Preflight
+from etcd_cluster.operations.commands.status.model import build_status
+from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.state.desired import DesiredPreflight
 from tests.operations.drawn import confirmed
 from tests.operations.plan.test_planner import changed
 from tests.operations.state.test_health import with_status
@@ -13,17 +13,17 @@ from tests.operations.state.test_health import with_status
 @pytest.mark.parametrize(("size", "warned"), [((80 << 20) - 1, False), (80 << 20, True)])
 def test_a_database_gets_a_warning_from_80_percent_of_its_quota_on(size, warned):
     seen, desired = confirmed()
-    desired = desired.model_copy(update={"preflight": Preflight(quota=100 << 20)})
-    status = judged(with_status(seen, "m2", db_size=size), {}, desired)
-    assert ("warning: the database of m2 has 80 MiB, which is 80 % of settings.quota" in table(status)) == warned
-    assert ("free-space --stack s" in table(status)) == warned
+    desired = desired.model_copy(update={"preflight": DesiredPreflight(quota=100 << 20)})
+    status = build_status(with_status(seen, "m2", db_size=size), {}, desired)
+    assert ("warning: the database of m2 has 80 MiB, which is 80 % of settings.quota" in status_table(status)) == warned
+    assert ("free-space --stack s" in status_table(status)) == warned
     assert status.as_desired
 
 
 def test_a_member_that_defragments_is_not_taken_for_a_broken_one():
     seen, desired = confirmed()
     seen = changed(seen, "m2", status=None, entries=None, defragmenting=True)
-    printed = table(judged(seen, {}, desired))
+    printed = status_table(build_status(seen, {}, desired))
     assert "m2: etcd defragments its database" in printed
     assert "m2: Wait until the defragmentation ends." in printed
 
@@ -31,6 +31,6 @@ def test_a_member_that_defragments_is_not_taken_for_a_broken_one():
 @pytest.mark.parametrize(("disk", "free", "warned"), [(1000, 99, True), (1000, 100, False), (100_000, 200, False)])
 def test_a_nearly_full_disk_gets_a_warning_unless_it_still_has_room_for_twice_the_quota(disk, free, warned):
     seen, desired = confirmed()
-    desired = desired.model_copy(update={"preflight": Preflight(quota=100 << 20)})
-    text = table(judged(changed(seen, "m2", disk_size=disk << 20, disk_free=free << 20), {}, desired))
+    desired = desired.model_copy(update={"preflight": DesiredPreflight(quota=100 << 20)})
+    text = status_table(build_status(changed(seen, "m2", disk_size=disk << 20, disk_free=free << 20), {}, desired))
     assert (f"warning: m2: only {free} MiB of {disk} MiB are free" in text) == warned

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field, replace
 from pydantic import TypeAdapter
 
 from etcd_cluster.operations import progress
-from etcd_cluster.operations.commands.arguments import Answer
-from etcd_cluster.operations.commands.run import run as run_command
+from etcd_cluster.operations.commands.shared.arguments import Answer
+from etcd_cluster.operations.commands.shared.on_hosts import run as run_command
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.state.fixes import Fix
 from tests.operations.walk import edges, laws

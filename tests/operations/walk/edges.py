@@ -13,12 +13,12 @@ import pytest
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.apply.interrupt import Interrupts
-from etcd_cluster.operations.commands import arguments
+from etcd_cluster.operations.commands.shared import arguments
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.observe.parse import read
-from etcd_cluster.operations.observe.snapshot import Contents
+from etcd_cluster.operations.observe.parse import parse_host
+from etcd_cluster.operations.observe.snapshot import SnapshotContents
 from etcd_cluster.operations.plan.preview import Preview, preview
-from etcd_cluster.operations.sentences import advised
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.health import health_issues
 from tests.operations.walk.hosts import Connections, Run
 from tests.operations.walk.stack import Configuration, written
@@ -41,16 +41,16 @@ def _connections(targets, *_: object, **__: object) -> Connections:
     return Connections(runs[-1], targets)
 
 
-async def _contents(name: str, *_: object) -> Contents:
+async def _contents(name: str, *_: object) -> SnapshotContents:
     world = runs[-1].world
     minor = world.snapshots[world.machines[name].restore.snapshot].minor
-    return Contents(minor=f"3.{minor}" if minor > 5 else "")
+    return SnapshotContents(minor=f"3.{minor}" if minor > 5 else "")
 
 
 def _preview(seen, desired, *more: object) -> Preview:
     found = preview(seen, desired, *more)
     if found.refusal:
-        problem = found.refusal.removesuffix(advised("", found.fix)).rstrip()
+        problem = found.refusal.removesuffix(problem_with_fix("", found.fix)).rstrip()
         previews[:] = [RefusalError(problem, *found.fix, issues=health_issues(seen, desired))]
     return found
 
@@ -62,19 +62,19 @@ async def _at_once(function, *arguments: object) -> object:
 STAND_INS = {
     "etcd_cluster.components.cluster.probe:preview": _preview,
     "etcd_cluster.components.cluster.probe:Connections": _connections,
-    "etcd_cluster.operations.commands.run:Connections": _connections,
-    "etcd_cluster.operations.commands.restore:Connections": _connections,
-    "etcd_cluster.operations.commands.restore:read_on_host": _contents,
-    "etcd_cluster.operations.stack.export:exported": lambda *_, **__: runs[-1].world.stack.exported(),
-    "etcd_cluster.operations.stack.configured:configured": _configured,
+    "etcd_cluster.operations.commands.shared.on_hosts:Connections": _connections,
+    "etcd_cluster.operations.commands.restore.command:Connections": _connections,
+    "etcd_cluster.operations.commands.restore.command:read_on_host": _contents,
+    "etcd_cluster.operations.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
+    "etcd_cluster.operations.stack.current_config:read_spec": _configured,
     # The engine of the walk repeats a command whose refusal is retryable, and runs one command at a time.
-    "etcd_cluster.operations.commands.run:alone": lambda *arguments: arguments[-1](),
-    "etcd_cluster.operations.commands.diagnostics:_engine": lambda _: "",
+    "etcd_cluster.operations.commands.shared.on_hosts:change_under_lock": lambda *arguments: arguments[-1](),
+    "etcd_cluster.operations.commands.shared.diagnostics:_engine": lambda _: "",
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
     # These only save time.
-    "etcd_cluster.operations.observe.cluster:read": cache(read),
+    "etcd_cluster.operations.observe.cluster:parse_host": cache(parse_host),
     "asyncio:to_thread": _at_once,
-    "etcd_cluster.operations.commands.arguments:_parser": cache(arguments._parser),
+    "etcd_cluster.operations.commands.shared.arguments:_parser": cache(arguments._parser),
     "os:fsync": lambda _: None,
 }
 

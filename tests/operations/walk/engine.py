@@ -14,14 +14,14 @@ from functools import cache, partial
 import pulumi
 
 from etcd_cluster.components.cluster import probe
-from etcd_cluster.components.pki.renewal import recorded
-from etcd_cluster.operations.commands import arguments
-from etcd_cluster.operations.commands.run import run as run_command
+from etcd_cluster.components.pki.rotation import phase_after_run
+from etcd_cluster.operations.commands.shared import arguments
+from etcd_cluster.operations.commands.shared.on_hosts import run as run_command
 from etcd_cluster.operations.errors import OperationError, RefusalError
-from etcd_cluster.operations.plan.authorities import following, unless_cancelled
 from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.inventory import Inventory
 from tests.operations.walk.edges import previews
@@ -55,20 +55,20 @@ class Up:
         self.known = self.desired.model_copy(update={"known_cluster": self.stack.cluster_id})
         self.is_checked = False  # whose hosts these are
 
-    def _phase(self) -> Renewal:
+    def _phase(self) -> Rotation:
         last = self.stack.completed
         if not self.stack.rollout:
-            return Renewal(generation=self.configuration.generation)
+            return Rotation(generation=self.configuration.generation)
         if last.phase == "trust":
-            last = unless_cancelled(last, self.stack.begun)
-        now = following(last, self.configuration.generation, revoked=self.configuration.revoke)
+            last = last_valid_phase(last, self.stack.begun)
+        now = next_phase(last, self.configuration.generation, revoked=self.configuration.revoke)
         if isinstance(now, str):
             raise OperationError(f"certificates.authority.generation {now}")
         return now
 
-    def look(self) -> probe.Seen:
-        seen = asyncio.run(probe.observed(self.desired))
-        return probe.Seen(desired=self.desired, recreated=frozenset(), observation=seen)
+    def look(self) -> probe.ProbeResult:
+        seen = asyncio.run(probe.observe_now(self.desired))
+        return probe.ProbeResult(desired=self.desired, recreated=frozenset(), observation=seen)
 
     def preview(self) -> None:
         joining = [member.name for member in self.configuration.members if self._joins(member)]
@@ -76,7 +76,7 @@ class Up:
         installing = list(filter(self._has_lost_files, self.configuration.names))
         try:
             with redirect_stderr(io.StringIO()), redirect_stdout(io.StringIO()):
-                probe.report(seen, self.stack.cluster_id, joining, installing)
+                probe.print_preview(seen, self.stack.cluster_id, joining, installing)
         except pulumi.RunError:
             raise previews[-1] from None
 
@@ -168,13 +168,13 @@ class Up:
         result = {"applied": True, "refused": None, "accepted": None} | json.loads(self.stack.rollout.stdout)
         if result["waiting"]:
             pulumi.log.warn("the change of c is paused")
-        self.stack.completed = recorded(self.stack.completed, self.renewal, result)
+        self.stack.completed = phase_after_run(self.stack.completed, self.renewal, result)
 
     def _differs(self) -> bool:
         seen = self.look()
         if not seen.observation.hosts:
             pulumi.log.warn("c was not checked")
-        return bool(seen.observation.hosts) and probe.differs(seen)
+        return bool(seen.observation.hosts) and probe.is_repair_needed(seen)
 
 
 def _side_by_side(chains: list[Iterator[Task]]) -> None:

@@ -3,7 +3,7 @@
 import json
 
 from etcd_cluster.operations.state.desired import Revision
-from etcd_cluster.operations.state.inventory import USER
+from etcd_cluster.operations.state.inventory import MISSING_USER
 from tests.operations.machines import printed
 from tests.operations.targets import etcd
 from tests.operations.walk.etcd import minor
@@ -24,7 +24,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "journal": machine.error and f"Starting etcd.service - etcd...\n{machine.error}",
         "wrong_owner": "UNKNOWN" if machine.wrong_owner else "",
         "installed": "" if machine.installed else "no",
-        "missing": "\n".join([*missing, *([USER] if stores and not machine.has_user else [])]),
+        "missing": "\n".join([*missing, *([MISSING_USER] if stores and not machine.has_user else [])]),
         "current": _links(machine.current),
         "last_good": _links(machine.last_good),
         "running": machine.running.id if machine.running else "",

@@ -7,7 +7,7 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from etcd_cluster.operations.stack.export import COMMAND
-from etcd_cluster.operations.state.authorities import Renewal
+from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Revision
 
 NAMES = ("m1", "m2", "m3", "m4", "m5")
@@ -82,8 +82,8 @@ class Stack:
     number: int = 1  # a stack that replaces a lost one has other secrets
     members: dict[str, Resources] = field(default_factory=dict)
     rollout: Recorded | None = None
-    completed: Renewal = field(default_factory=Renewal)  # the output `authorities`
-    begun: Renewal = field(default_factory=Renewal)  # the phase of the last run
+    completed: Rotation = field(default_factory=Rotation)  # the output `authorities`
+    begun: Rotation = field(default_factory=Rotation)  # the phase of the last run
 
     @property
     def prefix(self) -> str:
@@ -119,7 +119,7 @@ def host_key(name: str, number: int) -> str:
     return f"ssh-ed25519 {base64.b64encode(blob).decode()}"
 
 
-def revision(configuration: Configuration, stack: Stack, renewal: Renewal) -> Revision:
+def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> Revision:
     """The name of the credentials has the authority that signs them, and then the trusted ones."""
     trust = renewal.trust("peer")
     trusted = "+".join(f"{stack.number}g{generation}" for generation in trust.trusted)
@@ -143,7 +143,7 @@ def common(stack: Stack) -> dict[str, Any]:
     return {"cluster": "c", "stack": STACK, "limits": LIMITS, "founder": stack.prefix}
 
 
-def wanted(configuration: Configuration, stack: Stack, renewal: Renewal) -> dict[str, Any]:
+def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dict[str, Any]:
     """The input of the memberships."""
     made = revision(configuration, stack, renewal).model_dump()
     return common(stack) | {

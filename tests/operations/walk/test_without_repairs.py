@@ -36,7 +36,7 @@ CASES = {
     "a restore does not use the keys of reinstalled hosts": Case(
         events.most_hosts_are_reinstalled,
         0,
-        {"stack.refreshed._with_written_keys": lambda desired, *_: desired},
+        {"stack.refresh._with_written_keys": lambda desired, *_: desired},
         "law 4: the advice leads in a circle",
     ),
     "the data of a lost stack are moved away without a snapshot": Case(
@@ -48,13 +48,13 @@ CASES = {
     "a disk that is not mounted is not named": Case(
         events.a_disk_is_not_mounted,
         0,
-        {"state.causes.unmounted": lambda _: None},
+        {"state.causes.mount_cause": lambda _: None},
         "law 4",
     ),
     "the plan waits for damaged data": Case(
         events.data_are_damaged,
         0,
-        {"plan.rollout.damage": lambda *_: None, "plan.preview._need_a_person": lambda *_: []},
+        {"plan.rollout.damage_cause": lambda *_: None, "plan.preview._need_a_person": lambda *_: []},
         "law 4: the plan is to wait",
     ),
     "hosts of another stack are not recognised": Case(

@@ -10,7 +10,11 @@ from pathlib import Path
 from cloudinit.cmd.main import main  # type: ignore[import-not-found]
 
 PIPES = Path("/run/cloud-init-stages")
-LATER = {"init": ["init"], "config": ["modules", "--mode=config"], "final": ["modules", "--mode=final"]}
+LATER = {
+    "init": ["init"],
+    "config": ["modules", "--mode=config"],
+    "final": ["modules", "--mode=final"],
+}
 
 
 def exit_code(arguments: list[str]) -> int:

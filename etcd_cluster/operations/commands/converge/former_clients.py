@@ -1,0 +1,229 @@
+"""Finds clients that still need the former certificate authority, before all members drop it.
+
+One member after the other runs without it for some time. Its journal names the clients that it refuses, and its
+connections those that it accepts. After that, the plan finds that the revision of this member is not the desired one,
+and brings it back. So the next run repairs one that was killed.
+"""
+
+import asyncio
+import json
+from collections.abc import AsyncIterator
+from contextlib import suppress
+
+from etcd_cluster.operations.apply.interrupt import Interrupts
+from etcd_cluster.operations.apply.reconcile import follow_plan
+from etcd_cluster.operations.apply.step import apply_step
+from etcd_cluster.operations.commands.shared.diagnostics import inform, warn
+from etcd_cluster.operations.commands.shared.rejections import clients_folder, read_rejections
+from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
+from etcd_cluster.operations.observe.clients import (
+    LASTING_SECONDS,
+    lasting_clients,
+    read_connections,
+)
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.former_clients import (
+    RefusedClient,
+    Trial,
+    accepted_clients,
+    failure_text,
+    needs_trial,
+    obstacles,
+    refused_clients,
+    success_text,
+)
+from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.rollout import new_leader
+from etcd_cluster.operations.plan.steps import MoveLeader
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.desired import Desired, Revision
+from etcd_cluster.operations.state.rejections import Rejection, client_name, parse_rejections
+
+WHOLE_JOURNAL = Script("rejected", {"WHOLE": "yes"})
+# All in seconds. A client that knows only the member on trial has no etcd while it is refused, so MORE and CHAIN are
+# short.
+FURTHER = 150.0  # the most for each member after the first. A client of gRPC waits up to 144 s for its next attempt
+MORE = 5.0  # after the first refused client, in which others may come
+CHAIN = 30.0  # in which a client that has rejected the member can show its own certificate
+JOURNAL = 10.0  # until the journal must have a line
+EVERY = 60.0  # between two progress lines
+
+
+async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> str:
+    """The result of `converge`. In the phase `check`, it also has the lists `refused` and `accepted` of Renewal."""
+    known, renewal = json.loads(result), desired.renewal
+    if renewal is None or renewal.phase != "check" or known["waiting"]:
+        return result
+    trials = await _try_members(desired, renewal.quiet, hosts)
+    refused = obstacles(trials, renewal.generation)
+    accepted = sorted(accepted_clients(trials))
+    if refused:
+        warn(failure_text(desired.cluster, renewal.generation, refused, clients_folder(desired)))
+    else:
+        inform(success_text(renewal.generation, accepted))
+    return json.dumps(known | {"refused": refused, "accepted": accepted}, sort_keys=True)
+
+
+async def _try_members(desired: Desired, quiet: float, hosts: Hosts) -> list[Trial]:
+    """Runs one member after the other without the former authority, the leader last."""
+    seen = await observe(desired, hosts)
+    names = [host.name for host in sorted(seen.hosts, key=lambda one: (one.is_leader, one.name))]
+    names += sorted(seen.why_unreachable)  # their trial fails: a check without them must not pass
+    interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))
+    known = await _refused_before(names, desired, hosts)
+    trials: list[Trial] = []
+    for name in names:
+        trial = Trial(
+            member=name, expected=await lasting_clients(name, desired, hosts), known=known
+        )
+        if not needs_trial(trial.expected, trials):
+            continue
+        seconds = min(quiet, FURTHER) if trials else quiet
+        try:
+            with interrupts.handled():
+                await _try_member(trial, seconds, desired, hosts, interrupts)
+        except OperationError:
+            await follow_plan(plan, desired, hosts)
+            raise
+        await follow_plan(plan, desired, hosts)
+        interrupts.between_steps()
+        trials.append(trial)
+    return trials
+
+
+async def _refused_before(names: list[str], desired: Desired, hosts: Hosts) -> set[RefusedClient]:
+    journals = await asyncio.gather(*(read_rejections(name, desired, hosts) for name in names))
+    return {
+        refused
+        for name, journal in zip(names, journals, strict=True)
+        for refused in refused_clients(name, journal)
+    }
+
+
+async def _try_member(
+    trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts
+) -> None:
+    """Restarts the member without the former authority, and writes what it reports into `trial`."""
+    name = trial.member
+    await _move_leadership(name, desired, hosts)
+    print_progress(
+        f"restart {name} without the former authority, then wait {seconds:.0f} s for clients that it refuses"
+    )
+    await hosts.run(name, _trial_script("drop_former", desired.target(name).revision))
+    await wait_healthy(desired, hosts, "step")
+    await _test_journal(trial, desired, hosts)
+    if not trial.has_journal:
+        return
+    await _watch(trial, seconds, desired, hosts, interrupts)
+    if trial.refused():
+        await _find_new_certificates(trial, desired, hosts, interrupts)
+        return
+    await wait_healthy(
+        desired, hosts, "step"
+    )  # a member that was down would have refused no client
+    await _test_journal(trial, desired, hosts)
+
+
+async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
+    """Waits until all members are healthy, so that one can restart, and makes sure that this one is not the leader."""
+    seen = await wait_healthy(desired, hosts, "step", stable_seconds=0)
+    successor = new_leader(seen, name, set())
+    if seen[name].is_leader and successor:
+        step = MoveLeader(members=(name, successor))
+        print_progress(str(step))
+        await apply_step(step, seen, desired, hosts)
+
+
+async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:
+    """Makes the member reject a connection, and reads its journal until that line is there. No read may fail."""
+    earlier = set(trial.rejections)
+    handshake = Script("fail_handshake", {"PORT": str(desired.client_port)})
+    await hosts.run(trial.member, handshake, desired.limits.observe)
+    end = hosts.clock() + JOURNAL
+    while True:
+        is_late = hosts.clock() >= end
+        trial.rejections |= await _read_journal(trial.member, desired, hosts)
+        trial.has_journal = any(rejection.is_own_test for rejection in trial.rejections - earlier)
+        if trial.has_journal or is_late:
+            return
+        await hosts.sleep(1)
+
+
+async def _watch(
+    trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts
+) -> None:
+    """Collects accepted and refused clients for this time, or until shortly after the first refused one."""
+    reported = hosts.clock()
+    end = reported + seconds
+    async for lasting in _looks(trial, desired, hosts, interrupts):
+        trial.accepted |= {client_name(source, trial.member) for source in lasting}
+        now = hosts.clock()
+        if trial.refused():
+            end = min(end, now + MORE)
+        if now >= end:
+            return
+        if now - reported > EVERY:
+            print_progress(
+                f"waiting: {trial.member} has refused no client yet, {end - now:.0f} s left"
+            )
+            reported = now
+
+
+async def _find_new_certificates(
+    trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts
+) -> None:
+    """Finds the clients that lack only a restart: API servers read a new certificate at once, but not a new ca.crt.
+
+    Such a client rejects the member before it shows its own certificate. With the chain it gets that far.
+    """
+    name = trial.member
+    if not _undecided(trial):
+        return
+    earlier = await read_connections(name, desired, hosts)
+    await hosts.run(name, _trial_script("serve_chain", desired.target(name).revision))
+    end = hosts.clock() + CHAIN
+    async for lasting in _looks(trial, desired, hosts, interrupts):
+        trial.with_certificate |= {client_name(source, name) for source in lasting - earlier}
+        if not _undecided(trial) or hosts.clock() >= end:
+            return
+
+
+def _undecided(trial: Trial) -> set[str]:
+    """The clients that have rejected the member, and have not shown their own certificate."""
+    refused = trial.refused()
+    return {
+        client for client in refused if all(one.is_distrust for one in refused[client])
+    } - trial.with_certificate
+
+
+async def _looks(
+    trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts
+) -> AsyncIterator[set[str]]:
+    """Reads the journal into `trial` until an interrupt. Yields the connections that the look before had too."""
+    before: set[str] = set()
+    is_first = True
+    while not interrupts.requested:
+        now: set[str] = set()
+        with suppress(
+            UnreachableError, ScriptError
+        ):  # the journal keeps its lines for the next look
+            trial.rejections |= await _read_journal(trial.member, desired, hosts)
+            now = await read_connections(trial.member, desired, hosts)
+        if not is_first:
+            yield before & now
+        before, is_first = now, False
+        await hosts.sleep(LASTING_SECONDS)
+
+
+async def _read_journal(name: str, desired: Desired, hosts: Hosts) -> set[Rejection]:
+    return parse_rejections(await hosts.run(name, WHOLE_JOURNAL, desired.limits.observe))
+
+
+def _trial_script(name: str, revision: Revision) -> Script:
+    """A script for the copy of this revision that only this phase uses."""
+    names = {"credentials": f"{revision.credentials}-new", "restart": f"{revision.restart}-new"}
+    values = revision.model_copy(update=names).variables
+    return Script(name, {"FORMER": revision.credentials, **values}, parts=("revision",))

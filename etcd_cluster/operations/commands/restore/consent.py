@@ -1,0 +1,40 @@
+"""Asks a person before a change that loses data."""
+
+import os
+import sys
+from collections.abc import Iterable, Sequence
+
+from etcd_cluster.operations.errors import RefusalError, StoppedError
+from etcd_cluster.operations.state.fixes import Again, way
+
+
+def no_terminal_refusal() -> RefusalError:
+    """The refusal if nobody can answer."""
+    agreed = way(Again(add=("--yes",)), when="you agree beforehand", loses_data=True)
+    return RefusalError(
+        "restore asks before it changes anything, but nobody can answer here.", agreed
+    )
+
+
+def is_unattended() -> bool:
+    """Whether standard input is closed or /dev/null, as for a timer. A pipe can have the answer."""
+    return sys.stdin is None or os.fstat(sys.stdin.fileno()).st_rdev == os.stat(os.devnull).st_rdev
+
+
+def ask_for_consent(questions: Iterable[tuple[str, Sequence[str]]]) -> None:
+    """Asks for the names that belong to each question; StoppedError if the user types something else."""
+    for question, expected in questions:
+        sys.stderr.write(question)
+        sys.stderr.flush()
+        try:
+            typed = sys.stdin.readline()
+        except KeyboardInterrupt:
+            sys.stderr.write("\n")
+            raise StoppedError("interrupted before anything was changed") from None
+        if not typed:
+            sys.stderr.write("\n")
+            raise no_terminal_refusal()
+        if set(typed.replace(",", " ").split()) != set(expected):
+            raise StoppedError(
+                f"'{typed.strip()}' is not {', '.join(expected)}, so nothing was changed"
+            )

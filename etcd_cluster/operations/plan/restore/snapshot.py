@@ -1,0 +1,71 @@
+"""Refuses a snapshot with which the restored cluster would not serve its clients. Pure."""
+
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.restore.revisions import can_read
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.accounts import Accounts, locked_out_users
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    Again,
+    ByHand,
+    ChangeRelease,
+    Pulumi,
+    RevertKeys,
+    way,
+)
+
+
+def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
+    """etcd 3.6 restores data of 3.7, but does not start with them."""
+    versions = {
+        target.revision.version
+        for target in desired.members
+        if not can_read(target.revision, snapshot_minor)
+    }
+    if not versions:
+        return None
+    return refusal(
+        f"the snapshot has data of etcd {snapshot_minor}, and this cluster runs etcd {comma_list(versions)}, which cannot "
+        "read them.",
+        way(ChangeRelease(minor=snapshot_minor), UP, AGAIN),
+        way(
+            ByHand(task="choose_backup", words="name an earlier backup with --from"),
+            when="the release has to stay",
+        ),
+    )
+
+
+def refuse_distant_minors(desired: Desired) -> Refusal | None:
+    """Members without a last good revision start the configured release, and no upgrade has checked that one."""
+    versions = {target.revision.version for target in desired.members}
+    minors = [int(version.split(".")[1]) for version in versions]
+    if max(minors) - min(minors) <= 1:
+        return None
+    return refusal(
+        f"the members would start with etcd {comma_list(versions)}, which cannot be in one cluster.",
+        way(
+            RevertKeys(keys=("release",)),
+            Pulumi(arguments=("up", "--skip-preview")),
+            AGAIN,
+            note="Without quorum, Pulumi uploads the files and then refuses to go on.",
+        ),
+    )
+
+
+def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusal | None:
+    """Users and roles are data: a restore brings back those of the snapshot."""
+    names = locked_out_users(accounts, desired) if accounts else []
+    if not names:
+        return None
+    return refusal(
+        "the snapshot is of an etcd with authentication, and its users do not fit the certificates of "
+        f"{desired.cluster}: {comma_list(names)} would get 'permission denied'. Nothing was changed.",
+        way(
+            Again(add=("--disable-auth",)),
+            when="authentication may be turned off",
+            note="Then every client with a certificate of this cluster can read and write all keys. The users and "
+            "roles stay in the data.",
+        ),
+    )
