@@ -7,7 +7,7 @@ from etcd_cluster.operations.plan.steps import DisarmAlarms, Refusal, Roll
 from etcd_cluster.operations.state.desired import DesiredPreflight
 from etcd_cluster.operations.state.observed import Observation
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_join import kinds
+from tests.operations.observations import kinds
 from tests.operations.state.test_health import with_status
 from tests.operations.targets import desired, revision
 

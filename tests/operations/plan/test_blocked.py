@@ -4,8 +4,7 @@ from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_planner import changed
-from tests.operations.plan.test_preview import DOWN, unreachable
+from tests.operations.observations import DOWN, changed, unreachable
 from tests.operations.targets import desired, revision
 
 

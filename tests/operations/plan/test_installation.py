@@ -6,7 +6,7 @@ from etcd_cluster.operations.plan.steps import Refusal, RemoveMember, Roll
 from etcd_cluster.operations.state.fixes import UP, Mount, SetKey
 from etcd_cluster.operations.state.observed import Observation
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import changed
 
 RELEASE = "/opt/etcd/releases/3.6.16"
 STOPPED = {"status": None, "entries": None, "unit": UNITS[2], "running": None}

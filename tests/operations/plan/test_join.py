@@ -7,7 +7,6 @@ from etcd_cluster.operations.plan.membership import plan_membership
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import (
     ArchiveData,
-    Plan,
     PromoteLearner,
     RecordNewMember,
     Refusal,
@@ -16,33 +15,10 @@ from etcd_cluster.operations.plan.steps import (
 )
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_leave import BARE, DOWN, removed, without
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import BARE, DOWN, as_learner, changed, kinds, listed, newcomer, removed, without
 from tests.operations.targets import COME_IN, JOIN, desired, etcd, revision
 
 EMPTY = {"data": False, "status": None, "entries": None, "unit": UNITS[2]}
-
-
-def kinds(steps: Plan | Refusal) -> list[type]:
-    assert not isinstance(steps, Refusal), steps.words
-    return [type(step) for step in steps]
-
-
-def newcomer() -> Observation:
-    """A cluster of m1 and m3, and an empty host for m2."""
-    seen, _ = confirmed()
-    return changed(removed(seen, "m2"), "m2", **BARE)
-
-
-def listed(seen: Observation, entry: Entry) -> Observation:
-    """The same observation, with one more entry in the member list."""
-    told = [h.model_copy(update={"entries": (*h.entries, entry)}) if h.entries is not None else h for h in seen.hosts]
-    return seen.model_copy(update={"hosts": tuple(told)})
-
-
-def as_learner(name: str) -> Entry:
-    _, wanted = confirmed()
-    return Entry(id="22", name=name, peer_url=wanted.member("m2").peer_url, client_url="", learner=True)
 
 
 def test_a_recorded_voter_has_joined() -> None:

@@ -12,26 +12,10 @@ from etcd_cluster.operations.state.member_list import find_entry
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY
 from tests.operations.apply.test_killed_anywhere import run
-from tests.operations.drawn import UNITS, confirmed, situation
-from tests.operations.plan.test_planner import changed
+from tests.operations.drawn import confirmed, situation
+from tests.operations.observations import BARE, DOWN, changed, kinds, removed, without
 from tests.operations.targets import desired, etcd
 from tests.operations.world import KilledError, world
-
-BARE = {"identity": None, "initial": None, "data": False, "status": None, "entries": None, "unit": UNITS[2]}
-DOWN = {"status": None, "entries": None, "unit": UNITS[2]}
-
-
-def without(seen: Observation, name: str) -> Observation:
-    """The same observation, but the host of this member is unreachable."""
-    return Observation(
-        hosts=tuple(h for h in seen.hosts if h.name != name), unreachable=(Unreachable(name=name, reason="gone"),)
-    )
-
-
-def removed(seen: Observation, name: str) -> Observation:
-    """The same observation, but this member was removed from the cluster."""
-    left = [h.model_copy(update={"entries": tuple(e for e in h.entries or () if e.name != name)}) for h in seen.hosts]
-    return changed(Observation(hosts=tuple(left)), name, **DOWN)
 
 
 def test_no_member_leaves_before_a_bootstrap() -> None:
@@ -66,11 +50,6 @@ def test_an_only_member_on_an_unreachable_host_has_no_cluster_to_leave() -> None
     nobody = Observation(hosts=(), unreachable=(Unreachable(name="m1", reason="gone"),))
     assert plan_leave(nobody, desired(1), "m1") == ()
     assert "m1: gone" in why_nothing_to_leave(nobody, desired(1), "m1")
-
-
-def kinds(planned: object) -> list[type]:
-    assert isinstance(planned, tuple), planned
-    return [type(step) for step in planned]
 
 
 def test_a_leaving_member_is_removed_and_its_data_are_archived() -> None:

@@ -5,8 +5,7 @@ from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_leave import BARE, DOWN
-from tests.operations.plan.test_planner import changed, words
+from tests.operations.observations import BARE, DOWN, alone, changed, words
 
 MUTE = {"entries": None}
 
@@ -15,16 +14,6 @@ def printed(seen: Observation, desired: Desired) -> str:
     [restore] = restore_ways(seen, desired)
     assert restore.loses_data
     return str(restore)
-
-
-def alone(applied: int = 9) -> Observation:
-    """m1 is left of three members. It still answers, but has no quorum."""
-    seen, _ = confirmed()
-    status = seen["m1"].status
-    assert status
-    left = changed(seen, "m1", entries=None, status=status.model_copy(update={"applied": applied}))
-    away = (Unreachable(name="m2", reason="no route to host"), Unreachable(name="m3", reason="no route to host"))
-    return Observation(hosts=(left["m1"],), unreachable=away)
 
 
 def test_the_command_names_the_member_that_is_left_and_the_lost_ones() -> None:

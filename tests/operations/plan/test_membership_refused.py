@@ -18,10 +18,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.etcd.test_render import agrees_with
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_join import newcomer
-from tests.operations.plan.test_leave import BARE, DOWN, removed, without
-from tests.operations.plan.test_planner import changed
-from tests.operations.plan.test_stop import well
+from tests.operations.observations import BARE, DOWN, changed, newcomer, removed, well, without
 from tests.operations.targets import desired, revision
 
 GOLDEN = Path(__file__).parent / "golden" / "membership"

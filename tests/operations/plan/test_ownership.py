@@ -3,7 +3,7 @@
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.state.backups import HostBackups
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import changed
 
 
 def test_the_password_of_the_backups_is_set_before_the_former_cluster_stops() -> None:

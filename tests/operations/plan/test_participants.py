@@ -5,7 +5,7 @@ from etcd_cluster.operations.plan.restore.planner import participants
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
-from tests.operations.plan.test_lost_quorum import alone
+from tests.operations.observations import alone
 from tests.operations.targets import desired
 
 

@@ -24,6 +24,7 @@ from etcd_cluster.operations.plan.steps import (
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Identity, Observation
 from tests.operations.drawn import UNITS, confirmed, situation
+from tests.operations.observations import changed, words
 from tests.operations.targets import JOIN, desired, revision
 from tests.operations.world import world
 
@@ -62,16 +63,6 @@ def assert_safe(step: Step, seen: Observation, wanted: Desired) -> None:
             assert len(step.members) == 1
         case RecordMembers() | WaitHealthy():
             assert set(step.members) == {target.name for target in wanted.members}
-
-
-def changed(seen: Observation, name: str, /, **fields: object) -> Observation:
-    return Observation(hosts=tuple(h.model_copy(update=fields) if h.name == name else h for h in seen.hosts))
-
-
-def words(seen: Observation, wanted: Desired) -> str:
-    refusal = plan(seen, wanted)
-    assert isinstance(refusal, Refusal), refusal
-    return refusal.words
 
 
 def test_a_healthy_cluster_that_matches_the_configuration_needs_no_step() -> None:

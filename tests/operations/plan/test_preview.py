@@ -1,22 +1,9 @@
 """The preview of a cluster before a change."""
 
 from etcd_cluster.operations.plan.preview import preview
-from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Observation, Unreachable
-from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_leave import BARE, without
-from tests.operations.plan.test_planner import changed
+from tests.operations.drawn import confirmed
+from tests.operations.observations import BARE, DOWN, changed, unreachable, with_settings
 from tests.operations.targets import desired, revision
-
-DOWN = {"status": None, "entries": None, "unit": UNITS[2]}
-
-
-def with_settings(wanted: Desired, settings: str) -> Desired:
-    return desired(len(wanted.members), revision(settings=settings))
-
-
-def unreachable(seen: Observation, name: str) -> Observation:
-    return without(seen, name).model_copy(update={"unreachable": (Unreachable(name=name, reason="no route to host"),)})
 
 
 def test_a_healthy_cluster_that_matches_the_configuration_has_nothing_to_change() -> None:

@@ -14,9 +14,7 @@ from etcd_cluster.operations.plan.steps import (
 )
 from etcd_cluster.operations.state.observed import Entry, InitialSettings, Observation
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_join import as_learner, kinds, listed, newcomer
-from tests.operations.plan.test_leave import BARE, DOWN, removed
-from tests.operations.plan.test_planner import changed, words
+from tests.operations.observations import BARE, DOWN, as_learner, changed, kinds, listed, newcomer, removed, words
 from tests.operations.targets import COME_IN, JOIN, desired, revision
 
 MUTE = {"entries": None, "status": None}

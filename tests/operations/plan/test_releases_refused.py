@@ -9,8 +9,7 @@ from etcd_cluster.operations.plan.steps import Refusal, RemoveMember
 from etcd_cluster.operations.state.observed import Observation
 from tests.etcd.test_render import agrees_with
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_leave import DOWN
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import DOWN, changed
 from tests.operations.targets import desired, revision
 
 GOLDEN = Path(__file__).parent / "golden" / "releases"

@@ -19,7 +19,7 @@ from etcd_cluster.operations.state.fixes import AGAIN, UP, Again, Command, CopyF
 from etcd_cluster.operations.state.observed import Observation, Unit, Unreachable
 from etcd_cluster.operations.state.restores import Origin
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import changed
 
 STOPPED = {"status": None, "unit": Unit(load="not-found", active="inactive", sub="dead", result="success", restarts=0)}
 EMPTY = STOPPED | {"data": False, "identity": None, "initial": None, "current": None, "last_good": None, "peers": ()}

@@ -8,8 +8,7 @@ from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from etcd_cluster.operations.state.restores import Origin
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_leave import BARE, DOWN
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import BARE, DOWN, changed
 
 
 def restored(*names: str) -> tuple[Observation, Desired]:

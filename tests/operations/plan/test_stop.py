@@ -3,15 +3,10 @@ from etcd_cluster.operations.plan.stop import can_stop, refuse_stop
 from etcd_cluster.operations.state.health import HealthIssue
 from etcd_cluster.operations.state.observed import Unit
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_leave import BARE, removed
-from tests.operations.plan.test_planner import changed
-from tests.operations.targets import desired, etcd
+from tests.operations.observations import BARE, changed, removed, well
+from tests.operations.targets import desired
 
 THREE = desired(3)
-
-
-def well(*names: str) -> frozenset[str]:
-    return frozenset(etcd(name).client_url for name in names)
 
 
 def test_a_healthy_cluster_of_three_allows_one_stop() -> None:
