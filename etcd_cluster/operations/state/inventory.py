@@ -10,7 +10,7 @@ from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import UP, SetKey, way
 
 MISSING_USER = "the user etcd"
-SHOWN = 4  # missing things that a message names
+MAX_NAMED = 4  # missing things that a message names
 NAMED_STORE = re.compile(rf"(?<= )(?:{paths.RELEASES}|{paths.SETTINGS})/[\w.+-]+")
 CREDENTIALS = re.compile("^([0-9a-f]{16})\n==> ", re.MULTILINE)
 INSTALL_AGAIN = (
@@ -33,34 +33,43 @@ class Inventory(Record):
     @classmethod
     def read(cls, printed: str) -> Self:
         """Parses the output of inventory.sh."""
-        lines: defaultdict[str, list[str]] = defaultdict(list)
-        for word, _, value in (line.partition(" ") for line in printed.splitlines()):
-            lines[word].append(value)
+        values: defaultdict[str, list[str]] = defaultdict(list)
+        for line in printed.splitlines():
+            key, _, value = line.partition(" ")
+            values[key].append(value)
         return cls(
-            stores=frozenset(lines["store"]),
-            missing_files=tuple(lines["missing"]),
-            has_list=bool(lines["list"]),
-            has_user=bool(lines["user"]),
-            has_member=bool(lines["member"]),
-            unmounted="".join(lines["unmounted"]),
-            login_shell="".join(lines["shell"]),
+            stores=frozenset(values["store"]),
+            missing_files=tuple(values["missing"]),
+            has_list=bool(values["list"]),
+            has_user=bool(values["user"]),
+            has_member=bool(values["member"]),
+            unmounted="".join(values["unmounted"]),
+            login_shell="".join(values["shell"]),
         )
 
-    def lacks(self, store: str) -> bool:
-        """Whether the store is deleted or incomplete. It may be on a disk that is not mounted: then it is neither."""
+    def is_missing(self, store: str) -> bool:
+        """Whether the store is deleted or incomplete, and not just on an unmounted disk."""
         return store not in self.stores and not is_installation_hidden(self.unmounted)
 
+    def lacks(self, store: str) -> bool:
+        """The former name of `is_missing`."""
+        return self.is_missing(store)
+
     def missing(self, command: str, stdin: str) -> tuple[str, ...]:
-        """What is missing of everything that `install` has installed with this command line and this input."""
+        """What is missing of all that `install` has installed with this command line and input."""
         if is_installation_hidden(self.unmounted):
             return ()
-        credentials = [str(paths.CREDENTIALS / name) for name in CREDENTIALS.findall(stdin)]
-        stores = [
-            store for store in (*NAMED_STORE.findall(command), *credentials) if self.lacks(store)
-        ]
+        stores = NAMED_STORE.findall(command)
+        stores += [str(paths.CREDENTIALS / name) for name in CREDENTIALS.findall(stdin)]
+        missing = [store for store in stores if self.is_missing(store)]
         had_list = str(paths.INSTALLED) in stdin  # earlier releases wrote none
-        files = [str(paths.INSTALLED)] if had_list and not self.has_list else self.missing_files
-        return (*stores, *files, *([] if self.has_user else [MISSING_USER]))
+        if had_list and not self.has_list:
+            missing.append(str(paths.INSTALLED))
+        else:
+            missing += self.missing_files
+        if not self.has_user:
+            missing.append(MISSING_USER)
+        return tuple(missing)
 
 
 def is_installation_hidden(unmounted: str) -> bool:
@@ -69,7 +78,9 @@ def is_installation_hidden(unmounted: str) -> bool:
 
 
 def describe_missing(missing: Iterable[str]) -> str:
-    """The first of the missing things."""
+    """The first of the missing things, and the number of the others."""
     things = list(missing)
-    more = f" and {len(things) - SHOWN} more" if len(things) > SHOWN else ""
-    return ", ".join(things[:SHOWN]) + more
+    named = ", ".join(things[:MAX_NAMED])
+    if len(things) <= MAX_NAMED:
+        return named
+    return f"{named} and {len(things) - MAX_NAMED} more"

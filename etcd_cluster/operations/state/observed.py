@@ -9,6 +9,18 @@ from etcd_cluster.operations.state.backups import BackupSummary, HostBackups, su
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 
+NOT_YET_VALID = "certificate is not yet valid"  # text of openssl
+OTHER_HOST_KEY = "the host has another SSH host key than expected"  # the beginning of the reason
+
+
+def minor_version(version: str) -> str:
+    """The minor version, such as 3.6 for 3.6.16; empty if the version is empty."""
+    return ".".join(version.split(".")[:2])
+
+
+def _is_none(value: object) -> bool:
+    return value is None
+
 
 class Unit(Record):
     """The etcd unit as systemd reports it."""
@@ -20,21 +32,23 @@ class Unit(Record):
     restarts: int = 0
 
     @property
-    def started(self) -> bool:
-        """Whether systemd keeps etcd running; also true while systemd waits before a restart after a crash."""
+    def is_started(self) -> bool:
+        """Whether systemd keeps etcd running; also while it waits to restart etcd after a crash."""
         return self.active in {"active", "activating", "reloading"}
 
     @property
+    def started(self) -> bool:
+        """The former name of `is_started`."""
+        return self.is_started
+
+    @property
     def has_failed(self) -> bool:
-        """Whether etcd has ended by itself, and does not run now. systemd may start it again in a moment."""
+        """Whether etcd has ended by itself. systemd may start it again in a moment."""
         return self.sub.startswith("auto-restart") or self.active == "failed"
 
     def __str__(self) -> str:
         """In one line."""
         return f"unit {self.active}/{self.sub}, result {self.result}, {self.restarts} restarts"
-
-
-EARLY = "certificate is not yet valid"  # text of openssl
 
 
 class ServedCertificate(Record):
@@ -48,20 +62,15 @@ class ServedCertificate(Record):
     @classmethod
     def read(cls, line: str) -> "ServedCertificate":
         """Parses one output line of the script."""
-        port, serial, wanted, complaint = [*line.split(" ", 3), ""][:4]
-        return cls(port=port, serial=serial.strip("-"), wanted=wanted, complaint=complaint)
+        port, serial, wanted, *complaint = line.split(" ", 3)
+        return cls(port=port, serial=serial.strip("-"), wanted=wanted, complaint="".join(complaint))
 
     @property
     def is_wrong(self) -> bool:
-        """Whether waiting does not help. It helps if the certificate is not yet valid: a clock is late."""
-        return self.serial != "" and (
-            self.complaint not in {"", EARLY} or self.serial != self.wanted
-        )
-
-
-def minor_version(version: str) -> str:
-    """The minor version, such as 3.6 for 3.6.16; empty if the version is empty."""
-    return ".".join(version.split(".")[:2])
+        """Whether waiting does not help. It helps if a clock is late."""
+        if not self.serial:
+            return False
+        return self.serial != self.wanted or self.complaint not in {"", NOT_YET_VALID}
 
 
 class InitialSettings(Record):
@@ -73,17 +82,16 @@ class InitialSettings(Record):
 
 
 class Identity(Record):
-    """The IDs of a member, recorded when it was first healthy. They are hexadecimal, as etcdctl prints them."""
+    """The IDs of a member, recorded when it was first healthy.
+
+    They are hexadecimal, as etcdctl prints them.
+    """
 
     cluster_id: str
     member_id: str
     token: str
-    minor: str = (
-        ""  # the minor version of its first start: etcd migrates its data to this version by itself
-    )
-    origin: Origin | None = Field(
-        default=None, exclude_if=lambda known: known is None
-    )  # of a restored cluster
+    minor: str = ""  # of its first start: etcd migrates its data to this version by itself
+    origin: Origin | None = Field(default=None, exclude_if=_is_none)  # of a restored cluster
 
 
 class Entry(Record):
@@ -126,47 +134,46 @@ class ObservedHost(Record):
     name: str
     unit: Unit
     journal: str  # its last lines, if the unit is not running
+
     installed: bool = True  # the host has a release of etcd
-    missing: tuple[
-        str, ...
-    ] = ()  # what only `pulumi up` installs: directories of the desired revision, the user etcd
-    current: (
-        str | None
-    )  # the revision for the next start; None also if its unit or one of its links is missing
+    # What only `pulumi up` installs: directories of the desired revision, the user etcd.
+    missing: tuple[str, ...] = ()
+    # The revision for the next start. None also if its unit or one of its links is missing.
+    current: str | None
     release: str | None = None  # the release of the current revision
     last_good: str | None = None  # the last good revision: the member was healthy with it
     last_good_release: str | None = None  # the release of the last good revision
     running: str | None  # the revision of the running process
     restart: str | None  # the restart digest of the running revision
+
     identity: Identity | None
     initial: InitialSettings | None
     data: bool  # the host has a write-ahead log
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
-    has_wrong_owner: bool = (
-        False  # the directory of its data or its keys does not belong to the user etcd
-    )
-    files: str  # digest of the files in etcd/firewall.py; empty if one is missing, or the firewall is not loaded
+    has_wrong_owner: bool = False  # the user etcd does not own the directory of its data or keys
+
+    # Digest of the files in etcd/firewall.py. Empty if one is missing or the rules are not loaded.
+    files: str
     peers: tuple[str, ...] = ()  # all members that these files name
+
     status: EndpointStatus | None  # None: etcd does not answer clients
-    entries: (
-        tuple[Entry, ...] | None
-    )  # the member list; None: etcd has no quorum, which it needs to read the list
+    # The member list. None: etcd has no quorum, which it needs to read the list.
+    entries: tuple[Entry, ...] | None
     complaint: str  # the error of etcdctl if one of these two is None
-    served: tuple[
-        ServedCertificate, ...
-    ] = ()  # read only if its certificates are new, or etcd does not answer clients
+    # Read only if its certificates are new, or etcd does not answer clients.
+    served: tuple[ServedCertificate, ...] = ()
+
     clock: float  # seconds since 1970
     disk_size: int  # bytes of the file system that holds the data
     disk_free: int
     snapshot_room: int | None = None  # free bytes for snapshots, which may be on another disk
     boot: str = ""  # an ID that changes with every boot
     defragmenting: bool = False
-    defrag_problem: str = (
-        ""  # why the timer did not defragment the member, although that was worth it
-    )
+    defrag_problem: str = ""  # why the timer did not defragment the member when that was due
+
     # None: the host makes no backups. No plan depends on them.
-    backups: HostBackups | None = Field(default=None, exclude_if=lambda known: known is None)
-    restore: RestoreRecord | None = Field(default=None, exclude_if=lambda known: known is None)
+    backups: HostBackups | None = Field(default=None, exclude_if=_is_none)
+    restore: RestoreRecord | None = Field(default=None, exclude_if=_is_none)
 
     @computed_field  # type: ignore[prop-decorator]
     @property
@@ -193,19 +200,35 @@ class ObservedHost(Record):
 
     @property
     def is_bare(self) -> bool:
-        """Whether the host has neither a release nor files of a member, as after a reinstallation."""
-        return not (self.installed or self.has_member_files or self.unmounted or self.unit.started)
+        """Whether the host has no release and no files of a member, as after a reinstallation."""
+        has_files = self.installed or self.has_member_files
+        return not (has_files or self.unmounted or self.unit.is_started)
 
     @property
-    def token(self) -> str | None:
-        """The token of its cluster, from the identity, or from the initial settings if there is no identity yet."""
-        source = self.identity or self.initial
-        return source.token if source else None
+    def has_quorum(self) -> bool:
+        """Whether the member could read the member list, which needs quorum."""
+        return self.entries is not None
 
     @property
     def is_leader(self) -> bool:
         """Whether the member reports itself as the leader."""
         return self.status is not None and self.status.leader == self.status.member_id
+
+    @property
+    def has_begun_restore(self) -> bool:
+        """Whether etcd was stopped for a restore that is neither finished nor given up."""
+        return self.restore is not None and self.restore.begun
+
+    @property
+    def token(self) -> str | None:
+        """The token of its cluster: from the identity, or else from the initial settings."""
+        source = self.identity or self.initial
+        return source.token if source else None
+
+    @property
+    def origin(self) -> Origin | None:
+        """Where the data come from, if the member is recorded as one of a restored cluster."""
+        return self.identity.origin if self.identity else None
 
 
 class Unreachable(Record):
@@ -214,6 +237,11 @@ class Unreachable(Record):
     name: str
     reason: str
     refused: bool = False  # the host answers, but refuses the login
+
+    @property
+    def has_other_host_key(self) -> bool:
+        """Whether the host answers with another key than the pinned one: it may be reinstalled."""
+        return self.reason.startswith(OTHER_HOST_KEY)
 
 
 class Observation(Record):
@@ -233,12 +261,15 @@ class Observation(Record):
         """The host of that member; KeyError if it is unreachable."""
         return self.reached[name]
 
-    def since(self, *hosts: ObservedHost) -> "Observation":
+    def with_hosts(self, *newer: ObservedHost) -> "Observation":
         """The same observation, with a newer state of these hosts."""
-        known = {host.name: host for host in hosts}
-        return self.model_copy(
-            update={"hosts": tuple(known.get(host.name, host) for host in self.hosts)}
-        )
+        newer_by_name = {host.name: host for host in newer}
+        hosts = tuple(newer_by_name.get(host.name, host) for host in self.hosts)
+        return self.model_copy(update={"hosts": hosts})
+
+    def since(self, *hosts: ObservedHost) -> "Observation":
+        """The former name of `with_hosts`."""
+        return self.with_hosts(*hosts)
 
     @cached_property
     def reached(self) -> dict[str, ObservedHost]:
@@ -251,45 +282,85 @@ class Observation(Record):
         return {host.name: host.reason for host in self.unreachable}
 
     @property
+    def unreachable_text(self) -> str:
+        """The unreachable hosts and their reasons, in one line."""
+        return "; ".join(f"{name}: {reason}" for name, reason in self.why_unreachable.items())
+
+    def has_other_host_key(self, name: str) -> bool:
+        """Whether the host of this member is unreachable because it has another SSH host key."""
+        return any(host.name == name and host.has_other_host_key for host in self.unreachable)
+
+    @cached_property
+    def statuses(self) -> dict[str, EndpointStatus]:
+        """The status of each member that answers clients, by its name."""
+        return {host.name: host.status for host in self.hosts if host.status}
+
+    @cached_property
+    def identities(self) -> dict[str, Identity]:
+        """The identity of each recorded member, by its name."""
+        return {host.name: host.identity for host in self.hosts if host.identity}
+
+    @property
+    def origins(self) -> tuple[Origin, ...]:
+        """The origin that each member of a restored cluster has recorded."""
+        return tuple(host.origin for host in self.hosts if host.origin)
+
+    @property
+    def has_member_files(self) -> bool:
+        """Whether any host has data or an identity."""
+        return any(host.has_member_files for host in self.hosts)
+
+    @property
+    def hosts_with_quorum(self) -> tuple[ObservedHost, ...]:
+        """The hosts whose members could read the member list."""
+        return tuple(host for host in self.hosts if host.has_quorum)
+
+    @property
+    def has_quorum(self) -> bool:
+        """Whether any member has quorum."""
+        return self.entries is not None
+
+    @cached_property
+    def entries(self) -> tuple[Entry, ...] | None:
+        """The member list from the first host with quorum; None if no host has quorum."""
+        return next((host.entries for host in self.hosts if host.has_quorum), None)
+
+    @property
+    def member_list(self) -> tuple[Entry, ...]:
+        """The same as `entries`, but empty if no host has quorum."""
+        return self.entries or ()
+
+    @cached_property
+    def cluster_ids(self) -> tuple[str, ...]:
+        """The IDs of the clusters of all members, sorted.
+
+        If a member does not answer, its recorded ID counts.
+        """
+        sources = [host.status or host.identity for host in self.hosts]
+        return tuple(sorted({source.cluster_id for source in sources if source}))
+
+    def foreign_hosts(self, token_prefix: str, *known_clusters: str) -> tuple[str, ...]:
+        """Hosts with the token of another stack, unless their cluster is one of this stack."""
+        names = []
+        for host in self.hosts:
+            has_other_token = host.token and not host.token.startswith(token_prefix)
+            is_of_known_cluster = host.identity and host.identity.cluster_id in known_clusters
+            if has_other_token and not is_of_known_cluster:
+                names.append(host.name)
+        return tuple(names)
+
+    def foreign(self, token_prefix: str, *known_clusters: str) -> tuple[str, ...]:
+        """The former name of `foreign_hosts`."""
+        return self.foreign_hosts(token_prefix, *known_clusters)
+
+    @property
     def clock(self) -> float:
         """Seconds since 1970, from the clocks of the hosts: one of them can be wrong."""
-        return median_low(host.clock for host in self.hosts) if self.hosts else 0
+        if not self.hosts:
+            return 0
+        return median_low(host.clock for host in self.hosts)
 
     @property
     def backups(self) -> BackupSummary | None:
         """The newest backup and drill, and all warnings; None if no host makes backups."""
         return summarize_backups({host.name: host.backups for host in self.hosts}, self.clock)
-
-    @property
-    def unreachable_text(self) -> str:
-        """The unreachable hosts and their reasons, in one line."""
-        return "; ".join(f"{name}: {reason}" for name, reason in self.why_unreachable.items())
-
-    def foreign(self, token_prefix: str, *known_clusters: str) -> tuple[str, ...]:
-        """Hosts with the token of another stack, unless their cluster is one of those of this stack."""
-        others = [
-            host for host in self.hosts if host.token and not host.token.startswith(token_prefix)
-        ]
-        return tuple(
-            host.name
-            for host in others
-            if not host.identity or host.identity.cluster_id not in known_clusters
-        )
-
-    @cached_property
-    def entries(self) -> tuple[Entry, ...] | None:
-        """The member list from the first host with quorum; None if no host has quorum."""
-        return next((host.entries for host in self.hosts if host.entries is not None), None)
-
-    @cached_property
-    def cluster_ids(self) -> tuple[str, ...]:
-        """The IDs of the clusters of all members, sorted. If a member does not answer, its recorded ID counts."""
-        return tuple(
-            sorted(
-                {
-                    member.cluster_id
-                    for host in self.hosts
-                    if (member := host.status or host.identity)
-                }
-            )
-        )

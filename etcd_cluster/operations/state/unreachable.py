@@ -15,70 +15,71 @@ from etcd_cluster.operations.state.fixes import (
     WriteHostKey,
     way,
 )
+from etcd_cluster.operations.state.observed import OTHER_HOST_KEY as OTHER_HOST_KEY  # noqa: PLC0414
 from etcd_cluster.operations.state.observed import Observation
-
-OTHER_HOST_KEY = "the host has another SSH host key than expected"  # the beginning of the reason
 
 
 def unreachable_fix(
     seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
 ) -> Fix:
-    """The fix for these unreachable hosts, or for all of them. Only a cluster with quorum can replace a host."""
+    """The fix for these unreachable hosts, or for all of them."""
     away = sorted(names or seen.why_unreachable)
-    return (
-        bring_back_way(seen, desired, away, again=again),
-        *(replace_lost_fix(desired, away) if seen.entries is not None else ()),
-    )
+    bring_back = bring_back_way(seen, desired, away, again=again)
+    if not seen.has_quorum:  # only a cluster with quorum can replace a host
+        return (bring_back,)
+    return (bring_back, *replace_lost_fix(desired, away))
 
 
 def bring_back_way(
     seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
 ) -> Way:
-    """The way that keeps the hosts. Commands use the recorded keys, so a new key needs `pulumi up`."""
+    """The way that keeps these unreachable hosts, or all of them."""
     away = sorted(names or seen.why_unreachable)
-    existing = _existing(desired, away)
-    reinstalled = [
-        name for name in existing if seen.why_unreachable.get(name, "").startswith(OTHER_HOST_KEY)
-    ]
+    existing = _on_existing_hosts(desired, away)
+    reinstalled = [name for name in existing if seen.has_other_host_key(name)]
     silent = tuple(name for name in away if name not in reinstalled)
-    actions: list[Action] = [BringBack(members=silent)] if silent else []
-    actions += [WriteHostKey(member=name) for name in reinstalled]
+    actions: list[Action] = []
+    if silent:
+        actions.append(BringBack(members=silent))
     if reinstalled:
+        # Commands use the recorded keys, so a new key needs `pulumi up`.
+        actions += [WriteHostKey(member=name) for name in reinstalled]
         return way(*actions, UP, when=f"you have reinstalled {', '.join(reinstalled)}")
-    return way(*actions, *([AGAIN] if again else []))
+    if again:
+        actions.append(AGAIN)
+    return way(*actions)
 
 
 def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
     """The way for hosts that never come back."""
-    existing = _existing(desired, away)
-    actions: list[Action] = [ReplaceHosts(members=existing)] if existing else []
+    existing = _on_existing_hosts(desired, away)
+    actions: list[Action] = []
+    if existing:
+        actions.append(ReplaceHosts(members=existing))
     if len(existing) < len(away):
         actions.append(Pulumi(arguments=("refresh",)))  # only this shows Pulumi that a VM is gone
-    return (
-        way(
-            *actions,
-            UP,
-            when=f"{'the host is' if len(away) == 1 else 'the hosts are'} lost for good",
-        ),
-    )
+    hosts_are = "the host is" if len(away) == 1 else "the hosts are"
+    return (way(*actions, UP, when=f"{hosts_are} lost for good"),)
 
 
 def fix_before_new_cluster(seen: Observation, desired: Desired) -> Fix:
-    """The fix that comes before a cluster is stopped for a new one; none if all existing hosts answer.
+    """The fix that comes before a cluster is stopped for a new one.
 
-    No cluster is bootstrapped while a host is unreachable, and this host can have the newest data.
+    It is empty if all existing hosts answer. No cluster is bootstrapped while a host is
+    unreachable, and this host can have the newest data.
     """
-    away = _existing(desired, seen.why_unreachable)
+    away = _on_existing_hosts(desired, seen.why_unreachable)
     if not away:
         return ()
-    note = "When every host answers, the refusal has the steps that keep the data. Do not stop etcd before that."
-    return bring_back_way(seen, desired, away).model_copy(update={"note": note}), *replace_lost_fix(
-        desired, away
+    note = (
+        "When every host answers, the refusal has the steps that keep the data. "
+        "Do not stop etcd before that."
     )
+    bring_back = bring_back_way(seen, desired, away).model_copy(update={"note": note})
+    return (bring_back, *replace_lost_fix(desired, away))
 
 
-def _existing(desired: Desired, names: Collection[str]) -> tuple[str, ...]:
+def _on_existing_hosts(desired: Desired, names: Collection[str]) -> tuple[str, ...]:
     """Those of the members that are on existing hosts, not on VMs of this stack."""
-    return tuple(
-        sorted(one.name for one in desired.members if one.name in names and not one.data_volume)
-    )
+    existing = {target.name for target in desired.members if not target.data_volume}
+    return tuple(sorted(existing.intersection(names)))
