@@ -1,6 +1,7 @@
 """Members and settings for the tests in this folder."""
 
 from datetime import timedelta
+from pathlib import Path
 
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.etcd.quantities import SIZES
@@ -36,3 +37,4 @@ CUSTOMISED = (
     Member(name="y", address="2001:db8::11", ports=Ports(client=12379, peer=12380, metrics=12381)),
 )
 CASES = {"typical": TYPICAL, "customised": CUSTOMISED}
+GOLDEN = Path(__file__).parent / "golden"

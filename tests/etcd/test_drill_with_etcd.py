@@ -10,7 +10,7 @@ import pytest
 
 from tests.etcd.cases import RELEASES
 from tests.etcd.drill_host import NEW_NETWORK, SYSTEMD_RUN, Drilled
-from tests.etcd.test_start import release
+from tests.etcd.releases import release
 from tests.operations.ssh.real_member import Running, running
 
 pytestmark = pytest.mark.engine

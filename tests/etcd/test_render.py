@@ -1,8 +1,5 @@
 """The configuration file of etcd for each minor version. UPDATE_GOLDEN=1 rewrites the golden files: check the diff."""
 
-import os
-from pathlib import Path
-
 import pytest
 import yaml
 
@@ -10,17 +7,10 @@ from etcd_cluster.etcd.members import Member
 from etcd_cluster.etcd.render import UnknownKeys, render_config, render_initial, require_supported
 from etcd_cluster.etcd.settings import PeriodicCompaction, Settings
 from etcd_cluster.etcd.versions import Version
-from tests.etcd.cases import CASES, CUSTOMISED, RELEASES, TYPICAL
+from tests.etcd.cases import CASES, CUSTOMISED, GOLDEN, RELEASES, TYPICAL
+from tests.golden import agrees_with
 
-GOLDEN = Path(__file__).parent / "golden"
 V3_6 = Version.parse("3.6.16")
-
-
-def agrees_with(path: Path, text: str) -> bool:
-    if os.environ.get("UPDATE_GOLDEN"):
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
-    return path.read_text() == text
 
 
 def rendered(settings: Settings, release: str = "3.6.16", member: Member = TYPICAL[1]) -> dict[str, object]:

@@ -1,6 +1,5 @@
 """A real member of etcd without TLS, on loopback, and its snapshots."""
 
-import os
 import subprocess
 import time
 from collections.abc import Iterator
@@ -8,7 +7,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from tests.etcd.test_start import free_ports, release
+from tests.etcd.releases import clean, free_ports, release
 
 PEER_URL = "http://127.0.0.1:1"  # no other member ever connects
 
@@ -28,10 +27,6 @@ class Running:
     def status(self) -> dict[str, str]:
         lines = self.etcdctl("endpoint", "status", "--write-out=fields").splitlines()
         return {name.strip('" '): value.strip('" ') for name, _, value in (line.partition(":") for line in lines)}
-
-
-def clean() -> dict[str, str]:
-    return {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
 
 
 @contextmanager

@@ -4,52 +4,21 @@ import asyncio
 import os
 import socket
 import subprocess
-from collections.abc import AsyncIterator, Iterator
-from contextlib import asynccontextmanager
+from collections.abc import Iterator
 from pathlib import Path
 from threading import Thread
 
 import asyncssh
 import pytest
-from pydantic import SecretStr
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh import auth
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
-from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public, serve
+from tests.operations.ssh.servers import HOST, USER, access, private, server
 
 BETWEEN = asyncssh.generate_private_key("ssh-ed25519")
-
-
-class Forwarding(asyncssh.SSHServer):
-    """A jump host, which opens connections for every user that can log in."""
-
-    def connection_requested(self, *_: object) -> bool:
-        return True
-
-
-@asynccontextmanager
-async def server(key: asyncssh.SSHKey) -> AsyncIterator[int]:
-    """The port of a server with this host key that accepts the key USER."""
-    listening = await asyncssh.listen(
-        LOOPBACK,
-        0,
-        server_host_keys=[key],
-        authorized_client_keys=asyncssh.import_authorized_keys(public(USER)),
-        server_factory=Forwarding,
-        process_factory=serve,
-    )
-    try:
-        yield listening.get_port()
-    finally:
-        listening.close()
-        await listening.wait_closed()
-
-
-def access(port: int, host: asyncssh.SSHKey, key: SecretStr | None, jump: SshAccess | None = None) -> SshAccess:
-    return SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(host), private_key=key, jump=jump)
 
 
 async def log_in(way: SshAccess) -> None:

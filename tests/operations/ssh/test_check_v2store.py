@@ -6,9 +6,6 @@ from collections.abc import Iterator
 import pytest
 
 from tests.operations.directory import Place
-from tests.operations.ssh.test_scripts_on_a_directory import place
-
-__all__ = ["place"]
 
 FILES = ("wal/0000000000000000-0000000000000000.wal", "snap/0000000000000002-00000000000186a1.snap")
 # Behaves like etcdutl: it deletes the files of a defragmentation and renames raft snapshots that it cannot read.

@@ -1,57 +1,18 @@
 import asyncio
 import socket
 from collections.abc import AsyncIterator, Callable, Coroutine
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 from typing import Any
 
 import asyncssh
 import pytest
-from pydantic import SecretStr
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh import connections
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
-
-HOST, OTHER, USER = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(3))
-LOOPBACK = "127.0.0.1"
-
-
-def private(key: asyncssh.SSHKey) -> SecretStr:
-    return SecretStr(key.export_private_key().decode())
-
-
-def public(key: asyncssh.SSHKey) -> str:
-    return key.export_public_key().decode().strip()
-
-
-async def serve(process: "asyncssh.SSHServerProcess[str]") -> None:
-    """A shell as sshd starts it: input and output are forwarded while it runs. Its input ends with the connection."""
-    pipe = asyncio.subprocess.PIPE
-    shell = await asyncio.create_subprocess_shell(process.command or "", stdin=pipe, stdout=pipe, stderr=pipe)
-    assert shell.stdin
-    assert shell.stdout
-    assert shell.stderr
-
-    async def forward_input(to: asyncio.StreamWriter) -> None:
-        with suppress(OSError, asyncssh.Error):
-            while text := await process.stdin.read(4096):
-                to.write(text.encode())
-                await to.drain()
-        to.close()
-
-    async def forward_output(source: asyncio.StreamReader, to: "asyncssh.SSHWriter[str]") -> None:
-        with suppress(OSError, asyncssh.Error):
-            while text := await source.read(4096):
-                to.write(text.decode())
-
-    forwarding = asyncio.create_task(forward_input(shell.stdin))
-    await asyncio.gather(forward_output(shell.stdout, process.stdout), forward_output(shell.stderr, process.stderr))
-    code = await shell.wait()
-    forwarding.cancel()
-    with suppress(OSError, asyncssh.Error):
-        process.exit(code)
+from tests.operations.ssh.servers import HOST, LOOPBACK, OTHER, USER, private, public, serve
 
 
 @asynccontextmanager

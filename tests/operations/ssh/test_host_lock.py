@@ -9,17 +9,15 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-import asyncssh
 import pytest
 
 from etcd_cluster.operations.commands.shared.arguments import Arguments
 from etcd_cluster.operations.commands.show import answer
 from etcd_cluster.operations.errors import RefusalError, UnreachableError
 from etcd_cluster.operations.ssh import host_lock, script
-from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import Desired, DesiredLimits, DesiredMember, SshAccess
-from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public, serve
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from tests.operations.ssh.servers import USER, host, private, run, target
 
 PROJECT = Path(__file__).parents[3]
 CHANGE = Script("mark_last_good", {"REVISION": "1"})
@@ -54,30 +52,6 @@ def places(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for place in ("HELD", "LOCK", "ROOT"):
         monkeypatch.setitem(script.PLACES, place, str(tmp_path / place))
     (tmp_path / "ROOT").mkdir()
-
-
-@asynccontextmanager
-async def host() -> AsyncIterator[DesiredMember]:
-    """A member with a reachable host."""
-    authorized = asyncssh.import_authorized_keys(public(USER))
-    server = await asyncssh.listen(
-        LOOPBACK, 0, server_host_keys=[HOST], authorized_client_keys=authorized, process_factory=serve
-    )
-    try:
-        yield target("m1", server.get_port())
-    finally:
-        server.close()
-        await server.wait_closed()
-
-
-def target(name: str, port: int) -> DesiredMember:
-    key = private(USER)
-    access = SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(HOST), private_key=key)
-    return DesiredMember(name=name, address="192.0.2.1", host=access, host_identity="x")
-
-
-def run(name: str, *targets: DesiredMember, seconds: float = 20) -> Connections:
-    return Connections(targets, DesiredLimits(), patience=0, run=name, turn=seconds)
 
 
 def test_a_host_is_locked_for_a_second_run_until_the_first_run_ends() -> None:

@@ -13,8 +13,7 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
-from tests.operations.ssh.test_auth import access, server
-from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public
+from tests.operations.ssh.servers import HOST, LOOPBACK, USER, access, private, public, server
 
 FAILING = Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"})
 GREETING = "#!/bin/sh\nprintf 'Welcome to prod\\nMind the gap ' | tee /dev/stderr\n"

@@ -2,9 +2,7 @@
 
 import asyncio
 import json
-import subprocess
 from contextlib import closing
-from hashlib import sha256
 from http.client import HTTPConnection
 from pathlib import Path
 
@@ -13,15 +11,11 @@ import pytest
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.snapshot import SnapshotContents, read_contents
 from tests.etcd.cases import RELEASES
-from tests.etcd.test_start import release
 from tests.operations.directory import Place
 from tests.operations.ssh.real_member import PEER_URL, running
-from tests.operations.ssh.test_scripts_on_a_directory import place
+from tests.operations.ssh.restores import prepare
 from tests.snapshots import DAMAGES, Damage, snapshot_file
 
-__all__ = ["place"]
-
-OTHER_URL = "http://127.0.0.1:2"
 Snapshots = dict[str, bytes]
 
 
@@ -39,24 +33,6 @@ def snapshots(tmp_path_factory: pytest.TempPathFactory) -> Snapshots:
             member.etcdctl("snapshot", "save", folder / "etcd.db")
         made[version] = (folder / "etcd.db").read_bytes()
     return made
-
-
-def prepare(
-    place: Place, snapshot: bytes, version: str = "", restore: str = "t2", **values: str
-) -> subprocess.CompletedProcess[str]:
-    place.upload("restore/etcd.db", "")
-    (place.root / "restore/etcd.db").write_bytes(snapshot)
-    if version and not (place.root / "releases" / version).exists():
-        (place.root / "releases" / version).symlink_to(release(version))
-    (place.bin / "chown").write_text("#!/bin/bash\n")  # there is no user etcd
-    (place.bin / "chown").chmod(0o755)
-    given = {"RELEASE": version or "1", "SHA256": sha256(snapshot).hexdigest(), "TOKEN": restore, "BUMP": "1000"}
-    given |= {"NAME": "m1", "PEER_URL": PEER_URL, "MEMBERS": f"m2={OTHER_URL},m1={PEER_URL}"}
-    given |= {"SETTINGS": "s", "CREDENTIALS": "c", "AUTH_SWITCH": "0"}
-    place.settings("s")
-    return place.run(
-        "prepare_restore", "checksum", RECORD=json.dumps({"token": restore, "backup": "b1"}), **given | values
-    )
 
 
 def contents(snapshot: bytes) -> SnapshotContents:

@@ -3,9 +3,6 @@
 import pytest
 
 from tests.operations.directory import Place
-from tests.operations.ssh.test_scripts_on_a_directory import place
-
-__all__ = ["place"]
 
 
 def test_old_entries_in_the_raft_log_and_the_newest_raft_snapshot_are_printed(place: Place) -> None:

@@ -12,9 +12,6 @@ import pytest
 
 from etcd_cluster.operations.ssh.script import BEGUN, Script
 from tests.operations.directory import Place
-from tests.operations.ssh.test_scripts_on_a_directory import place
-
-__all__ = ["place"]
 
 PARTS = [bytes(range(256)) * 4096, b"the second part", b"the last one"]
 SUM = sha256(b"".join(PARTS)).hexdigest()

@@ -9,7 +9,7 @@ import pytest
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.operations.state.rejections import Rejection, parse_rejections
 from tests.etcd.cases import RELEASES
-from tests.etcd.test_start import ADDRESS, SECONDS, running
+from tests.etcd.tls_member import ADDRESS, SECONDS, running
 from tests.operations.directory import Place
 
 pytestmark = pytest.mark.engine

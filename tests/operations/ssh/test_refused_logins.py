@@ -13,7 +13,7 @@ from etcd_cluster.operations.ssh.attempts import Attempts
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
-from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public, serve
+from tests.operations.ssh.servers import HOST, LOOPBACK, USER, private, public, serve
 from tests.operations.targets import desired
 
 SCRIPT = Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"})  # fails after the login

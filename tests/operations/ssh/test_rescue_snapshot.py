@@ -8,13 +8,10 @@ import pytest
 
 from tests.etcd.cases import RELEASES
 from tests.etcd.drill_host import NEW_NETWORK
-from tests.etcd.test_start import release
+from tests.etcd.releases import release
 from tests.operations.directory import Place
 from tests.operations.ssh.real_member import PEER_URL, running
-from tests.operations.ssh.test_prepare_restore import prepare
-from tests.operations.ssh.test_scripts_on_a_directory import place
-
-__all__ = ["place"]
+from tests.operations.ssh.restores import prepare
 
 SYSTEMCTL = """#!/bin/bash
 case "$*" in

@@ -11,11 +11,6 @@ from tests.operations.directory import Place
 from tests.operations.targets import etcd
 
 
-@pytest.fixture
-def place(tmp_path: Path) -> Place:
-    return Place(tmp_path)
-
-
 def test_a_revision_is_three_links_and_one_composed_file(place: Place) -> None:
     place.settings("s")
     assert place.bootstrap("one", "s").stderr == ""

@@ -6,10 +6,7 @@ import subprocess
 import pytest
 
 from tests.operations.directory import Place
-from tests.operations.ssh.test_scripts_on_a_directory import place
 from tests.snapshots import DAMAGES, Damage, snapshot_file
-
-__all__ = ["place"]
 
 
 def kept(place: Place, snapshot: bytes) -> subprocess.CompletedProcess[str]:

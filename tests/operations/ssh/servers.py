@@ -1,0 +1,108 @@
+"""Real SSH servers on loopback, with real shells, and the logins to them."""
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+
+import asyncssh
+from pydantic import SecretStr
+
+from etcd_cluster.operations.ssh.connections import Connections
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
+
+HOST, OTHER, USER = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(3))
+
+LOOPBACK = "127.0.0.1"
+
+
+def private(key: asyncssh.SSHKey) -> SecretStr:
+    return SecretStr(key.export_private_key().decode())
+
+
+def public(key: asyncssh.SSHKey) -> str:
+    return key.export_public_key().decode().strip()
+
+
+async def serve(process: "asyncssh.SSHServerProcess[str]") -> None:
+    """A shell as sshd starts it: input and output are forwarded while it runs. Its input ends with the connection."""
+    pipe = asyncio.subprocess.PIPE
+    shell = await asyncio.create_subprocess_shell(process.command or "", stdin=pipe, stdout=pipe, stderr=pipe)
+    assert shell.stdin
+    assert shell.stdout
+    assert shell.stderr
+
+    async def forward_input(to: asyncio.StreamWriter) -> None:
+        with suppress(OSError, asyncssh.Error):
+            while text := await process.stdin.read(4096):
+                to.write(text.encode())
+                await to.drain()
+        to.close()
+
+    async def forward_output(source: asyncio.StreamReader, to: "asyncssh.SSHWriter[str]") -> None:
+        with suppress(OSError, asyncssh.Error):
+            while text := await source.read(4096):
+                to.write(text.decode())
+
+    forwarding = asyncio.create_task(forward_input(shell.stdin))
+    try:
+        await asyncio.gather(forward_output(shell.stdout, process.stdout), forward_output(shell.stderr, process.stderr))
+        code = await shell.wait()
+    finally:
+        forwarding.cancel()
+        # If the test ends before the shell, a later garbage collection would warn in another test.
+        shell._transport.close()
+    with suppress(OSError, asyncssh.Error):
+        process.exit(code)
+
+
+class Forwarding(asyncssh.SSHServer):
+    """A jump host, which opens connections for every user that can log in."""
+
+    def connection_requested(self, *_: object) -> bool:
+        return True
+
+
+@asynccontextmanager
+async def server(key: asyncssh.SSHKey) -> AsyncIterator[int]:
+    """The port of a server with this host key that accepts the key USER."""
+    listening = await asyncssh.listen(
+        LOOPBACK,
+        0,
+        server_host_keys=[key],
+        authorized_client_keys=asyncssh.import_authorized_keys(public(USER)),
+        server_factory=Forwarding,
+        process_factory=serve,
+    )
+    try:
+        yield listening.get_port()
+    finally:
+        listening.close()
+        await listening.wait_closed()
+
+
+def access(port: int, host: asyncssh.SSHKey, key: SecretStr | None, jump: SshAccess | None = None) -> SshAccess:
+    return SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(host), private_key=key, jump=jump)
+
+
+@asynccontextmanager
+async def host() -> AsyncIterator[DesiredMember]:
+    """A member with a reachable host."""
+    authorized = asyncssh.import_authorized_keys(public(USER))
+    server = await asyncssh.listen(
+        LOOPBACK, 0, server_host_keys=[HOST], authorized_client_keys=authorized, process_factory=serve
+    )
+    try:
+        yield target("m1", server.get_port())
+    finally:
+        server.close()
+        await server.wait_closed()
+
+
+def target(name: str, port: int) -> DesiredMember:
+    key = private(USER)
+    access = SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(HOST), private_key=key)
+    return DesiredMember(name=name, address="192.0.2.1", host=access, host_identity="x")
+
+
+def run(name: str, *targets: DesiredMember, seconds: float = 20) -> Connections:
+    return Connections(targets, DesiredLimits(), patience=0, run=name, turn=seconds)
