@@ -6,7 +6,7 @@ import pytest
 
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.errors import NotHealthyError
-from tests.operations.apply.test_upgrades import assert_at, at, go
+from tests.operations.runs import assert_at, at, go
 from tests.operations.targets import desired, revision
 from tests.operations.world import world
 

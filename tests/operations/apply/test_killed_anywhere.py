@@ -1,4 +1,3 @@
-import asyncio
 import json
 from contextlib import suppress
 
@@ -6,17 +5,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
+from tests.operations.runs import run
 from tests.operations.targets import desired, revision
 from tests.operations.world import KilledError, World, world
-
-
-def run(place: World, cut: int | None = None) -> str:
-    """One run. It is killed at the boundary `cut`, counted from now."""
-    place.held = set()
-    place.cut = None if cut is None else 2 * place.changes + cut
-    return asyncio.run(converge(place.wanted, place))
 
 
 def assert_converged(place: World, printed: str) -> None:

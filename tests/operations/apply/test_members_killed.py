@@ -4,17 +4,9 @@ from contextlib import suppress
 
 import pytest
 
-from tests.operations.apply.test_killed_anywhere import run
-from tests.operations.machines import Machine
+from tests.operations.runs import grown, run
 from tests.operations.targets import desired, revision
-from tests.operations.world import KilledError, World, world
-
-
-def grown(place: World, size: int) -> None:
-    """Configures this number of members."""
-    place.wanted = desired(size)
-    for target in place.wanted.members:
-        place.machines.setdefault(target.name, Machine())
+from tests.operations.world import KilledError, world
 
 
 @pytest.mark.parametrize(("before", "after"), [(1, 3), (3, 5), (5, 3), (3, 1)])

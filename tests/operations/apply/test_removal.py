@@ -9,7 +9,7 @@ from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.script import Script
-from tests.operations.apply.test_killed_anywhere import run
+from tests.operations.runs import run
 from tests.operations.targets import desired
 from tests.operations.world import World, world
 

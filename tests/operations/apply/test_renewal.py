@@ -4,9 +4,9 @@ from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import RenewCertificates
 from etcd_cluster.operations.state.observed import ServedCertificate
-from tests.operations.apply.test_killed_anywhere import run
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_planner import changed, words
+from tests.operations.observations import changed, words
+from tests.operations.runs import run
 from tests.operations.targets import desired, revision
 from tests.operations.world import world
 

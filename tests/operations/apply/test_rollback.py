@@ -6,7 +6,7 @@ import pytest
 
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.ssh.script import Script
-from tests.operations.apply.test_killed_anywhere import run
+from tests.operations.runs import run
 from tests.operations.targets import desired, revision
 from tests.operations.world import World, world
 

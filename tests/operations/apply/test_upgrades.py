@@ -8,38 +8,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.operations.ssh.script import Script
-from tests.operations.minors import LOOK, minor
-from tests.operations.targets import desired, revision
-from tests.operations.world import KilledError, World, world
-
-
-def at(*releases: str) -> World:
-    """A cluster that was bootstrapped with the first of these releases, and then changed to the others."""
-    place = world(3, revision(release=releases[0]))
-    asyncio.run(converge(place.wanted, place))
-    for release in releases[1:]:
-        go(place, release)
-    return place
-
-
-def go(place: World, release: str, *, downgrade: str = "", cut: int | None = None) -> list[tuple[str, str]]:
-    """Changes the cluster to the release. Returns the scripts that ran."""
-    before = len(place.done)
-    place.wanted = desired(3, revision(release=release)).model_copy(update={"downgrade": downgrade})
-    place.cut = None if cut is None else 2 * place.changes + cut
-    asyncio.run(converge(place.wanted, place))
-    return place.done[before:]
-
-
-def assert_at(place: World, release: str) -> None:
-    """Asserts that all members run the release, their data have its minor version, and no downgrade is enabled."""
-    asyncio.run(place.sleep(LOOK))
-    assert {machine.running for machine in place.machines.values()} == {revision(release=release).id}
-    assert (place.version, place.lowering) == (minor(release), "")
-    assert release < "3.6" or set(place.storage.values()) == {minor(release)}
+from tests.operations.minors import minor
+from tests.operations.runs import assert_at, at, go
+from tests.operations.targets import revision
+from tests.operations.world import KilledError, World
 
 
 def test_each_minor_upgrade_takes_one_snapshot_and_the_one_to_3_6_checks_for_v2_data() -> None:

@@ -9,16 +9,8 @@ from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation, Unit
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_planner import changed
-
-CRASHES = Unit(load="loaded", active="activating", sub="auto-restart", restarts=2)
-MISMATCH = "fatal: discovery failed: walpb: crc mismatch: expected: 0 computed: 725f7ca8: in file '0-0.wal'"
-
-
-def crashed(journal: str, unit: Unit = CRASHES, *, quorum: bool = True) -> Observation:
-    """m3 ends with this journal."""
-    seen = changed(confirmed()[0], "m3", status=None, entries=None, unit=unit, journal=f"info: starting\n{journal}\n")
-    return seen if quorum else changed(changed(seen, "m1", entries=None), "m2", entries=None)
+from tests.operations.observations import changed
+from tests.operations.symptoms import CRASHES, MISMATCH, crashed
 
 
 def reason(seen: Observation) -> str:

@@ -9,14 +9,8 @@ from etcd_cluster.operations.observe import wait
 from etcd_cluster.operations.state.health import disagreements, health_issues
 from etcd_cluster.operations.state.observed import Observation, ServedCertificate
 from tests.operations.drawn import confirmed
+from tests.operations.symptoms import with_status
 from tests.operations.world import world
-
-
-def with_status(seen: Observation, name: str, **fields: object) -> Observation:
-    status = seen[name].status
-    assert status is not None
-    fresh = seen[name].model_copy(update={"status": status.model_copy(update=fields)})
-    return Observation(hosts=tuple(fresh if host.name == name else host for host in seen.hosts))
 
 
 def with_served(seen: Observation, name: str, *served: ServedCertificate) -> Observation:

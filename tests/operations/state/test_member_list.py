@@ -4,8 +4,7 @@ from etcd_cluster.operations.plan.join import plan_join
 from etcd_cluster.operations.plan.steps import AddLearner, PromoteLearner, RecordNewMember, RemoveMember
 from etcd_cluster.operations.state.observed import InitialSettings
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_join import as_learner, kinds, listed, newcomer
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import as_learner, changed, kinds, listed, newcomer
 from tests.operations.targets import revision
 
 

@@ -6,8 +6,8 @@ from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table
 from etcd_cluster.operations.state.desired import DesiredPreflight
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_planner import changed
-from tests.operations.state.test_health import with_status
+from tests.operations.observations import changed
+from tests.operations.symptoms import with_status
 
 
 @pytest.mark.parametrize(("size", "warned"), [((80 << 20) - 1, False), (80 << 20, True)])

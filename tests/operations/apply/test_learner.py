@@ -4,8 +4,7 @@ import pytest
 
 from etcd_cluster.operations.errors import NotHealthyError, ScriptError
 from etcd_cluster.operations.ssh.script import Script
-from tests.operations.apply.test_killed_anywhere import run
-from tests.operations.apply.test_members_killed import grown
+from tests.operations.runs import grown, run
 from tests.operations.world import World, world
 
 BEHIND = '{"level":"warn","ts":"%s"}\nError: etcdserver: can only promote a learner member which is in sync with leader'
