@@ -2,15 +2,33 @@
 
 import os
 import re
+import shutil
 import subprocess
 import sys
+import sysconfig
+import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from tests.engine.stack import PROJECT, SECONDS, Run
 
-PROGRAM = "from etcd_cluster.operations.__main__ import main"
+PIP = (sys.executable, "-m", "pip", "--quiet", "--disable-pip-version-check")
+OFFLINE = ("--no-deps", "--no-index")
+
+
+def build_wheel(folder: Path) -> Path:
+    """Builds the wheel from a copy of the checkout in this folder, because a build writes beside its sources."""
+    git = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    names = subprocess.run(git, cwd=PROJECT, capture_output=True, text=True, check=True).stdout
+    source = folder / "source"
+    for name in names.rstrip("\0").split("\0"):
+        if os.path.lexists(PROJECT / name):  # git also lists deleted files
+            (source / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(PROJECT / name, source / name, follow_symlinks=False)
+    subprocess.run([*PIP, "wheel", *OFFLINE, "--no-build-isolation", "--wheel-dir", folder, source], check=True)
+    [wheel] = folder.glob("*.whl")
+    return wheel
 
 
 @dataclass(frozen=True)
@@ -20,14 +38,15 @@ class Project:
     folder: Path
 
     def install(self) -> None:
-        """Creates the virtual environment. It has the program as an editable install has it, without a download."""
+        """Creates the virtual environment, and installs a wheel of the checkout into it, without a download."""
         subprocess.run([sys.executable, "-m", "venv", "--without-pip", ".venv"], cwd=self.folder, check=True)
+        with tempfile.TemporaryDirectory() as temporary:
+            wheel = build_wheel(Path(temporary))
+            python = self.folder / ".venv/bin/python"
+            subprocess.run([*PIP, "--python", python, "install", *OFFLINE, wheel], check=True)
+        # Python reads no .pth files in this other folder. So it finds the dependencies there, but not the checkout.
         [packages] = (self.folder / ".venv/lib").glob("python*/site-packages")
-        ours = next(path for path in sys.path if path.endswith("site-packages"))
-        (packages / "installed.pth").write_text(f"{PROJECT}\n{ours}\n")
-        command = self.folder / ".venv/bin/etcd-cluster"
-        command.write_text(f"#!{self.folder}/.venv/bin/python\nimport sys\n{PROGRAM}\nsys.exit(main())\n")
-        command.chmod(0o755)
+        (packages / "dependencies.pth").write_text(sysconfig.get_path("purelib") + "\n")
 
     def fill_in(self, stack: str, machines: list[dict[str, Any]]) -> None:
         """Writes the addresses and host keys of these machines into the file of a stack, in their order."""
