@@ -11,7 +11,7 @@ from typing import Any
 from etcd_cluster.operations.stack.export import require_desired
 from etcd_cluster.operations.state.desired import Desired
 from tests.engine.conftest import Machines
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.stack import Stack, start_program, wait_for_end
 
 DesiredState = dict[str, Any]
 Change = str | Callable[[str], str]  # shell commands, or a function that returns them for the address of a member
@@ -76,14 +76,7 @@ class Breakable:
 
     def start(self, desired: DesiredState) -> "subprocess.Popen[str]":
         """Starts the rollout of this desired state."""
-        process = subprocess.Popen(
-            [str(PROJECT / "lab/run"), "python", "-m", "operations", "converge"],
-            cwd=PROJECT,
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-        )
+        process = start_program("converge", stdin=subprocess.PIPE, stderr=subprocess.STDOUT)
         assert process.stdin is not None
         process.stdin.write(json.dumps(desired))
         process.stdin.close()
@@ -104,9 +97,8 @@ class Breakable:
 
     def converge(self, desired: DesiredState) -> tuple[int, str]:
         """The exit code and the output of the rollout."""
-        process = self.start(desired)
-        output, _ = process.communicate(timeout=300)
-        return process.returncode, output
+        done = wait_for_end(self.start(desired), 300)
+        return done.returncode, done.stdout
 
     def starts(self, names: Iterable[str] = ()) -> dict[str, str]:
         """The invocation ID of etcd on each member. Every start of etcd has another ID."""

@@ -1,4 +1,9 @@
-"""Container machines of the lab. Each test module has its own set."""
+"""Container machines of the lab. Each test module has its own set.
+
+A new cluster for each test would take too long, so the tests of a module share one. They always run in the order of
+their file, and each must pass whichever of the tests before it have run. So parts that need each other are steps of
+one test, and only the last test of a module may leave its cluster broken.
+"""
 
 import json
 import os
@@ -18,15 +23,22 @@ VERSION = "3.6.18"
 NEWER = "13"  # a second Debian release, besides the default
 MEMBERS = 3
 PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
-LONGEST = {f"test_{name}" for name in ("authorities", "backups", "faults", "killed", "ladder", "members", "restore")}
+LONGEST = {f"test_{name}" for name in ("backups", "everyday", "killed", "ladder", "members", "released", "restore")}
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Marks all tests in this folder with `engine`. The longest modules start first: then all workers end together."""
-    items.sort(key=lambda item: item.path.stem not in LONGEST)
-    for item in items:
-        if Path(__file__).parent in item.path.parents:
-            item.add_marker(pytest.mark.engine)
+    """Marks all tests in this folder with `engine`, and sorts them."""
+    own = [item for item in items if item.path.parent == Path(__file__).parent]
+    others = [item for item in items if item.path.parent != Path(__file__).parent]
+    for item in own:
+        item.add_marker(pytest.mark.engine)
+    items[:] = [*sorted(own, key=_position), *others]
+
+
+def _position(item: pytest.Item) -> tuple[bool, Path, int | None]:
+    """The longest modules start first: then all workers end together."""
+    _, line, _ = item.location
+    return item.path.stem not in LONGEST, item.path, line
 
 
 def lab(*arguments: str) -> str:

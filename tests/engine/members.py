@@ -15,6 +15,7 @@ from tests.engine.stack import PROJECT, Stack
 EXAMPLES = PROJECT / "examples" / "members"
 FILES = "--cacert /opt/etcd/ssl/client-ca.crt --cert /opt/etcd/ssl/tools.crt --key /opt/etcd/ssl/tools.key"
 ETCDCTL = f"/opt/etcd/current/bin/etcdctl {FILES} --endpoints https://127.0.0.1:2379 -w json"
+HOST_STEPS = ("update the firewall ", "archive the data ", "remove the former ")
 STEP = re.compile(r"\d+\.\ds  ((?:add|promote|record|remove|start) m.+)")
 
 
@@ -43,6 +44,11 @@ def named(*names: str) -> dict[str, dict[str, Any]]:
     return {name: {} for name in names}
 
 
+def only(machines: Machines, machine: str, **change: Any) -> dict[str, Any]:
+    """The configuration of a single member on this machine."""
+    return {"members": {machine: machines.config("test")["members"][machine] | change}}
+
+
 def etcdctl(machines: Machines, machine: str, arguments: str) -> Any:
     """The parsed JSON output of etcdctl on this machine."""
     return json.loads(machines.run(machine, f"{ETCDCTL} {arguments}"))
@@ -62,6 +68,13 @@ def voters(machines: Machines, machine: str = "m1") -> list[str]:
     return sorted(member["name"] for member in members)
 
 
+def leader(machines: Machines) -> str:
+    """The name of the leader, as m1 reports it."""
+    [endpoint] = etcdctl(machines, "m1", "endpoint status")
+    names: dict[int, str] = {member["ID"]: member["name"] for member in listed(machines)}
+    return names[endpoint["Status"]["leader"]]
+
+
 def processes(machines: Machines, *names: str) -> dict[str, str]:
     """The process ID of etcd on each machine."""
     return {name: machines.run(name, "systemctl show etcd -p MainPID --value") for name in names}
@@ -74,18 +87,17 @@ def serials(machines: Machines, *names: str) -> dict[str, list[int]]:
     return {name: [one.serial_number for one in x509.load_pem_x509_certificates(text)] for name, text in texts.items()}
 
 
+def plan(output: str) -> str:
+    """The plan in the output of `pulumi preview` or `pulumi up`."""
+    return next(line.partition("plan: ")[2].strip() for line in output.splitlines() if "plan: " in line)
+
+
 def planned_steps(stack: Stack) -> list[str]:
     """The steps of the plan in `pulumi preview`, without steps that change only hosts and no member."""
     for _ in range(5):  # on a busy machine, hosts may not answer within the time limit of a preview
         output = stack.pulumi("preview")
-        plan = [line.partition("plan: ")[2].strip() for line in output.splitlines() if "plan: " in line]
-        if plan:
-            steps = plan[0].split(", then ")
-            return [
-                step
-                for step in steps
-                if not step.startswith(("update the firewall ", "archive the data ", "remove the former "))
-            ]
+        if "plan: " in output:
+            return [step for step in plan(output).split(", then ") if not step.startswith(HOST_STEPS)]
     raise AssertionError(output)
 
 

@@ -1,10 +1,11 @@
-"""A client that writes until a fault, and the comparison of its writes with what a restore says to be lost."""
+"""Restores a cluster, and compares the writes of a client with what the restore has reported as lost."""
 
 import json
 import re
 import subprocess
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,6 +13,10 @@ from pathlib import Path
 from tests.engine.conftest import Machines
 from tests.engine.stack import PROJECT, Stack, kill_tree
 
+MEMBERS = ("m1", "m2", "m3")
+LOSE_DATA = "systemctl kill --signal=KILL etcd; rm -r /opt/etcd/data/*"
+# A command in the advice of this program.
+RESTORE_COMMAND = re.compile(r"^ *(etcd-cluster restore .+?) *$", re.MULTILINE)
 WRITE = "i=0; while {etcdctl} --write-out=json put {name}/$i x; do i=$((i + 1)); done"
 WATCH = "exec {etcdctl} watch --prefix {name}/ 2>&1"
 LOSS = re.compile(r"What is lost: all changes after revision (\d+)\.")
@@ -66,10 +71,10 @@ def client(stack: Stack, folder: Path) -> Iterator[Client]:
             kill_tree(process)
 
 
-def check_loss(said: str, machines: Machines, writing: Client) -> list[str]:
+def check_loss(output: str, machines: Machines, writing: Client) -> list[str]:
     """Checks that exactly the writes that the restore called lost are lost, and returns them."""
-    announced = LOSS.search(said)
-    assert announced, said
+    announced = LOSS.search(output)
+    assert announced, output
     acknowledged = writing.acknowledged()
     kept = {key for key, revision in acknowledged.items() if revision <= int(announced[1])}
     found = set(machines.run("m1", f"etcdctl get --prefix {writing.name}/ --keys-only").split())
@@ -79,3 +84,37 @@ def check_loss(said: str, machines: Machines, writing: Client) -> list[str]:
         f"announced as lost, but still there: {found - kept}"
     )
     return sorted(acknowledged.keys() - kept)
+
+
+def on_all(machines: Machines, command: str) -> None:
+    """Runs the command on the hosts of all members at the same time."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda name: machines.run(name, command), MEMBERS))
+
+
+def restore(stack: Stack, *arguments: str) -> subprocess.CompletedProcess[str]:
+    """Runs a restore without its question. The command must succeed."""
+    return stack.operation("restore", *arguments, "--yes")
+
+
+def run_printed(stack: Stack, command: str) -> subprocess.CompletedProcess[str]:
+    """Runs a restore that an advice has printed, without its question. The command must succeed."""
+    program, *arguments, option, name = command.split()
+    assert (program, option, name) == ("etcd-cluster", "--stack", stack.name), command
+    return stack.operation(*arguments, "--yes")
+
+
+def lose_and_restore_everything(stack: Stack, machines: Machines, folder: Path) -> None:
+    """Deletes the data of all members while a client writes, and restores the newest backup."""
+    with client(stack, folder) as writing:
+        writing.write_more()
+        stack.operation("backup")
+        assert " passed " in stack.operation("drill").stdout
+        writing.write_more()
+        on_all(machines, LOSE_DATA)
+        writing.writer.wait(SECONDS)
+        done = restore(stack, "--from", "latest")
+        assert check_loss(done.stderr, machines, writing)
+        assert writing.watcher.wait(SECONDS) != 0
+    assert "required revision has been compacted" in (folder / "watched").read_text()
+    stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")

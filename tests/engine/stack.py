@@ -17,6 +17,7 @@ from tests.engine import vault
 
 PROJECT = Path(__file__).parents[2]
 SECONDS = 900
+RELEASED_PROGRAM = (".venv/bin/python", "-m", "operations")  # the checkout of a release has no `etcd-cluster`
 
 
 @dataclass(frozen=True)
@@ -25,6 +26,24 @@ class Run:
 
     code: int
     text: str
+
+
+def start_program(*arguments: str, checkout: Path = PROJECT, **options: Any) -> subprocess.Popen[str]:
+    """Starts `etcd-cluster` in the lab, in a new process group. `options` replace those of Popen."""
+    program = ("etcd-cluster",) if checkout == PROJECT else RELEASED_PROGRAM
+    pipes: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    argv = [str(PROJECT / "lab/run"), *program, *arguments]
+    return subprocess.Popen(argv, cwd=checkout, text=True, start_new_session=True, **(pipes | options))
+
+
+def wait_for_end(process: subprocess.Popen[str], seconds: float = SECONDS) -> subprocess.CompletedProcess[str]:
+    """The result of a process. A timeout or an interrupt kills the process."""
+    try:
+        output, errors = process.communicate(timeout=seconds)
+    except BaseException:
+        kill_tree(process)
+        raise
+    return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
 
 
 class Stack:
@@ -73,19 +92,18 @@ class Stack:
 
     def run(self, *arguments: str) -> Run:
         """Runs a pulumi command. The command may fail."""
-        process = self.start(*arguments)
-        try:
-            text, _ = process.communicate(timeout=self.timeout)
-        except BaseException:
-            kill_tree(process)
-            raise
-        return Run(process.returncode, text)
+        done = wait_for_end(self.start(*arguments), self.timeout)
+        return Run(done.returncode, done.stdout)
 
     def pulumi(self, *arguments: str) -> str:
         """The output of a pulumi command. The command must succeed."""
         done = self.run(*arguments)
         assert done.code == 0, done.text
         return done.text
+
+    def set_key(self, path: str, value: str) -> None:
+        """Sets one value in the configuration, with `pulumi config set`."""
+        self.pulumi("config", "set", "--path", f"etcd-cluster:{path}", value)
 
     def secret(self, path: str, value: str) -> None:
         """Sets a secret in the configuration. The value is passed on standard input, not as an argument."""
@@ -96,18 +114,27 @@ class Stack:
         """The output of `pulumi up`. The command must succeed."""
         return self.pulumi("up", "--yes", "--skip-preview")
 
+    def failed_up(self) -> str:
+        """The output of a `pulumi up` that must fail without a traceback."""
+        done = self.run("up", "--yes", "--skip-preview")
+        assert done.code != 0, done.text
+        assert "Traceback" not in done.text, done.text
+        return done.text
+
+    def start_operation(self, *arguments: str, **variables: str) -> subprocess.Popen[str]:
+        """Starts `etcd-cluster` for this stack, with these additional environment variables."""
+        environment = self.environment() | variables
+        return start_program(*arguments, "--stack", self.name, checkout=self.program, env=environment)
+
+    def attempt_operation(self, *arguments: str, **variables: str) -> subprocess.CompletedProcess[str]:
+        """Runs `etcd-cluster` for this stack. The command may fail."""
+        return wait_for_end(self.start_operation(*arguments, **variables), self.timeout)
+
     def operation(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        """Runs `python -m operations` for this stack. The command must succeed."""
-        argv = [str(PROJECT / "lab/run"), ".venv/bin/python", "-m", "operations", *arguments, "--stack", self.name]
-        done = subprocess.run(
-            argv, cwd=self.program, env=self.environment(), capture_output=True, text=True, timeout=self.timeout
-        )
+        """Runs `etcd-cluster` for this stack. The command must succeed."""
+        done = self.attempt_operation(*arguments)
         assert done.returncode == 0, done.stdout + done.stderr
         return done
-
-    def converge(self) -> str:
-        """The progress lines of `python -m operations converge`. The command must succeed."""
-        return self.operation("converge").stderr
 
     def output(self, name: str) -> Any:
         """One output of the stack."""
@@ -150,8 +177,8 @@ def kill_tree(process: subprocess.Popen[str]) -> None:
         with suppress(ProcessLookupError):
             os.kill(pid, signal.SIGKILL)
     process.wait()
-    if process.stdout:
-        process.stdout.close()  # not read to its end: a new process of a plugin may keep the pipe open
+    for pipe in filter(None, (process.stdout, process.stderr)):
+        pipe.close()  # not read to its end: a new process of a plugin may keep the pipe open
 
 
 def descendants(pid: int) -> Iterator[int]:

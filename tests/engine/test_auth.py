@@ -3,12 +3,12 @@
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from tests.engine.conftest import Machines, lab
 from tests.engine.findings import has_finding
+from tests.engine.members import only
 from tests.engine.stack import Stack
 
 
@@ -23,19 +23,6 @@ def agent(machines: Machines, tmp_path: Path) -> Iterator[Path]:
     yield socket
     process.terminate()
     process.wait()
-
-
-def only(machines: Machines, machine: str, **change: Any) -> dict[str, Any]:
-    """The configuration of a single member on this machine."""
-    return {"members": {machine: machines.config("test")["members"][machine] | change}}
-
-
-def failed_up(stack: Stack) -> str:
-    """The output of a `pulumi up` that must fail without a traceback."""
-    done = stack.run("up", "--yes", "--skip-preview")
-    assert done.code != 0
-    assert "Traceback" not in done.text
-    return done.text
 
 
 def test_a_user_with_sudo_logs_in_through_a_jump_host_with_an_agent_key(
@@ -60,25 +47,27 @@ def test_a_wrong_host_key_is_reported_as_a_possible_attack(machines: Machines, s
     other = machines.machines[0]["host_key"]
     stack.configure(only(machines, "m3", host_key=other) | {"limits": {"connect": "5s"}})
     assert "another machine answers in its place, which may be an attack" in stack.run("preview").text
-    assert has_finding(failed_up(stack), "m3", "ssh", "error", "which may be an attack")
+    assert has_finding(stack.failed_up(), "m3", "ssh", "error", "which may be an attack")
     assert machines.attempt("m3", "ls /opt/etcd").returncode != 0
     stack.pulumi("destroy", "--yes", "--skip-preview")
 
 
+@pytest.mark.soak
 def test_an_unknown_user_is_reported(machines: Machines, stack: Stack) -> None:
     stack.configure(only(machines, "m3", user="nobody-here") | {"limits": {"connect": "5s"}})
     assert "the host rejects the SSH user or key" in stack.run("preview").text
-    assert has_finding(failed_up(stack), "m3", "ssh", "error", "the host rejects the SSH user or key")
+    assert has_finding(stack.failed_up(), "m3", "ssh", "error", "the host rejects the SSH user or key")
     stack.configure(only(machines, "m3"))
     stack.up()
 
 
+@pytest.mark.soak
 def test_a_user_without_sudo_is_reported(machines: Machines, stack: Stack) -> None:
     lab("machines", "wipe", "--set", machines.name, "m3")
     machines.run("m3", "useradd -m plain; cp -r /root/.ssh /home/plain/; chown -R plain /home/plain/.ssh")
     stack.configure(only(machines, "m3", user="plain"))
     assert "the user plain cannot use sudo without a password" in stack.run("preview").text
-    assert has_finding(failed_up(stack), "m3", "ssh", "error", "the user plain cannot use sudo without a password")
+    assert has_finding(stack.failed_up(), "m3", "ssh", "error", "the user plain cannot use sudo without a password")
     assert machines.attempt("m3", "ls /opt/etcd").returncode != 0
     machines.run("m3", "echo 'plain ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/plain")
     stack.up()

@@ -1,4 +1,4 @@
-"""Both authorities of a living cluster are replaced, while clients with files of either generation write."""
+"""Both authorities of a living cluster are rotated, while clients with files of either generation write."""
 
 import re
 import shutil
@@ -10,7 +10,7 @@ import pytest
 from cryptography import x509
 from cryptography.x509.oid import NameOID
 
-from tests.engine.conftest import Machines
+from tests.engine.conftest import Machines, made
 from tests.engine.members import processes, voters
 from tests.engine.stack import PROJECT, Stack, kill_up_at
 from tests.engine.writes import Client, writing
@@ -100,27 +100,32 @@ def diagnostics(output: str) -> str:
     return output.partition("\nDiagnostics:")[2].partition("\nOutputs:")[0]
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The program of the first release."""
     return checkout(tmp_path_factory.mktemp("released"))
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
+def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
+    """New machines for each test."""
+    with made("authorit") as those:
+        yield those
+
+
+@pytest.fixture
 def stack(machines: Machines, released: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    """One cluster for both tests, which the first release has created."""
-    made = Stack("authorities", tmp_path_factory.mktemp("authorities"), machines.config("test"))
-    made.secret("ssh.private_key", machines.key)
-    made.program = released
-    made.up()
-    made.program = PROJECT
-    yield made
-    made.forget()
+    """A cluster that the first release has created."""
+    stack = Stack("authorities", tmp_path_factory.mktemp("authorities"), machines.config("test"))
+    stack.secret("ssh.private_key", machines.key)
+    stack.program = released
+    stack.up()
+    stack.program = PROJECT
+    yield stack
+    stack.forget()
 
 
-def test_stolen_keys_are_useless_for_clients_after_the_first_run_of_this_program(
-    machines: Machines, stack: Stack, released: Path
-) -> None:
+def revoke_stolen_keys_at_once(machines: Machines, stack: Stack, released: Path) -> None:
     folder = Path(".clients", stack.name, "admin")
     stolen, stolen_keys = released / folder, member_keys(machines)
     stack.configure({"certificates": {"authority": {"generation": 2, "revoke_former": "now"}}})
@@ -136,10 +141,7 @@ def test_stolen_keys_are_useless_for_clients_after_the_first_run_of_this_program
         assert run(*(word.replace(str(folder), str(stolen)) for word in etcdctl), "endpoint", "health") != 0
 
 
-@pytest.mark.soak
-def test_a_company_signs_the_next_authorities_and_each_client_that_needs_the_former_one_is_named(
-    machines: Machines, stack: Stack, tmp_path: Path
-) -> None:
+def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_path: Path) -> None:
     files, company = PROJECT / ".clients" / stack.name / "admin", tmp_path / "requests"
     former_files, key = shutil.copytree(files, tmp_path / "former"), (files / "client.key").read_text()
     m1, m2, _ = (machine["address"] for machine in machines.machines)
@@ -195,3 +197,17 @@ def test_a_company_signs_the_next_authorities_and_each_client_that_needs_the_for
     assert voters(machines) == [*NAMES]
     stack.pulumi("preview", "--expect-no-changes")
     print(old, new)  # noqa: T201  the effect on clients
+
+
+def test_stolen_keys_are_useless_for_clients_after_the_first_run_of_this_program(
+    machines: Machines, stack: Stack, released: Path
+) -> None:
+    revoke_stolen_keys_at_once(machines, stack, released)
+
+
+@pytest.mark.soak
+def test_a_company_signs_the_next_authorities_and_each_client_that_needs_the_former_one_is_named(
+    machines: Machines, stack: Stack, released: Path, tmp_path: Path
+) -> None:
+    revoke_stolen_keys_at_once(machines, stack, released)
+    rotate_to_authorities_of_a_company(machines, stack, tmp_path)

@@ -5,18 +5,17 @@ import os
 import re
 import shutil
 import signal
-import subprocess
 from collections.abc import Iterator
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 
 from tests.engine.conftest import Machines, lab, made
+from tests.engine.restores import lose_and_restore_everything
 from tests.engine.stack import PROJECT, Stack
-from tests.engine.test_restore import lose_and_restore_everything
-from tests.engine.test_status import run_operations
 
 MEMBERS, STORE = ("m1", "m2", "m3"), "m4"
 USER = """
@@ -53,12 +52,14 @@ def backup(machines: Machines) -> dict[str, Any]:
 
 @pytest.fixture(scope="module")
 def stack(machines: Machines, backup: dict[str, Any], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    """A cluster with backups."""
+    """A cluster with backups. The timer of each member has run once."""
     members = replace(machines, machines=machines.machines[:-1])
     stack = Stack("backups", tmp_path_factory.mktemp("backups"), members.config("test", backup=backup))
     stack.secret("ssh.private_key", machines.key)
     stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
     stack.up()
+    for member in MEMBERS:
+        machines.run(member, RUN_TIMER)
     yield stack
     stack.forget()
 
@@ -70,8 +71,6 @@ def listed(machines: Machines, member: str) -> list[dict[str, Any]]:
 
 
 def test_one_member_makes_the_backup_and_all_members_see_it(stack: Stack, machines: Machines) -> None:
-    for member in MEMBERS:
-        machines.run(member, RUN_TIMER)
     [entry] = listed(machines, "m1")
     assert entry["member"] in MEMBERS
     assert entry["cluster_id"] == stack.output("cluster_id")
@@ -90,7 +89,7 @@ def test_no_secret_is_readable_on_the_host_or_in_the_state(stack: Stack, machine
     machines.run("m1", "! su admin -c 'ls /opt/etcd/backup' 2>/dev/null")
 
 
-def test_a_wrong_login_is_refused_with_its_cause_and_the_former_one_stays(stack: Stack, machines: Machines) -> None:
+def refuse_a_wrong_login_and_keep_the_former_one(stack: Stack, machines: Machines) -> None:
     before = stack.file.read_text()
     stack.secret("backup.credentials", machines.key)
     refused = stack.run("up", "--yes", "--skip-preview")
@@ -104,17 +103,15 @@ def test_a_wrong_login_is_refused_with_its_cause_and_the_former_one_stays(stack:
     stack.file.write_text(before)
 
 
-def test_a_store_that_is_away_does_not_stop_a_change(stack: Stack, machines: Machines) -> None:
+def change_the_schedule_while_the_store_is_away(stack: Stack, machines: Machines) -> None:
     machines.run(STORE, "mv /home/keeper/.ssh /home/keeper/away")
-    stack.pulumi("config", "set", "--path", "etcd-cluster:backup.every", "1h")
+    stack.set_key("backup.every", "1h")
     assert "warning: this host cannot use the backup store now" in stack.up()
     assert "EVERY=3600\n" in machines.run("m2", "cat /opt/etcd/backup/settings")
     machines.run(STORE, "mv /home/keeper/away /home/keeper/.ssh")
 
 
-def test_removed_backups_leave_nothing_on_the_hosts_and_everything_in_the_store(
-    stack: Stack, machines: Machines
-) -> None:
+def remove_the_backups_from_the_hosts_but_not_from_the_store(stack: Stack, machines: Machines) -> None:
     before = stack.file.read_text()
     written = yaml.safe_load(before)
     del written["config"]["etcd-cluster:backup"]
@@ -128,15 +125,22 @@ def test_removed_backups_leave_nothing_on_the_hosts_and_everything_in_the_store(
     assert len(listed(machines, "m2")) == 1
 
 
+def test_no_change_of_the_configuration_loses_a_backup(stack: Stack, machines: Machines) -> None:
+    refuse_a_wrong_login_and_keep_the_former_one(stack, machines)
+    change_the_schedule_while_the_store_is_away(stack, machines)
+    remove_the_backups_from_the_hosts_but_not_from_the_store(stack, machines)
+
+
 def test_the_commands_make_list_and_test_a_backup(stack: Stack, machines: Machines) -> None:
-    made_now = json.loads(run_operations(stack, "backup", "--json").stdout)
+    made_now = json.loads(stack.attempt_operation("backup", "--json").stdout)
     assert made_now == listed(machines, "m1")[0]
-    tested = run_operations(stack, "drill", made_now["id"])
+    tested = stack.attempt_operation("drill", made_now["id"])
     assert tested.stdout.startswith(f"the drill of backup {made_now['id']} on {made_now['member']} passed"), tested
-    newest, *_ = json.loads(run_operations(stack, "backups", "--json").stdout)
+    newest, *_ = json.loads(stack.attempt_operation("backups", "--json").stdout)
     assert (newest["id"], newest["drill"]["ended"]) == (made_now["id"], "passed")
 
 
+@pytest.mark.soak
 def test_after_the_store_has_changed_a_file_the_damage_is_named_and_the_next_backup_is_whole(
     stack: Stack, machines: Machines
 ) -> None:
@@ -145,24 +149,24 @@ def test_after_the_store_has_changed_a_file_the_damage_is_named_and_the_next_bac
     file = machines.run(STORE, "cd /home/keeper/etcd && ls -S data/*/* | head -n 1").strip()
     machines.run(STORE, f"dd if=/dev/zero of=/home/keeper/etcd/{file} bs=1M seek=1 count=6 conv=notrunc 2>&1")
 
-    made_now = json.loads(run_operations(stack, "backup", "m2", "--json").stdout)
-    tested = run_operations(stack, "drill")
+    made_now = json.loads(stack.attempt_operation("backup", "m2", "--json").stdout)
+    tested = stack.attempt_operation("drill")
     assert re.match(f"the drill of backup {made_now['id']} on m. passed", tested.stdout), tested
-    assert "m2: the last backup ended with a problem" in run_operations(stack, "status").stdout
+    assert "m2: the last backup ended with a problem" in stack.attempt_operation("status").stdout
     assert f"the backup store was damaged: {file} was changed" in machines.run("m2", "/opt/etcd/backup/bin/state")
     assert machines.run("m2", f"/opt/etcd/backup/bin/forget {former['id']}").endswith(f"deleted: {former['id']}\n")
     machines.run("m1", "etcdctl del --prefix large/")
 
 
-def test_the_newest_backup_is_restored(stack: Stack, machines: Machines, tmp_path) -> None:
+@pytest.mark.soak
+def test_the_newest_backup_is_restored(stack: Stack, machines: Machines, tmp_path: Path) -> None:
     lose_and_restore_everything(stack, machines, tmp_path)
 
 
 def test_an_interrupted_backup_leaves_nothing_on_the_host(stack: Stack, machines: Machines) -> None:
     machines.run("m1", "systemctl stop etcd-backup.timer etcd-backup")  # they run the same program
-    machines.run("m1", "flock /run/etcd-maintenance.lock sleep 60 >/dev/null 2>&1 & sleep 1")
-    command = ["./lab/run", "python", "-m", "operations", "backup", "m1", "--stack", stack.name]
-    with subprocess.Popen(command, cwd=PROJECT, stderr=subprocess.PIPE, text=True, start_new_session=True) as run:
+    machines.run("m1", "systemd-run --collect --unit=holder flock /run/etcd-maintenance.lock sleep 120; sleep 1")
+    with stack.start_operation("backup", "m1") as run:
         assert run.stderr
         assert any("waiting: another backup" in line for line in run.stderr)
         os.killpg(run.pid, signal.SIGINT)
@@ -170,12 +174,14 @@ def test_an_interrupted_backup_leaves_nothing_on_the_host(stack: Stack, machines
         assert run.wait() == 130
     # The program first removes its lock from the store, with the lowest priority. The host gives it 30 s for that.
     machines.run("m1", "timeout 40 sh -c 'while pgrep -af backup/[b]in || ls -d /run/etcd-backup.*; do sleep 1; done'")
+    machines.run("m1", "systemctl stop holder")
 
 
 def test_failed_backups_are_warnings_in_status_and_up_and_change_nothing(stack: Stack, machines: Machines) -> None:
+    machines.run("m1", "systemctl stop etcd-backup.timer etcd-backup")  # the warning must begin with m2
     machines.run(STORE, "mv /home/keeper/.ssh /home/keeper/away")
     machines.run("m2", "! /opt/etcd/backup/bin/backup")
-    status = run_operations(stack, "status")
+    status = stack.attempt_operation("status")
     assert status.returncode == 0
     assert re.search("backups: m2.*: the last backup failed", status.stdout), status.stdout
     for command in (("preview",), ("up", "--yes", "--skip-preview")):
@@ -183,8 +189,8 @@ def test_failed_backups_are_warnings_in_status_and_up_and_change_nothing(stack: 
     machines.run(STORE, "mv /home/keeper/away /home/keeper/.ssh")
 
 
-def test_a_required_last_backup_stops_the_end_of_the_cluster(stack: Stack, machines: Machines) -> None:
-    stack.pulumi("config", "set", "--path", "etcd-cluster:backup.before_destroy", "required")
+def refuse_a_destroy_without_the_required_last_backup(stack: Stack, machines: Machines) -> None:
+    stack.set_key("backup.before_destroy", "required")
     stack.up()
     for member in MEMBERS:
         machines.run(member, "systemctl stop etcd")
@@ -198,9 +204,7 @@ def test_a_required_last_backup_stops_the_end_of_the_cluster(stack: Stack, machi
     machines.run("m1", "timeout 60 sh -c 'until etcdctl endpoint health; do sleep 1; done' 2>&1")
 
 
-def test_a_destroyed_cluster_leaves_a_backup_in_the_store_and_a_snapshot_on_this_machine(
-    stack: Stack, machines: Machines
-) -> None:
+def destroy_with_a_backup_in_the_store_and_a_snapshot_on_this_machine(stack: Stack, machines: Machines) -> None:
     kept, password = PROJECT / ".recovery" / stack.name, stack.output("backup_password")
     shutil.rmtree(kept)
     text = stack.pulumi("destroy", "--yes", "--skip-preview").partition("Diagnostics:")[2]
@@ -211,3 +215,8 @@ def test_a_destroyed_cluster_leaves_a_backup_in_the_store_and_a_snapshot_on_this
     assert str(page.relative_to(PROJECT)) in text
     assert password in page.read_text()
     shutil.rmtree(kept)
+
+
+def test_a_cluster_is_destroyed_only_after_its_last_backup(stack: Stack, machines: Machines) -> None:
+    refuse_a_destroy_without_the_required_last_backup(stack, machines)
+    destroy_with_a_backup_in_the_store_and_a_snapshot_on_this_machine(stack, machines)

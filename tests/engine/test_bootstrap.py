@@ -21,8 +21,8 @@ BLOCKER = "systemd-run --quiet --unit blocker --collect python3 -m http.server 2
 
 
 @pytest.fixture(scope="module")
-def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    """A stack without a cluster. Its preflight does not check ports. The first test bootstraps the cluster for all."""
+def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
+    """A stack without a cluster. Its preflight does not check ports."""
     config = machines.config("test", limits={"bootstrap": "25s"}, preflight={"skip": ["ports"]})
     stack = Stack("bootstrap", tmp_path_factory.mktemp("bootstrap"), config)
     stack.secret("ssh.private_key", machines.key)
@@ -30,24 +30,31 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     stack.forget()
 
 
-def test_a_failed_bootstrap_prints_the_reason_and_the_next_run_finishes_it(cluster: Stack, machines: Machines) -> None:
+@pytest.fixture(scope="module")
+def cluster(stack: Stack) -> Stack:
+    """The same stack with a running cluster, also if the first test has not run."""
+    if "cluster_id" not in stack.outputs():
+        stack.up()
+    return stack
+
+
+def test_a_failed_bootstrap_prints_the_reason_and_the_next_run_finishes_it(stack: Stack, machines: Machines) -> None:
     machines.run("m3", BLOCKER)
-    failed = cluster.run("up", "--yes", "--skip-preview")
+    failed = stack.run("up", "--yes", "--skip-preview")
     assert failed.code != 0
     assert "m3" in failed.text
     assert "address already in use" in failed.text
     assert "Traceback" not in failed.text
     machines.run("m3", "systemctl stop blocker")
-    cluster.up()
+    stack.up()
     for machine in machines.machines:
         assert voters(machines, machine["name"]) == ["m1", "m2", "m3"]
-    cluster.pulumi("preview", "--expect-no-changes")
+    stack.pulumi("preview", "--expect-no-changes")
 
 
 def test_a_stack_does_not_change_the_cluster_of_another_stack(
     cluster: Stack, machines: Machines, tmp_path: Path
 ) -> None:
-    cluster.up()
     before = processes(machines, "m1", "m2", "m3"), machines.run("m1", "readlink /opt/etcd/current")
     other = Stack("bootstrap-other", tmp_path, machines.config("test"))
     other.secret("ssh.private_key", machines.key)
@@ -80,7 +87,7 @@ def test_a_setting_is_rolled_out_one_member_at_a_time_without_losing_a_write(
 ) -> None:
     [leader] = [name for name in NAMES if is_leader(machines, name)]
     *_, unhealthy = [name for name in NAMES if name != leader]
-    cluster.pulumi("config", "set", "--path", "etcd-cluster:settings.heartbeat_interval", "150ms")
+    cluster.set_key("settings.heartbeat_interval", "150ms")
     with writing(cluster, rate=20) as writer:
         machines.run(unhealthy, "systemctl stop etcd")
         output = cluster.up()

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+from collections.abc import Iterator
 from datetime import UTC, datetime
 
 import pytest
@@ -11,28 +12,39 @@ from tests.engine.conftest import Machines
 from tests.engine.stack import PROJECT, Stack
 
 NAMES = {"m1": "m1", "m2": "DXHJZW146", "m3": "db3.example.org"}  # machine: member, with names that hosts can have
-COMMAND_COUNT: list[int] = []  # commands before the rollout, on the host with the most
 
 
 @pytest.fixture(scope="module")
-def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Stack:
-    """One cluster for all tests of this module. Only the last test changes it: it destroys the cluster."""
+def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
+    """A stack without a cluster."""
     config = machines.config("create")
     config["members"] = {NAMES[machine]: member for machine, member in config["members"].items()}
     stack = Stack("create", tmp_path_factory.mktemp("create"), config)
     stack.secret("ssh.private_key", machines.key)
+    yield stack
+    stack.forget()
+
+
+@pytest.fixture(scope="module")
+def command_count(stack: Stack, machines: Machines) -> int:
+    """Creates the cluster. Returns the number of commands before the rollout, on the host with the most."""
     before = count_logged(machines, COMMANDS)
     _, rollout = time_up(stack)
-    COMMAND_COUNT.append(count_logged(machines, COMMANDS, rollout) - before)
+    return count_logged(machines, COMMANDS, rollout) - before
+
+
+@pytest.fixture(scope="module")
+def cluster(stack: Stack, command_count: int) -> Stack:  # noqa: ARG001
+    """One cluster for all tests of this module. Only the last test changes it: it destroys the cluster."""
     return stack
 
 
-def test_a_host_gets_few_commands_before_the_rollout(cluster: Stack) -> None:  # noqa: ARG001
+def test_a_host_gets_few_commands_before_the_rollout(command_count: int) -> None:
     """The three commands are the preflight, the upload of the release and the installation.
 
     A preflight that starts too late to read the result of the first one checks all hosts again, at most twice.
     """
-    assert 3 <= COMMAND_COUNT[0] <= 3 + 2
+    assert 3 <= command_count <= 3 + 2
 
 
 def etcdctl(stack: Stack, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -129,4 +141,4 @@ def test_destroy_deletes_all_resources_and_leaves_only_data_on_hosts(cluster: St
         assert "etcd" not in machines.run(one["name"], "cat /etc/hosts; nft list tables; systemctl list-unit-files")
         assert machines.attempt(one["name"], "ls /usr/local/bin/etcdctl /etc/systemd/system/*etcd*").returncode != 0
     assert not json.loads(cluster.pulumi("stack", "export"))["deployment"].get("resources")
-    cluster.remove()
+    cluster.pulumi("destroy", "--yes", "--skip-preview")

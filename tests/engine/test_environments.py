@@ -1,4 +1,4 @@
-"""Staging and production of examples/environments: production waits for staging."""
+"""The installed wheel in the project of examples/environments, where production waits for staging."""
 
 import json
 import re
@@ -17,7 +17,6 @@ EXAMPLE = PROJECT / "examples/environments"
 PREVIEW = "pulumi preview --stack production"
 UP = "pulumi up --yes --skip-preview --suppress-outputs --stack"
 SET = "pulumi config set --path --stack"
-SAME = "--expect-no-changes --stack"
 
 
 @pytest.fixture(scope="module")
@@ -42,13 +41,13 @@ def project(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     for stack in ("staging", "production", "other"):  # a killed test run may have left them
         project.run(f"pulumi stack rm --force --yes --preserve-config {stack}")
 
-    def created(stack: str) -> None:
+    def create_cluster(stack: str) -> None:
         project.succeed(f"pulumi stack init {stack}")
         project.succeed(f"pulumi config set --stack {stack} --secret --path etcd-cluster:ssh.private_key", machines.key)
         project.succeed(f"{UP} {stack}")
 
     with ThreadPoolExecutor() as threads:
-        list(threads.map(created, ("staging", "production")))
+        list(threads.map(create_cluster, ("staging", "production")))
     yield project
     for stack in ("staging", "production"):
         project.succeed(f"pulumi stack rm --force --yes {stack}")
@@ -88,6 +87,20 @@ def lines(text: str) -> list[str]:
     return [line.rstrip() for line in text.splitlines() if line.strip()]
 
 
+def test_a_wheel_in_an_empty_project_creates_a_cluster(project: Project) -> None:
+    program = project.succeed("command -v etcd-cluster")
+    package = project.succeed("python -c 'import etcd_cluster; print(etcd_cluster.__file__)'")
+    for path in (program, package):
+        assert Path(path.strip()).resolve().is_relative_to(project.folder / ".venv")
+    assert str(PROJECT) not in project.succeed("python -c 'import sys; print(*sys.path)'").split()
+    assert "1 of 1 members healthy" in project.succeed("etcd-cluster status --stack production")
+
+
+def test_the_wheel_has_the_manual(project: Project) -> None:
+    title = (PROJECT / "docs/recovery.md").read_text().splitlines()[0].removeprefix("# ")
+    assert title in project.succeed("etcd-cluster help recovery")
+
+
 def test_the_commands_of_the_example_print_what_its_readme_shows(project: Project) -> None:
     for number, commands in enumerate(blocks(EXAMPLE / "README.md")):
         if number == 2:
@@ -102,7 +115,7 @@ def test_the_commands_of_the_example_print_what_its_readme_shows(project: Projec
                 assert len(printed) == len(lines("\n".join(expected))), printed
 
 
-def test_a_change_waits_unless_it_has_a_reason_or_goes_back(project: Project) -> None:
+def refuse_a_change_unless_it_has_a_reason_or_goes_back(project: Project) -> None:
     project.succeed(f"{SET} production etcd-cluster:settings.log_level warn")
     refused = project.run(PREVIEW)
     assert refused.code != 0
@@ -125,7 +138,7 @@ def test_a_change_waits_unless_it_has_a_reason_or_goes_back(project: Project) ->
     assert "plan: restart m" in project.succeed(PREVIEW)
 
 
-def test_neither_the_profile_nor_restored_cluster_lets_a_change_pass(project: Project) -> None:
+def refuse_a_change_despite_the_profile_and_restored_cluster(project: Project) -> None:
     file = project.folder / "Pulumi.production.yaml"
     project.succeed("pulumi config rm --path --stack production etcd-cluster:promotion.override")
     written = file.read_text()
@@ -142,7 +155,13 @@ def test_neither_the_profile_nor_restored_cluster_lets_a_change_pass(project: Pr
     file.write_text(written)
 
 
-def test_staging_allows_no_change_while_it_is_unhealthy(project: Project, machines: Machines) -> None:
+@pytest.mark.soak
+def test_only_an_override_lets_a_change_pass_that_staging_has_not_run(project: Project) -> None:
+    refuse_a_change_unless_it_has_a_reason_or_goes_back(project)
+    refuse_a_change_despite_the_profile_and_restored_cluster(project)
+
+
+def refuse_a_change_while_staging_is_unhealthy(project: Project, machines: Machines) -> None:
     project.succeed(f"{SET} staging etcd-cluster:settings.max_wals 6")
     project.succeed(f"{UP} staging")
     project.succeed("pulumi preview --stack staging --expect-no-changes")
@@ -169,22 +188,26 @@ def test_staging_allows_no_change_while_it_is_unhealthy(project: Project, machin
     project.succeed("pulumi stack rm --force --yes other")
 
 
-def test_the_outputs_of_staging_can_be_in_a_file(project: Project) -> None:
-    project.succeed("pulumi stack output --json --stack staging | iconv -t UTF-16 >staging.json")
-    refused = changed(project, "staging.json", 8)
-    assert "the stack of staging.json runs 6, and has never run the new value" in refused
-
-
-def test_a_stack_that_does_not_exist_cannot_be_followed(project: Project) -> None:
-    assert "the stack nosuch does not exist; correct promotion.from, or create the stack" in changed(
-        project, "nosuch", 9
-    )
-
-
-def changed(project: Project, source: str, value: int) -> str:
+def refused_preview(project: Project, source: str, value: int) -> str:
     """What the refused preview of production prints, with this stack to follow and this value of a setting."""
     keys = f"--plaintext etcd-cluster:promotion.from={source} --plaintext etcd-cluster:settings.max_wals={value}"
     project.succeed(f"pulumi config set-all --path --stack production {keys}")
     refused = project.run(PREVIEW)
     assert refused.code != 0
     return refused.text
+
+
+def read_the_outputs_of_staging_from_a_file(project: Project) -> None:
+    project.succeed("pulumi stack output --json --stack staging | iconv -t UTF-16 >staging.json")
+    refused = refused_preview(project, "staging.json", 8)
+    assert "the stack of staging.json runs 6, and has never run the new value" in refused
+
+
+def test_production_checks_as_much_of_staging_as_it_can_read(project: Project, machines: Machines) -> None:
+    refuse_a_change_while_staging_is_unhealthy(project, machines)
+    read_the_outputs_of_staging_from_a_file(project)
+
+
+def test_a_stack_that_does_not_exist_cannot_be_followed(project: Project) -> None:
+    refused = refused_preview(project, "nosuch", 9)
+    assert "the stack nosuch does not exist; correct promotion.from, or create the stack" in refused

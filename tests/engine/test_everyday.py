@@ -1,6 +1,5 @@
 """Hosts and SSH settings that change between two runs: `pulumi up` repairs them, or reports what it cannot repair."""
 
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -8,9 +7,8 @@ import asyncssh
 import pytest
 
 from tests.engine.conftest import Machines, lab
-from tests.engine.members import listed, named, processes, set_members, voters
+from tests.engine.members import listed, named, plan, processes, set_members, voters
 from tests.engine.stack import PROJECT, Stack
-from tests.engine.test_preview import plan, set_heartbeat
 
 
 @pytest.fixture(scope="module")
@@ -34,12 +32,14 @@ def repair(stack: Stack) -> str:
     return announced
 
 
+@pytest.mark.soak
 def test_up_starts_a_stopped_member(cluster: Stack, machines: Machines) -> None:
     machines.run("m2", "systemctl stop etcd")
     assert repair(cluster).startswith("start m2 (")
     assert voters(machines) == ["m1", "m2", "m3"]
 
 
+@pytest.mark.soak
 def test_a_member_without_data_joins_again(cluster: Stack, machines: Machines) -> None:
     machines.run("m2", "systemctl stop etcd && rm -rf /opt/etcd/data/member")
     assert "m2" in repair(cluster)
@@ -90,14 +90,12 @@ def test_up_restores_the_names_of_members_in_an_overwritten_hosts_file(cluster: 
 
 def test_a_setting_reaches_a_member_whose_opt_directory_is_a_link(cluster: Stack, machines: Machines) -> None:
     before = processes(machines, "m1", "m2", "m3")
-    set_heartbeat(cluster, "150ms")
+    cluster.set_key("settings.heartbeat_interval", "150ms")
     cluster.up()
     after = processes(machines, "m1", "m2", "m3")
     assert not set(before.values()) & set(after.values())
-    command = ["./lab/run", "python", "-m", "operations", "preflight", "--stack", cluster.name]
-    found = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True)
-    assert found.returncode == 0, found.stderr
-    assert "another etcd runs" not in found.stdout + found.stderr
+    preflight = cluster.operation("preflight")
+    assert "another etcd runs" not in preflight.stdout + preflight.stderr
 
 
 def add_address(machines: Machines, machine: str, address: str) -> str:
@@ -125,7 +123,7 @@ def test_up_uses_a_changed_ssh_user_and_address_at_once(cluster: Stack, machines
     assert all("counter packets 0" not in machines.run(name, "nft list table ip way") for name in members)
 
 
-def test_a_removed_member_is_uninstalled_after_a_run_with_a_wrong_key(cluster: Stack, machines: Machines) -> None:
+def remove_a_member_after_a_run_with_a_wrong_key(cluster: Stack, machines: Machines) -> None:
     wrong = asyncssh.generate_private_key("ssh-ed25519").export_private_key().decode()
     cluster.secret("ssh.private_key", wrong)
     previewed = cluster.pulumi("preview")
@@ -141,8 +139,7 @@ def test_a_removed_member_is_uninstalled_after_a_run_with_a_wrong_key(cluster: S
     assert machines.run("m3", "ls -A /opt/etcd").split() == ["data"]
 
 
-def test_destroy_reports_what_remains_on_an_unreachable_host(cluster: Stack, machines: Machines) -> None:
-    """The last test: the stack is destroyed."""
+def destroy_with_an_unreachable_host_and_follow_the_advice(cluster: Stack, machines: Machines) -> None:
     lab("machines", "kill", "m2", "--set", machines.name)
     assert "These hosts are unreachable: m2: " in cluster.up()
     output = cluster.pulumi("destroy", "--yes", "--skip-preview").partition("Diagnostics:")[2]
@@ -153,3 +150,8 @@ def test_destroy_reports_what_remains_on_an_unreachable_host(cluster: Stack, mac
     machines.run("m2", output.partition("If the host comes back, run '")[2].partition("'")[0])
     assert "etcd" not in machines.run("m2", "systemctl list-timers --all; ls /etc/systemd/system/*.wants")
     machines.run("m2", "! systemctl is-active etcd && ls /opt/etcd/data/member/wal/*.wal")
+
+
+def test_hosts_are_uninstalled_or_the_output_reports_what_remains(cluster: Stack, machines: Machines) -> None:
+    remove_a_member_after_a_run_with_a_wrong_key(cluster, machines)
+    destroy_with_an_unreachable_host_and_follow_the_advice(cluster, machines)

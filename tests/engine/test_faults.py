@@ -60,13 +60,9 @@ def expect_rollback(cluster: Breakable, bad: DesiredState, *, restarted: bool = 
     return output
 
 
-def set_heartbeat(stack: Stack, value: str) -> None:
-    stack.pulumi("config", "set", "--path", "etcd-cluster:settings.heartbeat_interval", value)
-
-
 def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(cluster: Breakable) -> None:
     before = cluster.starts()
-    set_heartbeat(cluster.stack, "150ms")
+    cluster.stack.set_key("settings.heartbeat_interval", "150ms")
     for name in cluster.names:
         cluster.drop_in(name, REFUSES)
     failed = cluster.stack.run("up", "--yes")
@@ -89,6 +85,7 @@ def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wan
     assert "Failed to start etcd.service" in output
 
 
+@pytest.mark.soak
 def test_a_binary_that_hangs_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     change = f"rm etcd && printf '{HANGS}' >etcd && chmod 755 etcd"
     output = expect_rollback(
@@ -111,7 +108,7 @@ def served_serials(cluster: Breakable) -> set[str]:
 
 def test_all_members_serve_renewed_certificates_without_a_restart(cluster: Breakable) -> None:
     former, before = served_serials(cluster), cluster.starts()
-    cluster.stack.pulumi("config", "set", "--path", "etcd-cluster:certificates.leaf.validity", "300d")
+    cluster.stack.set_key("certificates.leaf.validity", "300d")
     assert "update m1 without a restart" in cluster.stack.up()
     renewed = served_serials(cluster)
     assert len(renewed) == len(former) == 2 * len(cluster.names)
@@ -119,7 +116,7 @@ def test_all_members_serve_renewed_certificates_without_a_restart(cluster: Break
     assert cluster.starts() == before
 
 
-@pytest.mark.parametrize("port", ["server", "peer"])
+@pytest.mark.parametrize("port", [pytest.param("server", marks=pytest.mark.soak), "peer"])
 def test_an_expired_certificate_is_rolled_back_at_the_first_member(
     cluster: Breakable, wanted: DesiredState, port: str
 ) -> None:
@@ -149,6 +146,7 @@ def test_expired_certificates_are_renewed_without_a_restart(cluster: Breakable, 
         cluster.machines.run(member["name"], f"cp -a /opt/etcd/credentials/renewed/. {store}")
 
 
+@pytest.mark.soak
 def test_a_member_that_trusts_another_authority_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     other = {"peer": stranger()}
     ca = {"peer-ca.crt": other["peer"].certificate}
@@ -169,6 +167,7 @@ def test_a_member_without_connection_to_its_peers_is_rolled_back(cluster: Breaka
         cluster.drop_in(name, "")
 
 
+@pytest.mark.soak
 def test_a_used_port_is_reported_and_the_next_run_finishes_despite_a_reboot(
     cluster: Breakable, wanted: DesiredState
 ) -> None:

@@ -6,13 +6,12 @@ import subprocess
 from collections.abc import Iterator
 
 import pytest
-import yaml
 
 from tests.engine.conftest import Machines, made
 from tests.engine.stack import PROJECT, Stack
-from tests.etcd.test_render import GOLDEN
 
 CHECK = "/opt/etcd/check"
+FIREWALLS = PROJECT / "tests/etcd/golden/firewall"
 pytestmark = pytest.mark.usefixtures("cluster")
 
 
@@ -33,13 +32,6 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     stack.up()
     yield stack
     stack.forget()
-
-
-def configure(stack: Stack, **keys: object) -> None:
-    """Sets these keys in the configuration."""
-    whole = yaml.safe_load(stack.file.read_text())
-    whole["config"] |= {f"etcd-cluster:{key}": value for key, value in keys.items()}
-    stack.file.write_text(yaml.safe_dump(whole))
 
 
 def processes(machines: Machines) -> list[str]:
@@ -69,7 +61,9 @@ def test_the_hosts_file_of_each_host_names_all_members(machines: Machines) -> No
 
 
 def test_both_debian_releases_accept_all_firewall_tables(machines: Machines) -> None:
-    for table in (GOLDEN / "firewall").glob("*.nft"):
+    tables = list(FIREWALLS.glob("*.nft"))
+    assert tables
+    for table in tables:
         for machine in ("m1", "m3"):
             machines.run(machine, f"nft --check --file /dev/stdin <<'END'\n{table.read_text()}END")
 
@@ -93,10 +87,10 @@ def test_the_firewall_starts_before_etcd_and_survives_a_flush_by_nftables(machin
     assert "somebodys" not in machines.run("m1", "nft list tables"), "nftables flushed no table"
 
 
-def test_an_allowed_network_can_connect_without_a_restart_of_members(cluster: Stack, machines: Machines) -> None:
+def allow_a_network(cluster: Stack, machines: Machines) -> None:
     before = processes(machines)
     machines.run("m1", "nft add table inet somebodys")
-    configure(cluster, client_networks=["10.77.0.0/16"], metrics_networks=["10.77.0.0/16"])
+    cluster.configure({"client_networks": ["10.77.0.0/16"], "metrics_networks": ["10.77.0.0/16"]})
     cluster.up()
     address = machines.machines[0]["address"]
     assert [reaches(address, port) for port in (22, 2379, 2380, 2381)] == [True, True, False, True]
@@ -104,16 +98,21 @@ def test_an_allowed_network_can_connect_without_a_restart_of_members(cluster: St
     assert "somebodys" in machines.run("m1", "nft list tables")
 
 
-def test_converge_restores_a_deleted_firewall_table_and_hosts_file(cluster: Stack, machines: Machines) -> None:
+def restore_a_deleted_firewall_table_and_hosts_file(cluster: Stack, machines: Machines) -> None:
     before = processes(machines)
     machines.run("m2", "nft delete table inet etcd; sed -i '/BEGIN etcd-cluster/,/END etcd-cluster/d' /etc/hosts")
     login = "echo Welcome to prod; export ETCDCTL_ENDPOINTS=https://192.0.2.9:2379 https_proxy=http://192.0.2.9:3128"
     machines.run("m2", f"cp ~/.bashrc ~/kept; sed -i '1i {login}' ~/.bashrc; mount -t tmpfs -o nr_inodes=1 none /tmp")
-    assert "update the firewall on m2 (" in cluster.converge()
+    assert "update the firewall on m2 (" in cluster.operation("converge").stderr
     machines.run("m2", "umount /tmp; mv ~/kept ~/.bashrc")
     assert "10.77.0.0/16" in machines.run("m2", "nft list table inet etcd")
     assert f"{machines.machines[0]['address']} m1" in machines.run("m2", "cat /etc/hosts")
     assert processes(machines) == before
+
+
+def test_the_firewall_is_changed_and_repaired_without_a_restart_of_members(cluster: Stack, machines: Machines) -> None:
+    allow_a_network(cluster, machines)
+    restore_a_deleted_firewall_table_and_hosts_file(cluster, machines)
 
 
 def test_the_check_scripts_print_tables(machines: Machines) -> None:
@@ -187,7 +186,7 @@ def test_defrag_refuses_to_run_while_another_member_is_down(machines: Machines) 
 def test_a_removed_member_leaves_only_its_data_on_the_host(cluster: Stack, machines: Machines) -> None:
     """The last test of this module: it leaves only one of three members."""
     members = machines.config("host")["members"]
-    configure(cluster, members={"m1": members["m1"]})
+    cluster.configure({"members": {"m1": members["m1"]}})
     cluster.up()
     for name in ("m2", "m3"):
         left = machines.run(name, "find /opt/etcd -mindepth 1 -maxdepth 2").split()

@@ -3,30 +3,41 @@
 import json
 import re
 from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.engine.conftest import VERSION, Machines, lab
+from tests.engine.conftest import VERSION, Machines, lab, made
+from tests.engine.members import plan
 from tests.engine.stack import Stack, kill_up_at
-from tests.engine.test_preview import plan
 from tests.engine.writes import writing
 
 FIRST, LAST = "3.5.37", "3.7.5"
 STATUS = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints) endpoint status -w json"
 
 
-@pytest.fixture(scope="module")
-def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    """A cluster with the oldest minor version. Clients write to it until the last test has ended."""
+@pytest.fixture
+def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
+    """New machines for each test."""
     for version in (FIRST, LAST):
         lab("release", version)
-    stack = Stack("ladder", tmp_path_factory.mktemp("ladder"), machines.config("ladder", release=release(FIRST)))
-    stack.secret("ssh.private_key", machines.key)
-    stack.up()
-    with writing(stack, rate=5):
-        yield stack
-    stack.forget()
+    with made("ladder") as those:
+        yield those
+
+
+@contextmanager
+def cluster_with_clients(machines: Machines, folder: Path, version: str) -> Iterator[Stack]:
+    """A new cluster with this version, to which clients write all the time."""
+    stack = Stack("ladder", folder, machines.config("ladder", release=release(version)))
+    try:
+        stack.secret("ssh.private_key", machines.key)
+        stack.up()
+        with writing(stack, rate=5):
+            yield stack
+    finally:
+        stack.forget()
 
 
 def release(version: str) -> dict[str, str]:
@@ -82,13 +93,13 @@ def assert_complete(machines: Machines, version: str) -> None:
     assert not [one for one in members if one["downgradeInfo"]]
 
 
-def test_an_upgrade_cannot_skip_a_minor_version(machines: Machines, cluster: Stack) -> None:
+def refuse_to_skip_a_minor_version(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, LAST)
     assert "Change to the latest release of 3.6, then" in refusal(cluster)
     assert versions(machines) == [FIRST] * 3
 
 
-def test_an_upgrade_pauses_after_the_first_member(machines: Machines, cluster: Stack) -> None:
+def pause_an_upgrade_after_the_first_member(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, VERSION)
     cluster.configure({"pause_after": 1})
     assert "wait until pause_after is raised or removed" in apply_plan(cluster)
@@ -99,14 +110,14 @@ def test_an_upgrade_pauses_after_the_first_member(machines: Machines, cluster: S
     assert versions(machines) == [FIRST, FIRST, VERSION]
 
 
-def test_a_paused_upgrade_is_undone_without_a_downgrade(machines: Machines, cluster: Stack) -> None:
+def undo_the_paused_upgrade_without_a_downgrade(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, FIRST)
     assert apply_plan(cluster).count("restart m") == 1
     assert versions(machines) == [FIRST] * 3
     assert cluster.output("waiting") == []
 
 
-def test_an_upgrade_to_3_6_saves_a_snapshot_first(machines: Machines, cluster: Stack) -> None:
+def upgrade_to_3_6_after_a_snapshot(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, VERSION)
     cluster.configure({"pause_after": 0})
     assert "with etcd 3.6 after a snapshot, then " in apply_plan(cluster)
@@ -115,21 +126,19 @@ def test_an_upgrade_to_3_6_saves_a_snapshot_first(machines: Machines, cluster: S
     assert_complete(machines, VERSION)
 
 
-def test_a_finished_upgrade_cannot_be_undone_without_a_downgrade(cluster: Stack) -> None:
+def refuse_to_undo_the_finished_upgrade(cluster: Stack) -> None:
     set_release(cluster, FIRST)
     assert 'set release.downgrade to "3.5"' in refusal(cluster)
 
 
-def test_an_upgrade_to_3_7_reads_no_log_entries_of_3_5(machines: Machines, cluster: Stack) -> None:
+def upgrade_to_3_7_without_reading_log_entries_of_3_5(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, LAST)
     assert "with etcd 3.7 after a snapshot, then " in apply_plan(cluster)
     assert_complete(machines, LAST)
     assert "panic" not in machines.run("m1", "journalctl -u etcd -b --no-pager -o cat")
 
 
-def test_a_killed_downgrade_is_cancelled_if_the_later_release_is_configured_again(
-    machines: Machines, cluster: Stack
-) -> None:
+def cancel_a_killed_downgrade(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, VERSION)
     assert 'set release.downgrade to "3.6"' in refusal(cluster)
     set_release(cluster, VERSION, downgrade="3.6")
@@ -139,7 +148,7 @@ def test_a_killed_downgrade_is_cancelled_if_the_later_release_is_configured_agai
     assert_complete(machines, LAST)
 
 
-def test_a_downgrade_finishes_after_a_kill_and_keeps_the_member_ids(machines: Machines, cluster: Stack) -> None:
+def finish_a_killed_downgrade_with_the_same_member_ids(machines: Machines, cluster: Stack) -> None:
     before = [one["header"]["member_id"] for one in statuses(machines)]
     set_release(cluster, VERSION, downgrade="3.6")
     planned = plan(cluster.pulumi("preview"))
@@ -148,3 +157,23 @@ def test_a_downgrade_finishes_after_a_kill_and_keeps_the_member_ids(machines: Ma
     cluster.up()
     assert_complete(machines, VERSION)
     assert sorted(one["header"]["member_id"] for one in statuses(machines)) == sorted(before)
+
+
+def test_a_cluster_is_upgraded_twice_and_downgraded(machines: Machines, tmp_path: Path) -> None:
+    with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
+        refuse_to_skip_a_minor_version(machines, cluster)
+        pause_an_upgrade_after_the_first_member(machines, cluster)
+        undo_the_paused_upgrade_without_a_downgrade(machines, cluster)
+        upgrade_to_3_6_after_a_snapshot(machines, cluster)
+        refuse_to_undo_the_finished_upgrade(cluster)
+        upgrade_to_3_7_without_reading_log_entries_of_3_5(machines, cluster)
+        finish_a_killed_downgrade_with_the_same_member_ids(machines, cluster)
+
+
+@pytest.mark.soak
+def test_a_killed_downgrade_is_cancelled_if_the_later_release_is_configured_again(
+    machines: Machines, tmp_path: Path
+) -> None:
+    with cluster_with_clients(machines, tmp_path, LAST) as cluster:
+        cancel_a_killed_downgrade(machines, cluster)
+        finish_a_killed_downgrade_with_the_same_member_ids(machines, cluster)

@@ -27,10 +27,7 @@ def local_files() -> dict[Path, bytes]:
 
 
 def refusal(stack: Stack) -> str:
-    done = stack.run("up", "--yes", "--skip-preview")
-    assert done.code != 0
-    assert "Traceback" not in done.text
-    return done.text.partition("Diagnostics:")[2]
+    return stack.failed_up().partition("Diagnostics:")[2]
 
 
 def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup_and_its_snapshot(
@@ -62,7 +59,7 @@ def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup_and
 
     [(save, saved)] = SAVE.findall(advice)
     machines.run("m1", f"{save} && cp {saved} /srv/shared")
-    assert f"operations restore --from ./etcd.db --stack {NAME}" in advice
+    assert f"etcd-cluster restore --from ./etcd.db --stack {NAME}" in advice
     machines.run("m1", GIVE_UP_HOST)
     assert "set backup.password to the password on their recovery page" in refusal(new)
     assert local_files() == before[0]

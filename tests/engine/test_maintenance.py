@@ -8,7 +8,6 @@ import pytest
 
 from tests.engine.members import etcdctl, processes, voters
 from tests.engine.stack import Stack
-from tests.engine.test_status import run_operations
 from tests.engine.writes import writing
 
 NAMES = ("m1", "m2", "m3")
@@ -42,9 +41,8 @@ def test_one_command_repairs_a_database_that_became_full_while_clients_wrote(clu
     before = processes(machines, *NAMES)
     with writing(cluster):
         assert "space exceeded" in machines.run("m1", f"for _ in $(seq 40); do {PUT} 2>&1 || break; done")
-        assert "free-space --stack upkeep" in run_operations(cluster, "status").stdout
-        done = run_operations(cluster, "free-space")
-        assert done.returncode == 0, done.stderr
+        assert "free-space --stack upkeep" in cluster.attempt_operation("status").stdout
+        done = cluster.operation("free-space")
     assert "upkeep accepts writes." in done.stdout
     assert re.search(r"/registry/secrets/ +100 +978 KiB", done.stdout)
     [(host, snapshot)] = re.findall(r"verified snapshot .* on the host of (m\d): (\S+)", done.stderr)
@@ -53,7 +51,7 @@ def test_one_command_repairs_a_database_that_became_full_while_clients_wrote(clu
     assert processes(machines, *NAMES) == before
 
 
-def test_the_timer_waits_for_backups_runs_and_other_members_and_preview_says_why(cluster, machines):
+def wait_for_backups_runs_and_other_members(cluster, machines):
     assert machines.run("m1", ONCE) == "", "a small database is left alone"
     # A compaction also writes all changes to the database, so that its size is exact.
     compact, size = "/opt/etcd/check/compact", "etcdctl endpoint status -w fields | sed -n 's/^.DBSize. : //p'"
@@ -75,7 +73,7 @@ def test_the_timer_waits_for_backups_runs_and_other_members_and_preview_says_why
     assert "% of settings.quota" in printed
 
 
-def test_timers_that_start_together_defragment_one_member_at_a_time_and_the_leader_last(cluster, machines):
+def start_all_timers_together(cluster, machines):
     leader = leader_last(machines)[-1]
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda name: machines.run(name, "systemctl start etcd-defrag"), NAMES))
@@ -85,13 +83,18 @@ def test_timers_that_start_together_defragment_one_member_at_a_time_and_the_lead
     assert order[::2] == order[1::2]
     assert order[-1] == leader != leader_last(machines)[-1]
     assert all(status(machines, name)["dbSize"] < 6 * MIB for name in NAMES)
-    assert json.loads(run_operations(cluster, "status", "--json").stdout)["warnings"] == []
+    assert json.loads(cluster.attempt_operation("status", "--json").stdout)["warnings"] == []
     assert "kvs" not in etcdctl(machines, "m1", "get --prefix /etcd-cluster/")
+
+
+def test_timers_wait_for_their_turn_and_defragment_one_member_at_a_time_and_the_leader_last(cluster, machines):
+    wait_for_backups_runs_and_other_members(cluster, machines)
+    start_all_timers_together(cluster, machines)
 
 
 def test_a_member_continues_if_its_host_refuses_to_reboot(cluster, machines):
     machines.run("m2", "systemctl mask --runtime reboot.target")
-    done = run_operations(cluster, "reboot", "M2")
+    done = cluster.attempt_operation("reboot", "M2")
     assert done.returncode == 1
     assert "the host does not reboot, so etcd was started again" in done.stderr
     machines.run("m2", "systemctl unmask --runtime reboot.target; etcdctl --command-timeout=60s endpoint health")
@@ -101,8 +104,7 @@ def test_all_hosts_reboot_while_clients_write(cluster, machines):
     for name in NAMES:
         machines.run(name, "touch /run/before")
     with writing(cluster):
-        done = run_operations(cluster, "reboot", "--json")
-        assert done.returncode == 0, done.stderr
+        done = cluster.operation("reboot", "--json")
     assert sorted(json.loads(done.stdout)["rebooted"]) == voters(machines) == [*NAMES]
     for name in NAMES:
         machines.run(name, "test ! -e /run/before && systemctl is-active etcd-defrag.timer etcd-firewall")

@@ -1,6 +1,5 @@
 """Faults while members join or leave: the cluster stays healthy, and the next run finishes the change."""
 
-import subprocess
 import time
 from collections.abc import Callable, Iterator
 
@@ -8,7 +7,7 @@ import pytest
 
 from tests.engine.conftest import Machines, made
 from tests.engine.members import ETCDCTL, listed, named, set_members, voters
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.stack import Stack
 from tests.engine.writes import writing
 
 PARTITION = (
@@ -38,12 +37,6 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     stack.forget()
 
 
-def run_operations(stack: Stack, command: str) -> subprocess.CompletedProcess[str]:
-    """Runs `python -m operations COMMAND` for the stack."""
-    argv = ["./lab/run", "python", "-m", "operations", command, "--stack", stack.name]
-    return subprocess.run(argv, cwd=PROJECT, capture_output=True, text=True, timeout=300)
-
-
 def wait_until(what: str, holds: Callable[[], bool], seconds: float = 120) -> None:
     """Waits until the condition holds. `what` names the condition."""
     end = time.monotonic() + seconds
@@ -68,9 +61,7 @@ def ids(machines: Machines) -> dict[str, int]:
     return {names[one["peerURLs"][0][8:].rpartition(":")[0]]: one["ID"] for one in listed(machines)}
 
 
-def test_a_member_that_cannot_reach_its_peers_is_reported_and_joins_in_the_next_run(
-    cluster: Stack, machines: Machines
-) -> None:
+def join_a_member_that_cannot_reach_its_peers_at_first(cluster: Stack, machines: Machines) -> None:
     [m4] = [machine for machine in machines.machines if machine["name"] == "m4"]
     # The same state as after a run that was killed just after etcd had added the member.
     change_member_list(
@@ -90,7 +81,7 @@ def test_a_member_that_cannot_reach_its_peers_is_reported_and_joins_in_the_next_
         # If etcd on m4 keeps running, m4 may join without the next run: it tries again every ten seconds.
         machines.run("m4", "systemctl stop etcd; nft delete table inet partition")
         # With another revision, m4 starts again without data. The data of its first start are archived.
-        cluster.pulumi("config", "set", "--path", "etcd-cluster:settings.heartbeat_interval", "150ms")
+        cluster.set_key("settings.heartbeat_interval", "150ms")
         cluster.up()
         print(writer.finish())  # noqa: T201  the effect on clients
     assert voters(machines) == ["m1", "m2", "m3", "m4"]
@@ -98,19 +89,24 @@ def test_a_member_that_cannot_reach_its_peers_is_reported_and_joins_in_the_next_
     assert "left-" in machines.run("m4", "ls /opt/etcd/data")
 
 
-def test_a_removed_member_with_old_data_is_rejected_and_joins_again_without_data(
-    cluster: Stack, machines: Machines
-) -> None:
+def reject_the_data_of_a_removed_member_and_join_it_again(cluster: Stack, machines: Machines) -> None:
     before = ids(machines)["m3"]
     change_member_list(machines, f"member remove {before:x}", lambda: "m3" not in ids(machines))
     wait_until("m3 has ended", lambda: "removed" in machines.run("m3", "journalctl -u etcd -o cat --no-pager -n 200"))
     machines.run("m3", "systemctl reset-failed etcd; systemctl start --no-block etcd")
     assert voters(machines) == ["m1", "m2", "m4"]
-    status = run_operations(cluster, "status")
+    status = cluster.attempt_operation("status")
     assert status.returncode == 4
     assert "archive the data of m3 (this member was removed)" in " ".join(status.stdout.split())
     with writing(cluster):
-        assert run_operations(cluster, "converge").returncode == 0
+        cluster.operation("converge")
     assert voters(machines) == ["m1", "m2", "m3", "m4"]
     assert ids(machines)["m3"] != before
     assert "left-" in machines.run("m3", "ls /opt/etcd/data")
+
+
+def test_the_next_run_finishes_a_failed_join_and_brings_back_a_removed_member(
+    cluster: Stack, machines: Machines
+) -> None:
+    join_a_member_that_cannot_reach_its_peers_at_first(cluster, machines)
+    reject_the_data_of_a_removed_member_and_join_it_again(cluster, machines)

@@ -1,6 +1,8 @@
 """Adds, replaces and removes members while clients write, with each example in examples/members."""
 
+import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
@@ -10,6 +12,7 @@ from tests.engine.members import (
     example,
     finished_steps,
     fresh,
+    leader,
     named,
     planned_steps,
     processes,
@@ -29,17 +32,17 @@ JOINS = (
 ALWAYS = "YWx3YXlz"  # "always", as etcdctl prints it
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
-    """Five machines. Each test uses some of them as members."""
+    """Five new machines for each test, which uses some of them as members."""
     with made("members", 5) as those:
         yield those
 
 
-@pytest.fixture(scope="module")
-def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    """A cluster of one member. Each test continues with the cluster that the last test left."""
-    stack = Stack("members", tmp_path_factory.mktemp("members"), machines.config("test"))
+@pytest.fixture
+def cluster(machines: Machines, tmp_path: Path) -> Iterator[Stack]:
+    """A cluster of one member."""
+    stack = Stack("members", tmp_path, machines.config("test"))
     stack.secret("ssh.private_key", machines.key)
     set_members(stack, machines, named("m1"))
     stack.up()
@@ -68,7 +71,18 @@ def _print_report(what: str, report: Report) -> None:
     print(f"{what}: {report.everyone}, {report.seconds:.0f} s, gaps pinned {gaps}")  # noqa: T201  the effect on clients
 
 
-def test_one_member_becomes_three_without_a_restart_of_the_first(cluster: Stack, machines: Machines) -> None:
+def _check_outputs(stack: Stack, machines: Machines, *names: str) -> None:
+    """Checks that all outputs name exactly these members."""
+    outputs = stack.outputs()
+    endpoints = [f"https://{one['address']}:2379" for one in machines.machines if one["name"] in names]
+    assert sorted(outputs["members"]) == sorted(names)
+    assert outputs["endpoints"] == endpoints
+    assert f"--etcd-servers={','.join(endpoints)}" in outputs["kubeadm_external_etcd"]
+    assert f"--endpoints={','.join(endpoints)}" in outputs["etcdctl"]
+    assert {name.split("-")[0] for name in outputs["certificates"] if name.startswith("m")} == set(names)
+
+
+def grow_to_three_without_a_restart_of_the_first_member(cluster: Stack, machines: Machines) -> None:
     before, issued = processes(machines, "m1"), serials(machines, "m1")
     set_members(cluster, machines, example("three"))
     up_during_writes(cluster, "1 -> 3")
@@ -79,7 +93,7 @@ def test_one_member_becomes_three_without_a_restart_of_the_first(cluster: Stack,
     cluster.pulumi("preview", "--expect-no-changes")
 
 
-def test_two_members_join_one_at_a_time_as_in_the_preview(cluster: Stack, machines: Machines) -> None:
+def add_two_members_one_at_a_time(cluster: Stack, machines: Machines) -> None:
     before, issued = processes(machines, "m1", "m2", "m3"), serials(machines, "m1", "m2", "m3")
     set_members(cluster, machines, example("add"))
     plan = planned_steps(cluster)
@@ -94,7 +108,7 @@ def test_two_members_join_one_at_a_time_as_in_the_preview(cluster: Stack, machin
     _check_outputs(cluster, machines, "m1", "m2", "m3", "m4", "m5")
 
 
-def test_two_members_leave_one_at_a_time_as_in_the_preview(cluster: Stack, machines: Machines) -> None:
+def remove_two_members_one_at_a_time(cluster: Stack, machines: Machines) -> None:
     issued = serials(machines, "m1", "m2", "m3")
     set_members(cluster, machines, example("remove"))
     plan = planned_steps(cluster)
@@ -110,7 +124,7 @@ def test_two_members_leave_one_at_a_time_as_in_the_preview(cluster: Stack, machi
     _check_outputs(cluster, machines, "m1", "m2", "m3")
 
 
-def test_a_member_on_a_lost_machine_is_replaced_as_in_the_preview(cluster: Stack, machines: Machines) -> None:
+def replace_the_member_on_a_lost_machine(cluster: Stack, machines: Machines) -> None:
     lab("machines", "kill", "--set", machines.name, "m3")
     set_members(cluster, machines, example("replace-lost-host"))
     plan = planned_steps(cluster)
@@ -120,9 +134,10 @@ def test_a_member_on_a_lost_machine_is_replaced_as_in_the_preview(cluster: Stack
     assert voters(machines) == ["m1", "m2", "m4"]
     lab("machines", "start", "--set", machines.name, "m3")
     assert voters(machines) == ["m1", "m2", "m4"]
+    _check_outputs(cluster, machines, "m1", "m2", "m4")
 
 
-def test_a_member_on_a_reinstalled_host_is_replaced_in_one_up(cluster: Stack, machines: Machines) -> None:
+def replace_the_member_on_a_reinstalled_host(cluster: Stack, machines: Machines) -> None:
     lab("machines", "wipe", "--set", machines.name, "m2", "--new-host-key")
     before, issued = processes(machines, "m1", "m4"), serials(machines, "m1", "m4")
     set_members(cluster, fresh(machines), example("reinstalled-host"))
@@ -136,7 +151,7 @@ def test_a_member_on_a_reinstalled_host_is_replaced_in_one_up(cluster: Stack, ma
     assert serials(machines, "m1", "m4") == issued
 
 
-def test_members_are_rebuilt_one_at_a_time_on_their_hosts(cluster: Stack, machines: Machines) -> None:
+def rebuild_two_members_one_at_a_time(cluster: Stack, machines: Machines) -> None:
     before = processes(machines, "m4")
     members = example("rebuild")
     set_members(cluster, fresh(machines), members | {"m2": members["m2"] | {"rebuild": 1}})
@@ -151,7 +166,7 @@ def test_members_are_rebuilt_one_at_a_time_on_their_hosts(cluster: Stack, machin
     assert planned_steps(cluster) == ["nothing to change"]
 
 
-def test_a_failed_rename_that_is_undone_changes_no_member(cluster: Stack, machines: Machines) -> None:
+def undo_a_failed_rename(cluster: Stack, machines: Machines) -> None:
     before, kept = processes(machines, "m1", "m2", "m4"), cluster.file.read_text()
     cluster.file.write_text(kept.replace(" m2:", " x2:"))
     assert cluster.run("up", "--yes", "--skip-preview").code != 0
@@ -161,7 +176,7 @@ def test_a_failed_rename_that_is_undone_changes_no_member(cluster: Stack, machin
     assert processes(machines, "m1", "m2", "m4") == before
 
 
-def test_a_configuration_without_a_current_member_is_refused(cluster: Stack, machines: Machines) -> None:
+def refuse_a_configuration_without_a_current_member(cluster: Stack, machines: Machines) -> None:
     set_members(cluster, machines, named("m5"))
     for command in (("preview",), ("up", "--yes", "--skip-preview")):
         refused = cluster.run(*command)
@@ -170,12 +185,39 @@ def test_a_configuration_without_a_current_member_is_refused(cluster: Stack, mac
         assert voters(machines) == ["m1", "m2", "m4"]
 
 
-def _check_outputs(stack: Stack, machines: Machines, *names: str) -> None:
-    """Checks that all outputs name exactly these members."""
-    outputs = stack.outputs()
-    endpoints = [f"https://{one['address']}:2379" for one in machines.machines if one["name"] in names]
-    assert sorted(outputs["members"]) == sorted(names)
-    assert outputs["endpoints"] == endpoints
-    assert f"--etcd-servers={','.join(endpoints)}" in outputs["kubeadm_external_etcd"]
-    assert f"--endpoints={','.join(endpoints)}" in outputs["etcdctl"]
-    assert {name.split("-")[0] for name in outputs["certificates"] if name.startswith("m")} == set(names)
+def replace_the_running_leader(cluster: Stack, machines: Machines) -> None:
+    former = leader(machines)
+    staying = sorted({"m1", "m2", "m3"} - {former})
+    before = processes(machines, *staying)
+    set_members(cluster, machines, named(*staying, "m4"))
+    output = up_during_writes(cluster, f"m4 replaces the leader {former}")
+    assert re.search(rf"s  promote m4 .*s  remove {former}", output, re.DOTALL), "m4 must vote before the leader leaves"
+    assert voters(machines, "m4") == [*staying, "m4"]
+    assert processes(machines, *staying) == before
+    assert stopped_first(machines, former)
+    assert etcdctl(machines, "m4", "get kept")["kvs"][0]["value"] == ALWAYS
+    _check_outputs(cluster, machines, *staying, "m4")
+    cluster.pulumi("preview", "--expect-no-changes")
+
+
+def test_members_are_added_replaced_and_rebuilt_as_in_the_preview(cluster: Stack, machines: Machines) -> None:
+    grow_to_three_without_a_restart_of_the_first_member(cluster, machines)
+    replace_the_member_on_a_lost_machine(cluster, machines)
+    replace_the_member_on_a_reinstalled_host(cluster, machines)
+    rebuild_two_members_one_at_a_time(cluster, machines)
+    undo_a_failed_rename(cluster, machines)
+    refuse_a_configuration_without_a_current_member(cluster, machines)
+
+
+@pytest.mark.soak
+def test_two_members_join_and_leave_as_in_the_preview_and_one_joins_again(cluster: Stack, machines: Machines) -> None:
+    grow_to_three_without_a_restart_of_the_first_member(cluster, machines)
+    add_two_members_one_at_a_time(cluster, machines)
+    remove_two_members_one_at_a_time(cluster, machines)
+    replace_the_member_on_a_lost_machine(cluster, machines)
+
+
+@pytest.mark.soak
+def test_a_new_member_replaces_the_running_leader_in_one_up(cluster: Stack, machines: Machines) -> None:
+    grow_to_three_without_a_restart_of_the_first_member(cluster, machines)
+    replace_the_running_leader(cluster, machines)

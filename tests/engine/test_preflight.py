@@ -117,6 +117,6 @@ def test_up_reports_all_problems_at_once_and_works_on_the_repaired_hosts(machine
     private = [machines.run(name, "systemctl show etcd -p PrivateUsers --value") for name in ("m3", "m4")]
     assert private == ["yes\n", "no\n"]
     running = pids(machines)
-    stack.pulumi("config", "set", "--path", "etcd-cluster:preflight.skip[0]", "name")
+    stack.set_key("preflight.skip[0]", "name")
     stack.up()
     assert pids(machines) == running

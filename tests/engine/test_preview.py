@@ -5,6 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.engine.conftest import Machines, lab
+from tests.engine.members import plan
 from tests.engine.stack import Stack
 
 
@@ -22,15 +23,6 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     stack.forget()
 
 
-def set_heartbeat(stack: Stack, value: str) -> None:
-    stack.pulumi("config", "set", "--path", "etcd-cluster:settings.heartbeat_interval", value)
-
-
-def plan(output: str) -> str:
-    """The plan in the output of `pulumi preview` or `pulumi up`."""
-    return next(line.partition("plan: ")[2].strip() for line in output.splitlines() if "plan: " in line)
-
-
 def test_preview_reports_a_healthy_unchanged_cluster(cluster: Stack) -> None:
     output = cluster.pulumi("preview", "--expect-no-changes")
     assert "verdict: 3 of 3 members healthy, leader m" in output
@@ -38,7 +30,7 @@ def test_preview_reports_a_healthy_unchanged_cluster(cluster: Stack) -> None:
 
 
 def test_preview_and_up_print_the_same_plan(cluster: Stack) -> None:
-    set_heartbeat(cluster, "150ms")
+    cluster.set_key("settings.heartbeat_interval", "150ms")
     output = cluster.pulumi("preview")
     assert plan(output).count("restart m") == 3
     assert plan(output).endswith("; one member restarts at a time, and the cluster keeps its quorum (2 of 3)")
@@ -46,20 +38,21 @@ def test_preview_and_up_print_the_same_plan(cluster: Stack) -> None:
 
 
 def test_preview_without_a_probe_prints_no_state_of_the_cluster(cluster: Stack) -> None:
-    cluster.pulumi("config", "set", "--path", "etcd-cluster:probe", "false")
+    cluster.set_key("probe", "false")
     assert "members healthy" not in cluster.pulumi("preview")
     cluster.pulumi("config", "rm", "--path", "etcd-cluster:probe")
 
 
+@pytest.mark.soak
 def test_a_larger_quota_repairs_a_full_database(cluster: Stack, machines: Machines) -> None:
     put = "head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put filling-$n"
     full = machines.run("m1", f"for n in $(seq 25); do {put} 2>&1 || break; done; /opt/etcd/check/alarms || true")
     assert "alarm:NOSPACE" in full
-    set_heartbeat(cluster, "180ms")
+    cluster.set_key("settings.heartbeat_interval", "180ms")
     failed = cluster.run("preview")
     assert failed.code != 0
     assert "Raise `settings.quota`" in failed.text
-    cluster.pulumi("config", "set", "--path", "etcd-cluster:settings.quota", "200MiB")
+    cluster.set_key("settings.quota", "200MiB")
     planned = plan(cluster.pulumi("preview"))
     assert planned.count("restart m") == 3
     cluster.up()
@@ -75,7 +68,7 @@ def test_the_name_of_a_cluster_cannot_change(cluster: Stack) -> None:
 
 
 def test_the_client_port_of_a_cluster_cannot_change(cluster: Stack) -> None:
-    cluster.pulumi("config", "set", "--path", "etcd-cluster:ports.client", "2479")
+    cluster.set_key("ports.client", "2479")
     failed = cluster.run("preview")
     cluster.pulumi("config", "rm", "--path", "etcd-cluster:ports")
     assert failed.code != 0
@@ -83,7 +76,7 @@ def test_the_client_port_of_a_cluster_cannot_change(cluster: Stack) -> None:
 
 
 def test_preview_warns_of_an_unreachable_host_and_prints_no_plan(cluster: Stack, machines: Machines) -> None:
-    set_heartbeat(cluster, "200ms")
+    cluster.set_key("settings.heartbeat_interval", "200ms")
     lab("machines", "kill", "m3", "--set", machines.name)
     output = cluster.pulumi("preview")
     lab("machines", "start", "m3", "--set", machines.name)
@@ -92,8 +85,8 @@ def test_preview_warns_of_an_unreachable_host_and_prints_no_plan(cluster: Stack,
     assert "plan: " not in output
 
 
-def test_a_cluster_without_quorum_is_not_changed(cluster: Stack, machines: Machines) -> None:
-    set_heartbeat(cluster, "200ms")
+def refuse_a_change_without_quorum(cluster: Stack, machines: Machines) -> None:
+    cluster.set_key("settings.heartbeat_interval", "200ms")
     for member in ("m1", "m2"):
         machines.run(member, "systemctl stop etcd")
     failed = cluster.run("preview")
@@ -107,10 +100,15 @@ def test_a_cluster_without_quorum_is_not_changed(cluster: Stack, machines: Machi
     assert machines.run("m3", "readlink /opt/etcd/current") == before
 
 
-def test_a_lost_cluster_is_not_bootstrapped_again(cluster: Stack, machines: Machines) -> None:
+def refuse_to_bootstrap_a_lost_cluster_again(cluster: Stack, machines: Machines) -> None:
     for machine in machines.machines:
         machines.run(machine["name"], "systemctl stop etcd; rm -rf /opt/etcd/data/member /opt/etcd/identity.json")
     failed = cluster.run("preview")
     assert failed.code != 0
     assert "refused: " in failed.text
     assert cluster.output("cluster_id") in failed.text
+
+
+def test_a_cluster_without_quorum_or_without_data_is_not_changed(cluster: Stack, machines: Machines) -> None:
+    refuse_a_change_without_quorum(cluster, machines)
+    refuse_to_bootstrap_a_lost_cluster_again(cluster, machines)

@@ -1,11 +1,9 @@
 """`restore` after each kind of loss, as an administrator runs it."""
 
 import json
-import re
 import shutil
 import subprocess
-from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -13,14 +11,22 @@ import pytest
 
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import example, fresh, named, set_members, voters
-from tests.engine.restores import SECONDS, check_loss, client
+from tests.engine.restores import (
+    LOSE_DATA,
+    MEMBERS,
+    RESTORE_COMMAND,
+    SECONDS,
+    check_loss,
+    client,
+    lose_and_restore_everything,
+    on_all,
+    restore,
+    run_printed,
+)
 from tests.engine.stack import PROJECT, Stack, kill_tree
-from tests.engine.test_status import run_operations
 
-MEMBERS, STORE = ("m1", "m2", "m3"), "m4"
+STORE = "m4"
 RESTIC = {"archive": ".cache/restic/restic.deb"}
-COMMAND = re.compile(r"^ *(etcd-cluster restore .+?) *$", re.MULTILINE)
-LOSE_DATA = "systemctl kill --signal=KILL etcd; rm -r /opt/etcd/data/*"
 COPY_DATA = "systemctl kill -s STOP etcd; cp -a /opt/etcd/data/member /root/older; systemctl kill -s CONT etcd"
 SERVE = """
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=store \
@@ -74,7 +80,7 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
 
 @pytest.fixture(scope="module")
 def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    """One cluster for all tests of this module. Each test continues with the cluster that the last test left."""
+    """One cluster for all tests of this module."""
     backup = {"store": "/srv/shared/etcd", "restic": RESTIC}
     stack = Stack("restore", tmp_path_factory.mktemp("restore"), machines.config("test", backup=backup))
     stack.secret("ssh.private_key", machines.key)
@@ -85,34 +91,7 @@ def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Itera
     shutil.rmtree(PROJECT / ".recovery" / stack.name, ignore_errors=True)
 
 
-def on_all(machines: Machines, command: str) -> None:
-    """Runs the command on the hosts of all members at the same time."""
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda name: machines.run(name, command), MEMBERS))
-
-
-def restore(stack: Stack, *arguments: str) -> subprocess.CompletedProcess[str]:
-    done = run_operations(stack, "restore", *arguments, "--yes")
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done
-
-
-def lose_and_restore_everything(stack: Stack, machines: Machines, folder: Path) -> None:
-    """Deletes the data of all members while a client writes, and restores the newest backup."""
-    with client(stack, folder) as writing:
-        writing.write_more()
-        run_operations(stack, "backup")
-        assert " passed " in run_operations(stack, "drill").stdout
-        writing.write_more()
-        on_all(machines, LOSE_DATA)
-        writing.writer.wait(SECONDS)
-        done = restore(stack, "--from", "latest")
-        assert check_loss(done.stderr, machines, writing)
-        assert writing.watcher.wait(SECONDS) != 0
-    assert "required revision has been compacted" in (folder / "watched").read_text()
-    stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
-
-
+@pytest.mark.soak
 def test_a_cluster_that_lost_all_data_is_restored_from_a_directory(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:
@@ -125,8 +104,7 @@ def value(machines: Machines, key: str) -> str:
 
 def kill_restore(stack: Stack, machines: Machines, reached: str, *arguments: str) -> None:
     """Starts a restore, and kills it when this condition is true on m1."""
-    argv = ["./lab/run", "python", "-m", "operations", *arguments, "--yes", "--stack", stack.name]
-    process = subprocess.Popen(argv, cwd=PROJECT)
+    process = stack.start_operation(*arguments, "--yes")
     try:
         machines.run("m1", f"timeout 60 bash -c 'until {reached}; do sleep 0.1; done' >/dev/null 2>&1")
     finally:
@@ -138,14 +116,14 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     on_all(machines, REFUSES)
     stack.configure({"settings": {"heartbeat_interval": "150ms"}})
     assert "and is healthy again" in stack.run("up", "--yes", "--skip-preview").text
-    backup = json.loads(run_operations(stack, "backup", "--json").stdout)["id"]
+    backup = json.loads(stack.operation("backup", "--json").stdout)["id"]
     machines.run("m1", "etcdctl put later written")
     before = [machines.run(name, FILES) for name in MEMBERS]
     spread = ("restore", "--from", backup, "--as-configured")
     crashes = "test -e /opt/etcd/restore/begun.json && systemctl show -p SubState etcd | grep auto-restart"
 
     kill_restore(stack, machines, crashes, *spread)
-    assert f"etcd-cluster restore --abort --stack {stack.name}" in run_operations(stack, "status").stdout
+    assert f"etcd-cluster restore --abort --stack {stack.name}" in stack.attempt_operation("status").stdout
     assert json.loads(restore(stack, "--abort", "--json").stdout)["healthy"]
     assert [machines.run(name, FILES) for name in MEMBERS] == before
     assert value(machines, "later") == "written"
@@ -166,13 +144,13 @@ def test_a_snapshot_with_authentication_is_refused_with_the_option_that_restores
 ) -> None:
     machines.run("m1", "etcdctl put protected value")
     machines.run("m1", ENABLE_AUTHENTICATION)
-    status = run_operations(stack, "status")
+    status = stack.attempt_operation("status")
     assert status.returncode == 4
     assert "get 'permission denied': m1-tools, m2-tools, m3-tools" in status.stdout
     machines.run("m1", "gzip /srv/shared/auth.db")
     file = str(PROJECT / ".lab/machines" / machines.name / "shared/auth.db.gz")
 
-    refused = run_operations(stack, "restore", "--from", file, "--yes")
+    refused = stack.attempt_operation("restore", "--from", file, "--yes")
     assert refused.returncode == 3
     assert "admin, apiserver, m1-tools, m2-tools, m3-tools would get 'permission denied'" in refused.stderr
     assert "What is lost" not in refused.stderr
@@ -181,16 +159,17 @@ def test_a_snapshot_with_authentication_is_refused_with_the_option_that_restores
     assert subprocess.run(admin, cwd=PROJECT, capture_output=True, text=True).stdout == "value\n"
 
 
+@pytest.mark.soak
 def test_latest_is_the_backup_made_last_after_all_hosts_went_back_to_older_disks(
     stack: Stack, machines: Machines
 ) -> None:
     on_all(machines, COPY_DATA)
     machines.run("m1", "for number in {1..30}; do etcdctl put first/$number x; done")
-    earlier = json.loads(run_operations(stack, "backup", "--json").stdout)["id"][:8]
+    earlier = json.loads(stack.operation("backup", "--json").stdout)["id"][:8]
     on_all(machines, f"{LOSE_DATA}; systemctl stop etcd; mv /root/older /opt/etcd/data/member")
     on_all(machines, "systemctl start etcd")
     machines.run("m1", "etcdctl put second written")
-    last = json.loads(run_operations(stack, "backup", "--json").stdout)["id"][:8]
+    last = json.loads(stack.operation("backup", "--json").stdout)["id"][:8]
 
     question = restore(stack, "--from", "latest").stderr
     assert f"Restore of test from backup {last}" in question
@@ -211,54 +190,61 @@ def test_a_cluster_that_lost_all_data_is_restored_from_an_s3_server(
     lose_and_restore_everything(stack, machines, tmp_path)
 
 
-@pytest.mark.parametrize(
-    ("held", "condition", "reached"),
-    [
-        pytest.param(["m3"], "test -e /opt/etcd/restore/prepared.json", "! systemctl is-active etcd", id="stop"),
-        pytest.param(["m3"], "test -e /opt/etcd/restore/begun.json", "! ls -d /opt/etcd/data/restored-*", id="move"),
-        pytest.param(MEMBERS, "systemctl is-active etcd", "systemctl is-active etcd", id="start"),
-    ],
-)
-def test_a_killed_restore_blocks_other_changes(
-    stack: Stack, machines: Machines, held: list[str], condition: str, reached: str
+def kill_a_restore_and_refuse_other_changes(
+    stack: Stack, machines: Machines, *, held: Sequence[str], condition: str, reached: str
 ) -> None:
-    """Kills it while m3 still has to stop, while m3 still has its former data, and before clients may connect.
-
-    Each run continues the restore of the run before.
-    """
+    """Holds a restore up on the hosts `held` when `condition` is true there. Kills it when `reached` is true on m1."""
     for name in held:
         machines.run(name, HOLD_UP.format(condition=condition))
     kill_restore(stack, machines, reached, *AGAIN)
-    refused = stack.run("up", "--yes", "--skip-preview")
-    assert refused.code != 0
-    assert "the restore of test is not finished on m" in refused.text
-    assert f"etcd-cluster restore --stack {stack.name}" in refused.text
+    refused = stack.failed_up()
+    assert "the restore of test is not finished on m" in refused
+    assert f"etcd-cluster restore --stack {stack.name}" in refused
 
 
-def test_the_same_command_finishes_the_restore(stack: Stack, machines: Machines) -> None:
+def kill_before_m3_stops(stack: Stack, machines: Machines) -> None:
+    prepared, stopped = "test -e /opt/etcd/restore/prepared.json", "! systemctl is-active etcd"
+    kill_a_restore_and_refuse_other_changes(stack, machines, held=["m3"], condition=prepared, reached=stopped)
+
+
+def kill_while_m3_has_its_former_data(stack: Stack, machines: Machines) -> None:
+    begun, moved = "test -e /opt/etcd/restore/begun.json", "! ls -d /opt/etcd/data/restored-*"
+    kill_a_restore_and_refuse_other_changes(stack, machines, held=["m3"], condition=begun, reached=moved)
+
+
+def kill_before_clients_may_connect(stack: Stack, machines: Machines) -> None:
+    started = "systemctl is-active etcd"
+    kill_a_restore_and_refuse_other_changes(stack, machines, held=MEMBERS, condition=started, reached=started)
+
+
+def finish_with_the_same_command(stack: Stack, machines: Machines) -> None:
     done = restore(stack, *AGAIN[1:])
     assert "a restore of test from the data of m1 is not finished. Continuing it" in done.stderr
     assert voters(machines) == [*MEMBERS]
     stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
 
 
-def test_the_printed_command_continues_with_the_member_that_is_left(
-    stack: Stack, machines: Machines, tmp_path: Path
-) -> None:
+@pytest.mark.soak
+def test_a_killed_restore_blocks_other_changes_until_it_is_finished(stack: Stack, machines: Machines) -> None:
+    kill_before_m3_stops(stack, machines)
+    kill_while_m3_has_its_former_data(stack, machines)
+    kill_before_clients_may_connect(stack, machines)
+    finish_with_the_same_command(stack, machines)
+
+
+def continue_with_the_member_that_is_left(stack: Stack, machines: Machines, tmp_path: Path) -> None:
     with client(stack, tmp_path) as writing:
         writing.write_more()
         lab("machines", "kill", "m2", "m3", "--set", machines.name)
         writing.writer.wait(SECONDS)
-    texts = [run_operations(stack, "status").stdout, stack.pulumi("preview"), stack.up()]
-    [command] = {found for text in texts for found in COMMAND.findall(text)}
+    texts = [stack.attempt_operation("status").stdout, stack.pulumi("preview"), stack.up()]
+    [command] = {found for text in texts for found in RESTORE_COMMAND.findall(text)}
     assert all(command in text for text in texts)
-    done = subprocess.run([PROJECT / "lab/run", *command.split(), "--yes"], cwd=PROJECT, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr
-    check_loss(done.stderr, machines, writing)
+    check_loss(run_printed(stack, command).stderr, machines, writing)
     assert voters(machines) == ["m1"]
 
 
-def test_a_lost_host_that_returns_joins_without_its_former_data(stack: Stack, machines: Machines) -> None:
+def join_a_returned_host_without_its_former_data(stack: Stack, machines: Machines) -> None:
     """Another host replaces the second lost one."""
     lab("machines", "start", "m2", "--set", machines.name)
     set_members(stack, machines, example("replace-lost-host"))
@@ -272,16 +258,24 @@ def test_a_lost_host_that_returns_joins_without_its_former_data(stack: Stack, ma
     assert voters(machines) == ["m1", "m2", "m4"]
 
 
-def test_the_printed_commands_bring_back_a_cluster_with_two_reinstalled_hosts(stack: Stack, machines: Machines) -> None:
+def bring_back_two_reinstalled_hosts(stack: Stack, machines: Machines) -> None:
     """One of them has a new key, and one its former key."""
     machines.run("m1", "etcdctl put before reinstallation")
     lab("machines", "wipe", "m2", "--new-host-key", "--set", machines.name)
     lab("machines", "wipe", "m4", "--set", machines.name)
     set_members(stack, fresh(machines), example("replace-lost-host"))
-    [command] = set(COMMAND.findall(stack.run("preview").text))
+    [command] = set(RESTORE_COMMAND.findall(stack.run("preview").text))
     assert command.endswith(f"etcd-cluster restore --from m1 --stack {stack.name}")
-    done = stack.operation("restore", "--from", "m1", "--yes")  # with the configuration file: it has the new key
+    done = run_printed(stack, command)  # only the configuration file has the new key
     assert "The cluster does not have m2, m4 now. Run 'pulumi up'." in done.stdout
     stack.up()
     assert voters(machines) == ["m1", "m2", "m4"]
     assert value(machines, "before") == "reinstallation"
+
+
+def test_the_printed_commands_bring_back_a_cluster_after_lost_and_after_reinstalled_hosts(
+    stack: Stack, machines: Machines, tmp_path: Path
+) -> None:
+    continue_with_the_member_that_is_left(stack, machines, tmp_path)
+    join_a_returned_host_without_its_former_data(stack, machines)
+    bring_back_two_reinstalled_hosts(stack, machines)

@@ -41,11 +41,6 @@ def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Itera
     shutil.rmtree(PROJECT / ".recovery" / stack.name, ignore_errors=True)
 
 
-def operate(stack: Stack, *arguments: str) -> str:
-    """The output of a command, which must succeed."""
-    return lab("run", "python", "-m", "operations", *arguments, "--stack", stack.name)
-
-
 def test_the_timer_of_the_drill_has_a_fixed_time_of_day(stack: Stack, machines: Machines) -> None:  # noqa: ARG001
     timer = machines.run("m1", "systemctl show -p TimersCalendar -p RandomizedDelayUSec etcd-drill.timer")
     assert re.search(r"OnCalendar=\*-\*-\* \d\d:\d\d:00 UTC", timer)
@@ -54,15 +49,15 @@ def test_the_timer_of_the_drill_has_a_fixed_time_of_day(stack: Stack, machines: 
 
 def test_a_drill_passes_after_a_compaction_and_with_authentication(stack: Stack, machines: Machines) -> None:
     machines.run("m1", f"etcdctl put a 1 && etcdctl put a 2 && /opt/etcd/check/compact && {AUTHENTICATION}")
-    backup = json.loads(operate(stack, "backup", "--json"))
+    backup = json.loads(stack.operation("backup", "--json").stdout)
     machines.run("m1", "etcdctl auth disable")
-    drill = json.loads(operate(stack, "drill", backup["id"], "--json"))
+    drill = json.loads(stack.operation("drill", backup["id"], "--json").stdout)
     assert (drill["ended"], drill["reason"]) == ("passed", "")
     assert machines.run("m1", LEFT) == ""
 
 
 def test_the_unit_of_the_timer_runs_a_drill(stack: Stack, machines: Machines) -> None:
-    operate(stack, "backup")
+    stack.operation("backup")
     machines.run("m1", "rm -f /opt/etcd/backup/drill.json")
     machines.run("m1", "systemctl start etcd-drill; while systemctl is-active --quiet etcd-drill; do sleep 0.2; done")
     assert json.loads(machines.run("m1", "cat /opt/etcd/backup/drill.json"))["ended"] == "passed"
@@ -70,6 +65,6 @@ def test_the_unit_of_the_timer_runs_a_drill(stack: Stack, machines: Machines) ->
 
 def test_the_data_of_a_member_that_does_not_run_are_rescued(stack: Stack, machines: Machines) -> None:
     machines.run("m1", "etcdctl put rescued yes && etcdctl put one more && systemctl stop etcd")
-    operate(stack, "restore", "--from", "m1", "--yes")
+    stack.operation("restore", "--from", "m1", "--yes")
     assert machines.run("m1", "etcdctl get rescued --print-value-only") == "yes\n"
     assert machines.run("m1", LEFT) == ""

@@ -1,14 +1,13 @@
 """The output of `status`, `plan` and `logs`."""
 
 import json
-import subprocess
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
-from tests.engine.conftest import Machines
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.conftest import Machines, lab
+from tests.engine.stack import Stack, start_program, wait_for_end
 
 
 @pytest.fixture(scope="module")
@@ -21,20 +20,13 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     stack.forget()
 
 
-def run_operations(stack: Stack, *arguments: str) -> subprocess.CompletedProcess[str]:
-    """Runs `python -m operations` with --stack, as in the documentation."""
-    command = ["./lab/run", "python", "-m", "operations", *arguments, "--stack", stack.name]
-    return subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, timeout=120)
-
-
 def members(stack: Stack) -> dict[str, dict[str, Any]]:
-    status = json.loads(run_operations(stack, "status", "--json").stdout)
+    status = json.loads(stack.attempt_operation("status", "--json").stdout)
     return {member["name"]: member for member in status["members"]}
 
 
 def test_status_shows_the_state_of_each_healthy_member(cluster: Stack) -> None:
-    done = run_operations(cluster, "status")
-    assert done.returncode == 0, done.stdout + done.stderr
+    done = cluster.operation("status")
     assert "3 of 3 members healthy" in done.stdout
     assert "plan: nothing to change" in done.stdout
     assert "PRIVATE KEY" not in done.stdout + done.stderr
@@ -50,18 +42,22 @@ def test_status_shows_the_state_of_each_healthy_member(cluster: Stack) -> None:
         assert {"server", "peer"} <= set(member["certificates"])
 
 
+def test_python_m_operations_works_in_a_checkout(cluster: Stack) -> None:
+    assert "3 of 3 members healthy" in lab("run", "python", "-m", "operations", "status", "--stack", cluster.name)
+
+
 def test_status_shows_a_stopped_member_and_the_plan(cluster: Stack, machines: Machines) -> None:
     machines.run("m2", "systemctl stop etcd")
-    done = run_operations(cluster, "status")
+    done = cluster.attempt_operation("status")
     assert done.returncode == 4
     assert "2 of 3 members healthy" in done.stdout
     assert "plan: start m2 (not running)" in done.stdout
-    assert "start m2" in run_operations(cluster, "plan").stdout
-    logs = run_operations(cluster, "logs", "m2", "--lines", "5")
+    assert "start m2" in cluster.attempt_operation("plan").stdout
+    logs = cluster.attempt_operation("logs", "m2", "--lines", "5")
     assert len(logs.stdout.splitlines()) == 5
     assert "etcd" in logs.stdout
-    assert run_operations(cluster, "converge").returncode == 0
-    assert run_operations(cluster, "status").returncode == 0
+    cluster.operation("converge")
+    cluster.operation("status")
 
 
 def test_status_names_every_file_that_was_changed_on_a_host(cluster: Stack, machines: Machines) -> None:
@@ -78,7 +74,7 @@ def test_status_names_every_file_that_was_changed_on_a_host(cluster: Stack, mach
     machines.run("m3", f"tar -cPf /root/before.tar {' '.join(changed)}")
     machines.run("m3", f"for file in {' '.join(changed)}; do echo '# mine' >>$file; done; rm {changed[-2]}")
     machines.run("m3", "echo '# mine' >/etc/systemd/system/etcd.service.d/mine.conf")
-    done = run_operations(cluster, "status")
+    done = cluster.attempt_operation("status")
     machines.run("m3", "tar -xPf /root/before.tar; rm /etc/systemd/system/etcd.service.d/mine.conf")
     assert done.returncode == 4
     named = [
@@ -87,7 +83,7 @@ def test_status_names_every_file_that_was_changed_on_a_host(cluster: Stack, mach
         if "changed on" in line
     ]
     assert sorted(named) == sorted([*changed, "/etc/systemd/system/etcd.service.d/mine.conf"])
-    assert run_operations(cluster, "status").returncode == 0
+    cluster.operation("status")
 
 
 def test_compact_removes_former_values_and_can_run_twice(cluster: Stack, machines: Machines) -> None:
@@ -98,7 +94,7 @@ def test_compact_removes_former_values_and_can_run_twice(cluster: Stack, machine
     assert machines.run("m1", "etcdctl get compacted --print-value-only").strip() == "current"
     former = machines.attempt("m1", f"etcdctl get compacted --rev {revision}")
     assert "required revision has been compacted" in former.stderr
-    assert run_operations(cluster, "status").returncode == 0
+    cluster.operation("status")
 
 
 def test_clients_that_members_reject_are_named_by_status_and_before_a_change(
@@ -108,30 +104,29 @@ def test_clients_that_members_reject_are_named_by_status_and_before_a_change(
     machines.run("m1", "openssl req -x509 -newkey rsa:2048 -nodes -keyout /root/x.key -out /root/x.crt -subj /CN=x")
     assert machines.attempt("m1", f"curl -k --cert /root/x.crt --key /root/x.key https://{m2}:2379/version").returncode
     rejected = f"{m1}: certificate signed by unknown authority"
-    status = run_operations(cluster, "status")
+    status = cluster.attempt_operation("status")
     assert status.returncode == 0
     assert f"this client cannot connect: {rejected}" in status.stdout
     assert "client certificates until: admin 2" in status.stdout
 
-    cluster.pulumi("config", "set", "--path", "etcd-cluster:certificates.authority.renew", "400d")
-    cluster.pulumi("config", "set", "--path", "etcd-cluster:certificates.leaf.validity", "400d")
+    cluster.set_key("certificates.authority.renew", "400d")
+    cluster.set_key("certificates.leaf.validity", "400d")
     output = cluster.up()
     assert f"these clients cannot connect to status because of a certificate: {rejected}" in output
     assert "warning: the certificate of the client apiserver was renewed" in output
 
-    [expiry] = json.loads(run_operations(cluster, "status", "--json").stdout)["expiring"]
+    [expiry] = json.loads(cluster.attempt_operation("status", "--json").stdout)["expiring"]
     _, confirm, _ = expiry["fix"][0]["actions"]
-    cluster.pulumi("config", "set", "--path", f"etcd-cluster:{confirm['key']}", confirm["value"])
+    cluster.set_key(confirm["key"], confirm["value"])
     assert "was renewed" not in cluster.up()
-    assert "was renewed" not in run_operations(cluster, "status").stdout
+    assert "was renewed" not in cluster.attempt_operation("status").stdout
 
 
 def test_an_unknown_member_or_stack_is_reported_without_a_traceback(cluster: Stack) -> None:
-    no_member = run_operations(cluster, "logs", "m7")
+    no_member = cluster.attempt_operation("logs", "m7")
     assert no_member.returncode == 2
     assert "Use one of these names: m1, m2, m3" in no_member.stderr
-    command = ["./lab/run", "python", "-m", "operations", "status", "--stack", "nowhere"]
-    no_stack = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, timeout=60)
+    no_stack = wait_for_end(start_program("status", "--stack", "nowhere"))
     assert no_stack.returncode == 1
     assert "the stack nowhere cannot be read" in no_stack.stderr
     assert "Traceback" not in no_member.stderr + no_stack.stderr

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.remote.artifacts import file_sha256
+from tests.engine.stack import start_program, wait_for_end
 from tests.released import checkout
 from tests.vm.dev import (
     PROJECT,
@@ -135,7 +136,7 @@ def test_make_up_changes_no_tracked_configuration() -> None:
     assert not changed
 
 
-def test_make_up_replaces_a_deleted_vm_and_its_member_joins_again() -> None:
+def replace_a_deleted_vm_and_protect_the_data() -> None:
     before, ids = machines(), member_ids()
     delete_vm("m2")
     configure(machine__protect_data="true")
@@ -147,7 +148,7 @@ def test_make_up_replaces_a_deleted_vm_and_its_member_joins_again() -> None:
     assert is_complete()
 
 
-def test_destroy_deletes_nothing_if_the_data_are_protected() -> None:
+def refuse_to_destroy_protected_data() -> None:
     before = resources()
     refused = attempt("destroy", "--yes", "--skip-preview")
     assert refused.returncode != 0
@@ -155,17 +156,16 @@ def test_destroy_deletes_nothing_if_the_data_are_protected() -> None:
     assert resources() == before
 
 
-def test_converge_mounts_an_unmounted_data_volume_and_keeps_the_member() -> None:
+def mount_an_unmounted_data_volume_and_keep_the_member() -> None:
     ids = member_ids()
     run_on("m1", "sudo systemctl stop etcd && sudo umount /opt/etcd/data")
-    converge = ["./lab/run", ".venv/bin/python", "-m", "operations", "converge", "--stack", "dev"]
-    done = subprocess.run(converge, cwd=PROJECT, capture_output=True, text=True, timeout=SECONDS)
+    done = wait_for_end(start_program("converge", "--stack", "dev"), SECONDS)
     assert done.returncode == 0, done.stderr
     assert member_ids() == ids
     assert is_complete()
 
 
-def test_members_stay_the_same_when_their_vms_are_resized(copied_image: Path, first: dict[str, str]) -> None:
+def resize_vms_and_keep_their_members(copied_image: Path, first: dict[str, str]) -> None:
     """The new path of the VM image alone replaces no VM. Those of the first release are resized, to get a new seed."""
     before, ids = machines(), member_ids()
     resized = {name for name in first if first[name] == before[name]}
@@ -179,10 +179,18 @@ def test_members_stay_the_same_when_their_vms_are_resized(copied_image: Path, fi
     assert is_complete()
 
 
-def test_a_refresh_and_a_second_up_change_nothing() -> None:
+def refresh_without_a_change() -> None:
     pulumi("refresh", "--yes", "--skip-preview")
     assert "earlier release" not in pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
     pulumi("preview", "--refresh", "--expect-no-changes")
+
+
+def test_the_cluster_keeps_its_data_while_its_vms_are_replaced(copied_image: Path, first: dict[str, str]) -> None:
+    replace_a_deleted_vm_and_protect_the_data()
+    refuse_to_destroy_protected_data()
+    mount_an_unmounted_data_volume_and_keep_the_member()
+    resize_vms_and_keep_their_members(copied_image, first)
+    refresh_without_a_change()
 
 
 def test_make_down_removes_the_whole_lab() -> None:
