@@ -12,13 +12,21 @@ from etcd_cluster.etcd.versions import Version
 HERE = Path(__file__).parent
 DIGITS = 16
 
-CONFIG, UNIT, GUARD, STOP, CHECKSUM = "etcd.yml", "etcd.service", "guard", "stop", "checksum.sh"
-ETCDCTL, CHECKS = "etcdctl", sorted(path.name for path in (HERE / "check").iterdir())
+CONFIG = "etcd.yml"
+UNIT = "etcd.service"
+GUARD = "guard"
+STOP = "stop"
+CHECKSUM = "checksum.sh"
+ETCDCTL = "etcdctl"
+CHECKS = sorted(path.name for path in (HERE / "check").iterdir())
 EFFECTIVE_ON_RESTART = (CONFIG, UNIT)  # scripts are read at each run
 
 
 def settings_files(settings: Settings, member: Member, version: Version) -> dict[str, str]:
-    """The files in the settings directory of a member, by name. Files that begin with `#!` are executable."""
+    """The files in the settings directory of a member, by name.
+
+    Files that begin with `#!` are executable.
+    """
     return {
         CONFIG: render_config(settings, member, version),
         UNIT: (HERE / "etcd.service").read_text(),
@@ -38,14 +46,13 @@ def settings_digest(plain: Mapping[str, str]) -> str:
 def restart_digest(release: str, plain: Mapping[str, str], trust: Mapping[str, str]) -> str:
     """Changes if a member must restart: for another release, etcd.yml, unit or trust bundle."""
     effective = {name: plain[name] for name in EFFECTIVE_ON_RESTART}
-    return _digest(
-        {"release": release, **effective, **{f"trust/{name}": text for name, text in trust.items()}}
-    )
+    bundles = {f"trust/{name}": text for name, text in trust.items()}
+    return _digest({"release": release, **effective, **bundles})
 
 
 def _digest(texts: Mapping[str, str]) -> str:
-    whole = hashlib.sha256()
+    sha256 = hashlib.sha256()
     for name, text in sorted(texts.items()):
-        for part in (name, text):
-            whole.update(len(part.encode()).to_bytes(8, "big") + part.encode())
-    return whole.hexdigest()[:DIGITS]
+        for part in (name.encode(), text.encode()):
+            sha256.update(len(part).to_bytes(8, "big") + part)
+    return sha256.hexdigest()[:DIGITS]

@@ -1,4 +1,7 @@
-"""Runs scripts on hosts and uploads files to them. Only this module opens connections with pulumi-command."""
+"""Runs scripts on hosts and uploads files to them.
+
+Only this module opens connections with pulumi-command.
+"""
 
 import os
 import shlex
@@ -17,7 +20,7 @@ DIAL_SECONDS = 15
 
 
 def connection_args(host: SshTarget) -> command.remote.ConnectionArgs:
-    """The connection of pulumi-command to a host, and to its jump host if it has one. The host keys are pinned."""
+    """The connection of pulumi-command to a host and its jump host, with pinned host keys."""
     return command.remote.ConnectionArgs(
         host=host.address,
         port=float(host.port),
@@ -26,11 +29,11 @@ def connection_args(host: SshTarget) -> command.remote.ConnectionArgs:
         private_key=host.private_key,
         dial_error_limit=host.dial_error_limit,
         per_dial_timeout=DIAL_SECONDS,
-        proxy=_proxy(host, host.jump) if host.jump else None,
+        proxy=_proxy_args(host, host.jump) if host.jump else None,
     )
 
 
-def _proxy(host: SshTarget, jump: JumpTarget) -> command.remote.ProxyConnectionArgs:
+def _proxy_args(host: SshTarget, jump: JumpTarget) -> command.remote.ProxyConnectionArgs:
     return command.remote.ProxyConnectionArgs(
         host=jump.address,
         port=float(jump.port),
@@ -42,24 +45,23 @@ def _proxy(host: SshTarget, jump: JumpTarget) -> command.remote.ProxyConnectionA
     )
 
 
-def _options(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
-    """The options of a resource that connects to a host. If its connection cannot work, a hook reports the reason.
+def _with_hooks(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
+    """The options of a resource that connects to a host. A hook reports why that cannot work.
 
-    pulumi-command connects to the SSH agent of its environment even if the host has a private key, and the environment
-    of a plugin cannot be changed from here. Without uploads, a missing agent does no harm.
+    pulumi-command connects to the SSH agent of its environment even if the host has a private key,
+    and the environment of a plugin cannot be changed from here. Without uploads, a missing agent
+    does no harm.
     """
-    words = agent_problem(os.environ.get("SSH_AUTH_SOCK", ""))
+    problem = agent_problem(os.environ.get("SSH_AUTH_SOCK", ""))
 
     async def refuse(_: pulumi.ResourceHookArgs) -> None:
-        raise ConnectionError(words)
+        raise ConnectionError(problem)
 
-    before: list[pulumi.ResourceHook | pulumi.ResourceHookFunction] = (
-        [refuse] if words else [*host.before_write]
-    )
+    before: list[pulumi.ResourceHook | pulumi.ResourceHookFunction]
+    before = [refuse] if problem else [*host.before_write]
     hooks = pulumi.ResourceHookBinding(before_create=before, before_update=before)
-    return pulumi.ResourceOptions.merge(
-        opts, pulumi.ResourceOptions(delete_before_replace=True, hooks=hooks)
-    )
+    own_options = pulumi.ResourceOptions(delete_before_replace=True, hooks=hooks)
+    return pulumi.ResourceOptions.merge(opts, own_options)
 
 
 def agent_problem(path: str) -> str:
@@ -71,40 +73,48 @@ def agent_problem(path: str) -> str:
                 agent.connect(path)
     except OSError as error:
         return (
-            f"no SSH agent answers at {path}, the value of SSH_AUTH_SOCK ({error.strerror or error}), and without it "
-            "Pulumi uploads nothing. Run 'unset SSH_AUTH_SOCK', or start an SSH agent if the hosts need its key. Then "
-            "run 'pulumi up' again"
+            f"no SSH agent answers at {path}, the value of SSH_AUTH_SOCK "
+            f"({error.strerror or error}), and without it Pulumi uploads nothing. "
+            "Run 'unset SSH_AUTH_SOCK', or start an SSH agent if the hosts need its key. "
+            "Then run 'pulumi up' again"
         )
     return ""
 
 
 def script_text(*names: str, **values: str) -> str:
     """One script: first the values as shell variables, then `lib.sh`, then the named scripts."""
-    given = (f"{name}={shlex.quote(value)}" for name, value in values.items())
-    return "\n".join([*given, *((SCRIPTS / name).read_text() for name in ("lib.sh", *names))])
+    assignments = [f"{name}={shlex.quote(value)}" for name, value in values.items()]
+    files = [(SCRIPTS / name).read_text() for name in ("lib.sh", *names)]
+    return "\n".join([*assignments, *files])
 
 
 def shell_input(script: str, data: str) -> str:
-    """The standard input of a shell: the script, which is read completely before it runs, then the script's input.
+    """The standard input of a shell: the script, then the script's own input.
 
-    `head` reads the script, because a shell reads a pipe byte by byte.
+    The script is read completely before it runs. `head` reads it, because a shell reads a pipe
+    byte by byte.
     """
-    whole = f"{{\n{script}\n}}\n"
-    return f"""exec bash --norc -c 'eval "$(head -c {len(whole.encode())})"' bash "$@"\n{whole}{data}"""
+    block = f"{{\n{script}\n}}\n"
+    reader = f"""exec bash --norc -c 'eval "$(head -c {len(block.encode())})"' bash "$@"\n"""
+    return f"{reader}{block}{data}"
 
 
 def command_line(user: str, arguments: Sequence[str]) -> str:
-    """The command for the login shell of `user`: runs a script that is `sent`, as root. `~/` is the user's home."""
+    """The command for the login shell of `user`, which runs a `shell_input` as root."""
     sudo = "" if user == "root" else "sudo -n "
-    quoted = [
-        f'"$HOME"/{shlex.quote(a[2:])}' if a.startswith("~/") else shlex.quote(a) for a in arguments
-    ]
-    return " ".join([f"{sudo}bash -s --", *quoted])
+    return " ".join([f"{sudo}bash -s --", *map(_quote_argument, arguments)])
+
+
+def _quote_argument(argument: str) -> str:
+    """`~/` is the home of the user who logs in."""
+    if argument.startswith("~/"):
+        return f'"$HOME"/{shlex.quote(argument[2:])}'
+    return shlex.quote(argument)
 
 
 @dataclass(frozen=True, kw_only=True)
 class InstallScript:
-    """A script for a host. Previews and errors print its arguments, so the arguments are short."""
+    """A script for a host. Previews and errors print its arguments, so they are short."""
 
     text: pulumi.Input[str]
     arguments: Sequence[pulumi.Input[str]]
@@ -126,17 +136,17 @@ def run_script(
 
     A delete changes nothing on the host, because uploaded files do not affect the running member.
     """
+    arguments = pulumi.Output.all(*script.arguments)
+    text_and_input = pulumi.Output.all(script.text, script.stdin)
     return command.remote.Command(
         name,
         connection=connection_args(host),
-        create=pulumi.Output.all(*script.arguments).apply(
-            lambda known: command_line(host.user, known)
-        ),
-        stdin=pulumi.Output.all(script.text, script.stdin).apply(lambda known: shell_input(*known)),
+        create=arguments.apply(lambda values: command_line(host.user, values)),
+        stdin=text_and_input.apply(lambda values: shell_input(*values)),
         triggers=[trigger],
         add_previous_output_in_env=False,
         logging=command.remote.Logging.STDERR if shown else command.remote.Logging.NONE,
-        opts=_options(host, opts),
+        opts=_with_hooks(host, opts),
     )
 
 
@@ -149,12 +159,15 @@ def upload_file(
     trigger: pulumi.Input[str],
     opts: pulumi.ResourceOptions,
 ) -> command.remote.CopyToRemote:
-    """Uploads a local file to a path on the host, relative to the home of its user. Another trigger repeats this."""
+    """Uploads a local file, and again if the trigger changes.
+
+    `remote_path` is relative to the home of the user.
+    """
     return command.remote.CopyToRemote(
         name,
         connection=connection_args(host),
         source=pulumi.FileAsset(str(file)),
         remote_path=remote_path,
         triggers=[trigger],
-        opts=_options(host, opts),
+        opts=_with_hooks(host, opts),
     )

@@ -12,71 +12,63 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, Unreachable
 
-QUESTIONS = 6  # each request to etcd may take the limit divided by this: 3 s of the usual 20
+REQUESTS = 6  # each request to etcd may take limits.observe divided by this: 3 s of the usual 20
 
 
 async def observe(desired: Desired, hosts: Hosts) -> Observation:
-    """What every host reports; hosts that do not answer within the limit are listed as unreachable."""
-    looks = [
-        _look(desired, hosts, target.name)
-        for target in desired.members
-        if target.name in hosts.names
-    ]
-    looked = await asyncio.gather(*looks)
-    seen = Observation(
-        hosts=tuple(host for host in looked if isinstance(host, ObservedHost)),
-        unreachable=tuple(host for host in looked if isinstance(host, Unreachable)),
-    )
-    return seen.model_copy(update={"failed": await _failed(seen, desired, hosts)})
+    """What every host reports. A host that does not answer in time is listed as unreachable."""
+    names = [target.name for target in desired.members if target.name in hosts.names]
+    results = await asyncio.gather(*(_observe_host(name, desired, hosts) for name in names))
+    reachable = tuple(host for host in results if isinstance(host, ObservedHost))
+    unreachable = tuple(host for host in results if isinstance(host, Unreachable))
+    seen = Observation(hosts=reachable, unreachable=unreachable)
+    return seen.model_copy(update={"failed": await _failed_peer_urls(seen, desired, hosts)})
 
 
-async def _failed(seen: Observation, desired: Desired, hosts: Hosts) -> tuple[str, ...]:
-    """The peer URLs of members that are in the member list but not in the configuration, and do not answer."""
-    urls = leaving_urls(seen, desired)
-    through = next((host.name for host in seen.hosts if host.entries is not None), None)
-    if not urls or through is None:
-        return ()
-    endpoint = desired.member(through).loopback_client_url
-    healths = await etcdctl.read_health(through, endpoint, hosts, _each(desired))
-    healthy = {health.client_url for health in healths if health.healthy}
-    failed = [
-        entry
-        for entry in seen.entries or ()
-        if entry.peer_url in urls and entry.client_url not in healthy
-    ]
-    return tuple(
-        entry.peer_url for entry in failed if healthy
-    )  # if no member is healthy, this may be an election
-
-
-async def _look(desired: Desired, hosts: Hosts, name: str) -> ObservedHost | Unreachable:
+async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHost | Unreachable:
     member = desired.member(name)
     values = {
         "ENDPOINT": member.loopback_client_url,
-        "SECONDS_EACH": str(_each(desired)),
+        "SECONDS_EACH": str(_request_seconds(desired)),
         "STORES": " ".join(desired.target(name).revision.stores),
         "CLIENT": urlsplit(member.client_url).netloc,
         "PEER": urlsplit(member.peer_url).netloc,
     }
-    look = Script("observe", values, parts=("served_certificates",))
+    script = Script("observe", values, parts=("served_certificates",))
     try:
-        return parse_host(member, await hosts.run(name, look, desired.limits.observe))
+        return parse_host(member, await hosts.run(name, script, desired.limits.observe))
     except UnreachableError as error:
         return Unreachable(name=name, reason=error.reason, refused=error.refused)
     except ScriptError as error:
-        return Unreachable(
-            name=name,
-            reason=f"the script 'observe' failed: {error.stderr or f'exit code {error.code}'}",
-        )
+        reason = error.stderr or f"exit code {error.code}"
+        return Unreachable(name=name, reason=f"the script 'observe' failed: {reason}")
+
+
+async def _failed_peer_urls(seen: Observation, desired: Desired, hosts: Hosts) -> tuple[str, ...]:
+    """The members that are in the member list but not in the configuration, and do not answer."""
+    leaving = leaving_urls(seen, desired)
+    through = next((host.name for host in seen.hosts if host.entries is not None), None)
+    if not leaving or through is None:
+        return ()
+    endpoint = desired.member(through).loopback_client_url
+    healths = await etcdctl.read_health(through, endpoint, hosts, _request_seconds(desired))
+    healthy_urls = {health.client_url for health in healths if health.healthy}
+    if not healthy_urls:  # this may be an election
+        return ()
+    return tuple(
+        entry.peer_url
+        for entry in seen.entries or ()
+        if entry.peer_url in leaving and entry.client_url not in healthy_urls
+    )
+
+
+def _request_seconds(desired: Desired) -> int:
+    return max(1, int(desired.limits.observe / REQUESTS))
 
 
 async def received_mebibytes(name: str, hosts: Hosts) -> str:
-    """How many MiB of data the member has. A new member answers clients only after it has received all data."""
+    """How many MiB of data the member has. A new member answers clients only when it has all."""
     try:
         return (await hosts.run(name, Script("received"))).strip()
     except (UnreachableError, ScriptError):
         return "an unknown number"
-
-
-def _each(desired: Desired) -> int:
-    return max(1, int(desired.limits.observe / QUESTIONS))

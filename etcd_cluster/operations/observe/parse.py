@@ -28,64 +28,69 @@ try:
 except ImportError:  # PyYAML without libyaml
     from yaml import SafeLoader as Loader  # type: ignore[assignment]
 
-LINE = 300  # longer lines of the journal are cut after so many characters
+LINE_LENGTH = 300  # longer lines of the journal are cut after so many characters
 
 
 def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
     """The host whose script printed this; Unreachable if the output is not valid."""
     try:
-        return _host(member, _values(printed))
+        return _build_host(member, _split_values(printed))
     except (ValueError, KeyError, TypeError, AttributeError, yaml.YAMLError) as error:
-        return Unreachable(
-            name=member.name,
-            reason=f"the output of 'observe' is not valid: {type(error).__name__}: {error}",
-        )
+        reason = f"the output of 'observe' is not valid: {type(error).__name__}: {error}"
+        return Unreachable(name=member.name, reason=reason)
 
 
-def _values(printed: str) -> defaultdict[str, str]:
-    """The values by name. A line with the mark and the name precedes each value. ValueError if the end is missing."""
+def _split_values(printed: str) -> defaultdict[str, str]:
+    """The values by name; ValueError if the end is missing.
+
+    The first line is a mark. A line with this mark and a name precedes each value.
+    """
     mark, _, rest = printed.partition("\n")
     if not mark or not rest.endswith(f"\n{mark} end\n"):
         raise ValueError("its end is missing")
-    parts = [part.partition("\n") for part in f"\n{rest}".split(f"\n{mark} ")[1:]]
-    return defaultdict(str, {name: value.strip() for name, _, value in parts})
+    values: defaultdict[str, str] = defaultdict(str)
+    for section in f"\n{rest}".split(f"\n{mark} ")[1:]:
+        name, _, value = section.partition("\n")
+        values[name] = value.strip()
+    return values
 
 
-def _host(member: Member, values: Mapping[str, str]) -> ObservedHost:
-    (current, release), (last_good, last_good_release) = map(
-        _links, (values["current"], values["last_good"])
-    )
-    size, free = [*values["disk"].split(), "0", "0"][:2]
+def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
+    current, release = _parse_links(values["current"])
+    if values["incomplete"]:
+        current = None
+    last_good, last_good_release = _parse_links(values["last_good"])
+    disk_size, disk_free = [*values["disk"].split(), "0", "0"][:2]
     return ObservedHost(
         name=member.name,
-        unit=_unit(values["unit"]),
-        journal="\n".join(map(_plain, values["journal"].splitlines())),
+        unit=_parse_unit(values["unit"]),
+        journal="\n".join(map(_shorten_journal_line, values["journal"].splitlines())),
         installed=not values["installed"],
-        current=None if values["incomplete"] else current,
+        current=current,
         release=release,
         last_good=last_good,
         last_good_release=last_good_release,
         running=values["running"] or None,
         restart=values["restart"] or None,
-        identity=Identity.model_validate_json(values["identity"]) if values["identity"] else None,
-        initial=_initial(values["initial"]),
+        identity=_parse_identity(values["identity"]),
+        initial=_parse_initial(values["initial"]),
         data=bool(values["data"]),
         unmounted=values["unmounted"],
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),
         files=files_digest(values["files"]),
         peers=members_in(values["files"]),
-        status=_status(values["status"]),
-        entries=_entries(values["members"]),
-        complaint=_complaint(values["status_error"] or values["members_error"]),
+        status=_parse_status(values["status"]),
+        entries=_parse_member_list(values["members"]),
+        complaint=_parse_etcdctl_error(values["status_error"] or values["members_error"]),
         served=tuple(map(ServedCertificate.read, values.get("served", "").splitlines())),
         clock=float(values["clock"]),
-        disk_size=int(size) if size.isdigit() else 0,
-        disk_free=int(free) if free.isdigit() else 0,
+        disk_size=_number_or_zero(disk_size),
+        disk_free=_number_or_zero(disk_free),
         snapshot_room=int(values["snapshot_room"]) if values["snapshot_room"] else None,
         boot=values["boot"],
         defragmenting=bool(values["defragmenting"]),
-        defrag_problem=values["defrag_problem"][:LINE],
+        defrag_problem=values["defrag_problem"][:LINE_LENGTH],
         backups=backups.parse_host_backups(values["backups"]),
         restore=RestoreRecord.read(
             values["prepared"],
@@ -97,24 +102,32 @@ def _host(member: Member, values: Mapping[str, str]) -> ObservedHost:
     )
 
 
-def _links(links: str) -> tuple[str | None, str | None]:
+def _number_or_zero(text: str) -> int:
+    return int(text) if text.isdigit() else 0
+
+
+def _parse_links(links: str) -> tuple[str | None, str | None]:
     """The names of a revision and of its release."""
-    revision, release = [*links.splitlines(), "", ""][:2]
-    return revision.rpartition("/")[2] or None, release.rpartition("/")[2] or None
+    revision_path, release_path = [*links.splitlines(), "", ""][:2]
+    revision = revision_path.rpartition("/")[2]
+    release = release_path.rpartition("/")[2]
+    return revision or None, release or None
 
 
-def _plain(line: str) -> str:
-    """A line of the journal. Of etcd's JSON lines only the level, the message and the error."""
+def _shorten_journal_line(line: str) -> str:
+    """Of a JSON line of etcd, only the level, the message and the error remain."""
     try:
         entry = json.loads(line)
-        parts = [entry["level"], entry["msg"], *([entry["error"]] if entry.get("error") else [])]
-        return ": ".join(map(str, parts))[:LINE]
+        text = f"{entry['level']}: {entry['msg']}"
     except (ValueError, KeyError, TypeError):
-        return line[:LINE]
+        return line[:LINE_LENGTH]
+    if entry.get("error"):
+        text += f": {entry['error']}"
+    return text[:LINE_LENGTH]
 
 
-def _unit(shown: str) -> Unit:
-    properties = dict(line.split("=", 1) for line in shown.splitlines() if "=" in line)
+def _parse_unit(text: str) -> Unit:
+    properties = dict(line.split("=", 1) for line in text.splitlines() if "=" in line)
     return Unit(
         load=properties.get("LoadState", "not-found"),
         active=properties.get("ActiveState", "inactive"),
@@ -124,19 +137,25 @@ def _unit(shown: str) -> Unit:
     )
 
 
-@cache  # a health check reads the same text many times
-def _initial(text: str) -> InitialSettings | None:
+def _parse_identity(text: str) -> Identity | None:
     if not text:
         return None
-    block: dict[str, Any] = yaml.load(text, Loader=Loader)
+    return Identity.model_validate_json(text)
+
+
+@cache  # a health check reads the same text many times
+def _parse_initial(text: str) -> InitialSettings | None:
+    if not text:
+        return None
+    keys: dict[str, Any] = yaml.load(text, Loader=Loader)
     return InitialSettings(
-        state=block["initial-cluster-state"],
-        token=block["initial-cluster-token"],
-        cluster=block["initial-cluster"],
+        state=keys["initial-cluster-state"],
+        token=keys["initial-cluster-token"],
+        cluster=keys["initial-cluster"],
     )
 
 
-def _status(text: str) -> EndpointStatus | None:
+def _parse_status(text: str) -> EndpointStatus | None:
     if not text:
         return None
     status = json.loads(text)[0]["Status"]
@@ -153,36 +172,39 @@ def _status(text: str) -> EndpointStatus | None:
         db_used=status.get("dbSizeInUse", 0),
         learner=status.get("isLearner", False),
         storage=status.get("storageVersion", ""),
-        downgrade=_downgrade(status.get("downgradeInfo") or {}),
+        downgrade=_downgrade_target(status.get("downgradeInfo") or {}),
         errors=tuple(status.get("errors") or ()),
         revision=header.get("revision", 0),
     )
 
 
-def _downgrade(info: dict[str, Any]) -> str:
+def _downgrade_target(info: dict[str, Any]) -> str:
     return str(info.get("targetVersion", "")) if info.get("enabled") else ""
 
 
-def _entries(text: str) -> tuple[Entry, ...] | None:
+def _parse_member_list(text: str) -> tuple[Entry, ...] | None:
     if not text:
         return None
-    entries = [
-        Entry(
-            id=f"{member['ID']:x}",
-            name=member.get("name", ""),
-            peer_url=(member.get("peerURLs") or [""])[0],
-            client_url=(member.get("clientURLs") or [""])[0],
-            learner=member.get("isLearner", False),
-        )
-        for member in json.loads(text)["members"]
-    ]
+    entries = map(_parse_entry, json.loads(text)["members"])
     return tuple(sorted(entries, key=lambda entry: (entry.peer_url, entry.id)))
 
 
-def _complaint(text: str) -> str:
+def _parse_entry(member: dict[str, Any]) -> Entry:
+    return Entry(
+        id=f"{member['ID']:x}",
+        name=member.get("name", ""),
+        peer_url=(member.get("peerURLs") or [""])[0],
+        client_url=(member.get("clientURLs") or [""])[0],
+        learner=member.get("isLearner", False),
+    )
+
+
+def _parse_etcdctl_error(text: str) -> str:
     """The `error` of etcdctl's last JSON line, or that line."""
-    last = text.splitlines()[-1] if text else ""
+    if not text:
+        return ""
+    last_line = text.splitlines()[-1]
     try:
-        return str(json.loads(last)["error"])
+        return str(json.loads(last_line)["error"])
     except (ValueError, KeyError, TypeError):
-        return last
+        return last_line

@@ -21,16 +21,16 @@ from etcd_cluster.operations.state.observed import Observation
 IssueFinder = Callable[[Observation, Desired], tuple[HealthIssue, ...]]
 
 STABLE_SECONDS = 1.0  # seconds between the two checks that have to pass
-# Seconds between two observations. The pause is never shorter than the observation took, because observations need all
-# of the CPU of a slow host.
+# Seconds between two observations. The pause is never shorter than the observation took,
+# because observations need all of the CPU of a slow host.
 POLL = 0.2
 CRASHES = 3  # restarts during the wait that count as a crash loop
 CONTINUES = "The run continues from the current state."
-QUIET, EVERY = 3.0, 10.0  # seconds until the first progress line, and between two of them
+QUIET = 3.0  # seconds until the first progress line
+EVERY = 10.0  # seconds between two progress lines
 SAME = 60.0  # seconds between two progress lines while nothing changes
-CHANGING = re.compile(
-    r"unit \S+, result \S+,|\d+"
-)  # the parts of a reason that do not make it another one
+# The parts of a reason that do not make it another reason.
+CHANGING = re.compile(r"unit \S+, result \S+,|\d+")
 
 
 async def wait_healthy(
@@ -42,23 +42,25 @@ async def wait_healthy(
     stable_seconds: float = STABLE_SECONDS,
     first: Observation | None = None,
 ) -> Observation:
-    """The last observation, when the cluster has passed two health checks this far apart; NotHealthyError otherwise.
+    """The last observation, when the cluster has passed two health checks this far apart.
 
-    `first` is an observation that was just made. The first check uses it.
+    Raises NotHealthyError otherwise. `first` is an observation that was just made. The first
+    check uses it.
     """
-    seen: list[Observation] = []
+    observations: list[Observation] = []
 
-    async def look() -> tuple[HealthIssue, ...]:
-        before = seen[-1] if seen else None
-        seen.append(first if first and not seen else await observe(desired, hosts))
-        return judge(seen[-1], desired) or disagreements(seen[-1], before, desired)
+    async def check() -> tuple[HealthIssue, ...]:
+        previous = observations[-1] if observations else None
+        seen = first if first and previous is None else await observe(desired, hosts)
+        observations.append(seen)
+        return judge(seen, desired) or disagreements(seen, previous, desired)
 
-    await wait_until(look, hosts, desired.limits, limit, stable_seconds)
-    return seen[-1]
+    await wait_until(check, hosts, desired.limits, limit, stable_seconds)
+    return observations[-1]
 
 
 async def wait_until(
-    look: Callable[[], Awaitable[tuple[HealthIssue, ...]]],
+    check: Callable[[], Awaitable[tuple[HealthIssue, ...]]],
     hosts: Hosts,
     limits: DesiredLimits,
     limit: LimitName,
@@ -68,86 +70,93 @@ async def wait_until(
 ) -> None:
     """Returns when all checks within `stable_seconds` have passed; NotHealthyError otherwise.
 
-    The limit is for the whole wait. With `limit_per_issue` it starts again whenever the issues change.
+    The limit is for the whole wait. With `limit_per_issue` it starts again whenever the issues
+    change.
     """
-    began, passed = hosts.clock(), None
-    known: set[str] = set()
-    before: dict[str, int] = {}
+    began = hosts.clock()
+    passing_since: float | None = None
+    last_reasons: set[str] = set()
+    first_restarts: dict[str, int] = {}  # by member: its count of restarts at its first issue
     progress = _Progress(began, numbers_count=limit_per_issue)
     while True:
-        looked = hosts.clock()
-        issues = await look()
+        check_began = hosts.clock()
+        issues = await check()
         now = hosts.clock()
-        if issues:
-            passed = None
-            if limit_per_issue and known != (known := {issue.words for issue in issues}):
-                began = now
-            for issue in issues:
-                before.setdefault(issue.member, issue.restarts)
-            late = now - began >= limits.seconds(limit)
-            if why := _hopeless(issues, before) or (late and _late(limits.described(limit))):
-                raise _not_healthy(why, issues)
-            progress.report(issues, now, limit, left=limits.seconds(limit) - (now - began))
-        elif passed is not None and now - passed >= stable_seconds:
-            return
-        else:
-            passed = passed if passed is not None else now
-        pause = (
-            max(POLL, now - looked)
-            if passed is None
-            else max(passed + stable_seconds - hosts.clock(), 0.01)
-        )
-        await hosts.sleep(pause)
+        if not issues:
+            if passing_since is None:
+                passing_since = now
+            elif now - passing_since >= stable_seconds:
+                return
+            await hosts.sleep(max(passing_since + stable_seconds - hosts.clock(), 0.01))
+            continue
+
+        passing_since = None
+        reasons = {issue.words for issue in issues}
+        if limit_per_issue and reasons != last_reasons:
+            began = now
+        last_reasons = reasons
+        for issue in issues:
+            first_restarts.setdefault(issue.member, issue.restarts)
+        _raise_if_hopeless(issues, first_restarts)
+        seconds_left = limits.seconds(limit) - (now - began)
+        if seconds_left <= 0:
+            problem = f"not all members became healthy within {limits.described(limit)}"
+            raise _not_healthy_error(problem, issues)
+        progress.report(issues, now, limit, left=seconds_left)
+        await hosts.sleep(max(POLL, now - check_began))
+
+
+def _raise_if_hopeless(issues: tuple[HealthIssue, ...], first_restarts: dict[str, int]) -> None:
+    """Raises NotHealthyError if it is useless to wait longer."""
+    crashing = [
+        issue.member for issue in issues if issue.restarts >= first_restarts[issue.member] + CRASHES
+    ]
+    if crashing:
+        raise _not_healthy_error(f"etcd on {', '.join(crashing)} crashes repeatedly", issues)
+    broken = [issue.member for issue in issues if issue.final]
+    if broken:
+        problem = f"{', '.join(broken)} cannot become healthy without a repair"
+        raise _not_healthy_error(problem, issues)
+
+
+def _not_healthy_error(problem: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
+    details = "".join(f"{issue}\n" for issue in issues)
+    fix = way(repair_action(issues), AGAIN, note=CONTINUES)
+    unhealthy = [issue.member for issue in issues]
+    return NotHealthyError(f"{problem}:\n{details}", fix, issues=issues, unhealthy=unhealthy)
 
 
 class _Progress:
-    """Prints each reason of a wait once. With `numbers_count`, another number is progress, and so another reason."""
+    """Prints each reason of a wait once.
+
+    With `numbers_count`, another number in a reason is progress, and so another reason.
+    """
 
     def __init__(self, began: float, *, numbers_count: bool) -> None:
         self._numbers_count = numbers_count
-        self._reported = began + QUIET - EVERY
-        self._said: set[tuple[str, str]] = set()
+        self._last_line_at = began + QUIET - EVERY
+        self._printed: set[tuple[str, str]] = set()
 
     def report(
         self, issues: tuple[HealthIssue, ...], now: float, limit: LimitName, *, left: float
     ) -> None:
-        reasons = {(issue.member, self._reason(issue.words)): issue for issue in issues}
-        new = group_by_text(
+        reasons = {self._reason(issue): issue for issue in issues}
+        new_reasons = group_by_text(
             (issue.member, issue.words)
             for reason, issue in reasons.items()
-            if reason not in self._said
+            if reason not in self._printed
         )
-        if now - self._reported > (EVERY if new else SAME):
-            print_progress(
-                f"waiting: {'; '.join(new)}"
-                if new
-                else f"still waiting, {left:.0f} s of limits.{limit} are left"
-            )
-            self._reported = now
-            self._said |= reasons.keys()
+        interval = EVERY if new_reasons else SAME
+        if now - self._last_line_at <= interval:
+            return
+        if new_reasons:
+            print_progress(f"waiting: {'; '.join(new_reasons)}")
+        else:
+            print_progress(f"still waiting, {left:.0f} s of limits.{limit} are left")
+        self._last_line_at = now
+        self._printed |= reasons.keys()
 
-    def _reason(self, words: str) -> str:
-        return words if self._numbers_count else CHANGING.sub("", words)
-
-
-def _hopeless(issues: tuple[HealthIssue, ...], before: dict[str, int]) -> str:
-    """Why it is useless to wait longer; empty if the members may still become healthy."""
-    if crashing := [
-        issue.member for issue in issues if issue.restarts >= before[issue.member] + CRASHES
-    ]:
-        return f"etcd on {', '.join(crashing)} crashes repeatedly"
-    if final := [issue.member for issue in issues if issue.final]:
-        return f"{', '.join(final)} cannot become healthy without a repair"
-    return ""
-
-
-def _late(limit: str) -> str:
-    return f"not all members became healthy within {limit}"
-
-
-def _not_healthy(why: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
-    details = "".join(f"{issue}\n" for issue in issues)
-    fix = way(repair_action(issues), AGAIN, note=CONTINUES)
-    return NotHealthyError(
-        f"{why}:\n{details}", fix, issues=issues, unhealthy=(issue.member for issue in issues)
-    )
+    def _reason(self, issue: HealthIssue) -> tuple[str, str]:
+        if self._numbers_count:
+            return issue.member, issue.words
+        return issue.member, CHANGING.sub("", issue.words)

@@ -8,11 +8,12 @@ from pathlib import Path
 from etcd_cluster.etcd import paths
 
 FOLDER = Path(__file__).parent / "scripts"
-LOCK = "/run/etcd-operations.lock"  # on a host: locked while a script changes the host
-HELD = "/run/etcd-operations.held"  # on a host: locked for a whole run; the file has the signature of the run
-MAINTENANCE = (
-    "/run/etcd-maintenance.lock"  # on a host: locked during a backup, a drill or a defragmentation
-)
+
+# Lock files on a host.
+LOCK = "/run/etcd-operations.lock"  # locked while a script changes the host
+HELD = "/run/etcd-operations.held"  # locked for a whole run; the file has the signature of the run
+MAINTENANCE = "/run/etcd-maintenance.lock"  # locked during a backup, a drill or a defragmentation
+
 PLACES = {
     "ROOT": str(paths.ROOT),
     "UNIT": str(paths.UNIT),
@@ -26,12 +27,13 @@ PLACES = {
     "MAINTENANCE": MAINTENANCE,
     "RUN": "",
 }
-BEGUN = "etcd-cluster: begun\n"  # the first line on both outputs: anything before it is from the login or sudo
+# The first line on both outputs: anything before it is from the login or sudo.
+BEGUN = "etcd-cluster: begun\n"
 CHANGED = 65  # exit code: the host has changed after the step was planned
 
 
 @cache
-def _text(name: str) -> str:
+def _read_script(name: str) -> str:
     return (FOLDER / f"{name}.sh").read_text()
 
 
@@ -44,27 +46,29 @@ class Script:
     parts: tuple[str, ...] = ()  # files with functions that the script needs
 
     def with_signature(self, run: str) -> "Script":
-        """The same script with the signature of its run. It fails if another run has locked the host since then."""
+        """The same script for this run. It fails if another run has locked the host meanwhile."""
         return replace(self, values={**self.values, "RUN": run})
 
     @property
     def text(self) -> str:
-        """The text for a shell on the host: the variables as quoted assignments, lib.sh, the parts, the script.
+        """The text for a shell: the variables as quoted assignments, lib.sh, the parts, the script.
 
-        The braces make the shell read the whole text before it runs anything. So a broken connection cannot run half a
-        script, and no program in the script can read the rest of it. Later input arrives on descriptor 3.
+        The braces make the shell read the whole text before it runs anything. So a broken
+        connection cannot run half a script, and no program in the script can read the rest of it.
+        Later input arrives on descriptor 3.
         """
-        given = {**PLACES, **self.values}
-        front = [f"{name}={shlex.quote(value)}" for name, value in given.items()]
-        lines = [*front, *(_text(part) for part in ("lib", *self.parts, self.name))]
-        return "\n".join(["{", *lines, "} 3<&0 </dev/null", ""])
+        variables = {**PLACES, **self.values}
+        assignments = [f"{name}={shlex.quote(value)}" for name, value in variables.items()]
+        files = map(_read_script, ("lib", *self.parts, self.name))
+        return "\n".join(["{", *assignments, *files, "} 3<&0 </dev/null", ""])
 
     @property
     def shell_input(self) -> str:
-        """The input of `bash -s`: the text, after a line that prints BEGUN to mark the end of the login's output.
+        """The input of `bash -s`: a line that prints BEGUN, then the text.
 
-        A shell reads a pipe byte by byte, which is a quarter of an observation's CPU time, so `head` reads the text.
-        It runs in a new shell, because `bash -s` crashes if `eval` redirects its input (5.2).
+        A shell reads a pipe byte by byte, which is a quarter of an observation's CPU time, so
+        `head` reads the text. It runs in a new shell, because `bash -s` crashes if `eval` redirects
+        its input (5.2).
         """
         text = f"echo '{BEGUN.strip()}' >&2; echo '{BEGUN.strip()}'\n{self.text}"
         return f"""exec bash --norc -c 'eval "$(head -c {len(text.encode())})"'\n{text}"""
