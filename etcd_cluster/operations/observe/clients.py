@@ -5,21 +5,22 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.rejections import client_name
 
-LASTING_SECONDS = 2.0  # seconds: a connection that the member refuses ends sooner, and so does that of a single command
+# A connection that the member refuses ends sooner, and so does that of a single command.
+LASTING_SECONDS = 2.0
 
 
 async def read_connections(name: str, desired: Desired, hosts: Hosts) -> set[str]:
     """The address and the port of each connection to the client port of this member."""
     script = Script("connections", {"PORT": str(desired.client_port)})
-    return set((await hosts.run(name, script, desired.limits.observe)).split())
+    printed = await hosts.run(name, script, desired.limits.observe)
+    return set(printed.split())
 
 
 async def lasting_clients(name: str, desired: Desired, hosts: Hosts) -> set[str]:
     """The clients that keep a connection to this member."""
-    first = await read_connections(name, desired, hosts)
-    if not first:
+    earlier = await read_connections(name, desired, hosts)
+    if not earlier:
         return set()
     await hosts.sleep(LASTING_SECONDS)
-    return {
-        client_name(source, name) for source in first & await read_connections(name, desired, hosts)
-    }
+    later = await read_connections(name, desired, hosts)
+    return {client_name(source, name) for source in earlier & later}

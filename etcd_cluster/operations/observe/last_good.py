@@ -15,26 +15,22 @@ from etcd_cluster.operations.state.restores import LastGood
 async def read_last_good(names: Iterable[str], hosts: Hosts) -> dict[str, LastGood]:
     """The last good revisions, by the names of the members that have one."""
     members = list(names)
-    printed = await asyncio.gather(*(hosts.run(name, Script("last_good")) for name in members))
-    return {
-        name: revision
-        for name, text in zip(members, printed, strict=True)
-        if (revision := _parse(text))
-    }
+    outputs = await asyncio.gather(*(hosts.run(name, Script("last_good")) for name in members))
+    revisions = zip(members, map(_parse_last_good, outputs), strict=True)
+    return {name: revision for name, revision in revisions if revision}
 
 
-def _parse(printed: str) -> LastGood | None:
+def _parse_last_good(printed: str) -> LastGood | None:
     """None if there is none, or if its certificates are damaged."""
     try:
         values = dict(line.split(" ", 1) for line in printed.splitlines())
         certificates = x509.load_pem_x509_certificates(base64.b64decode(values.pop("certificates")))
         configuration = base64.b64decode(values.pop("configuration")).decode()
+        first_expiry = min(certificate.not_valid_after_utc for certificate in certificates)
         return LastGood(
             revision=Revision.model_validate(values),
             configuration=configuration,
-            expires=min(
-                certificate.not_valid_after_utc for certificate in certificates
-            ).timestamp(),
+            expires=first_expiry.timestamp(),
         )
     except (KeyError, ValueError):
         return None

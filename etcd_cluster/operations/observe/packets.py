@@ -1,6 +1,7 @@
 """Tests whether large packets arrive between running members."""
 
 import asyncio
+from itertools import chain
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -14,18 +15,18 @@ SECONDS = 20
 async def find_packet_losses(desired: Desired, hosts: Hosts) -> list[PacketLoss]:
     """The losses between all members. A host or a peer port that does not answer has none."""
     names = [target.name for target in desired.members if target.name in hosts.names]
-    found = await asyncio.gather(*(_losses_from(name, desired, hosts) for name in names))
-    return [loss for of_one in found for loss in of_one]
+    losses = await asyncio.gather(*(_losses_from(name, desired, hosts) for name in names))
+    return list(chain.from_iterable(losses))
 
 
 async def _losses_from(name: str, desired: Desired, hosts: Hosts) -> list[PacketLoss]:
-    others = {
-        f"{one.address}/{desired.peer_port}": one.name
-        for one in desired.members
-        if one.name != name
+    peers = {
+        f"{target.address}/{desired.peer_port}": target.name
+        for target in desired.members
+        if target.name != name
     }
-    script = Script("try_packets", {"TARGETS": " ".join(others)}, parts=("packets",))
+    script = Script("try_packets", {"TARGETS": " ".join(peers)}, parts=("packets",))
     try:
-        return parse_losses(name, others, await hosts.run(name, script, SECONDS))
+        return parse_losses(name, peers, await hosts.run(name, script, SECONDS))
     except (UnreachableError, ScriptError):
         return []

@@ -1,4 +1,7 @@
-"""Finds out which keys fill the database. Reads few keys at a time, because etcd keeps a whole answer in memory."""
+"""Finds out which keys fill the database.
+
+Reads few keys at a time, because etcd keeps a whole answer in memory.
+"""
 
 from base64 import b64decode
 from collections import defaultdict
@@ -40,50 +43,61 @@ class Usage:
 
 
 def key_prefix(key: bytes) -> bytes:
-    """The first two folders of the key. For custom resources of Kubernetes three: the second one is their group."""
+    """The first two folders of the key.
+
+    For custom resources of Kubernetes three, because the second folder is their group.
+    """
     folders = key.split(b"/")[:-1]
-    custom = key.startswith(b"/registry/") and b"." in b"".join(folders[2:3])
-    return b"".join(folder + b"/" for folder in folders[: 2 + key.startswith(b"/") + custom])
+    count = 2
+    if key.startswith(b"/"):  # the split begins with an empty name
+        count += 1
+    if key.startswith(b"/registry/") and b"." in b"".join(folders[2:3]):
+        count += 1
+    return b"".join(folder + b"/" for folder in folders[:count])
 
 
 async def read_usage(name: str, endpoint: str, hosts: Hosts) -> Usage:
     """The keys that this member has; raises UnreachableError or ScriptError."""
     shares: defaultdict[bytes, Share] = defaultdict(Share)
-    until = hosts.clock() + SECONDS
-    page, left = await _page(b"", name, endpoint, hosts)
+    deadline = hosts.clock() + SECONDS
+    page, unread = await _read_page(b"", name, endpoint, hosts)
     while page:
-        for key, value in page.items():
-            shares[key_prefix(key)].read += 1
-            shares[key_prefix(key)].read_bytes += len(key) + value
-        if not left or hosts.clock() > until:
+        for key, value_length in page.items():
+            share = shares[key_prefix(key)]
+            share.read += 1
+            share.read_bytes += len(key) + value_length
+        if not unread or hosts.clock() > deadline:
             break
-        before, last = left, max(page)
-        skip = key_prefix(last) and shares[key_prefix(last)].read >= ENOUGH
-        # "0" is the next character after "/".
-        page, left = await _page(
-            key_prefix(last)[:-1] + b"0" if skip else last + b"\0", name, endpoint, hosts
-        )
-        shares[key_prefix(last)].skipped += max(0, before - left - len(page)) if skip else 0
-    largest = sorted(shares.items(), key=lambda one: -one[1].size)
-    return Usage({_printable(start): share for start, share in largest}, left)
+        last_key = max(page)
+        prefix = key_prefix(last_key)
+        if prefix and shares[prefix].read >= ENOUGH:
+            unread_before = unread
+            after_prefix = prefix[:-1] + b"0"  # "0" is the next character after "/"
+            page, unread = await _read_page(after_prefix, name, endpoint, hosts)
+            shares[prefix].skipped += max(0, unread_before - unread - len(page))
+        else:
+            page, unread = await _read_page(last_key + b"\0", name, endpoint, hosts)
+    largest_first = sorted(shares.items(), key=lambda item: -item[1].size)
+    return Usage({_printable_key(prefix): share for prefix, share in largest_first}, unread)
 
 
-async def _page(
-    first: bytes, name: str, endpoint: str, hosts: Hosts
+async def _read_page(
+    first_key: bytes, name: str, endpoint: str, hosts: Hosts
 ) -> tuple[dict[bytes, int], int]:
-    """The next keys from `first` on, with the lengths of their values, and how many keys follow them."""
-    start = "".join(
-        f"\\x{byte:02x}" for byte in first.partition(b"\0")[0]
-    )  # an argument cannot have a zero byte
-    script = Script("key_sizes", {"ENDPOINT": endpoint, "FROM": start, "LIMIT": str(PAGE)})
+    """The keys from `first_key` on with the lengths of their values, and how many keys follow."""
+    start = first_key.partition(b"\0")[0]  # an argument cannot have a zero byte
+    escaped = "".join(f"\\x{byte:02x}" for byte in start)
+    script = Script("key_sizes", {"ENDPOINT": endpoint, "FROM": escaped, "LIMIT": str(PAGE)})
     *lines, count = (await hosts.run(name, script)).splitlines()
-    found = {b64decode(key): int(length) for key, length in map(str.split, lines)}
-    return {key: length for key, length in found.items() if key >= first}, int(count) - len(lines)
+    lengths = {b64decode(key): int(length) for key, length in map(str.split, lines)}
+    page = {key: length for key, length in lengths.items() if key >= first_key}
+    return page, int(count) - len(lines)
 
 
-def _printable(key: bytes) -> str:
+def _printable_key(key: bytes) -> str:
     """Keys can have any bytes, also commands for a terminal."""
-    return "".join(
-        one if one.isprintable() else repr(one)[1:-1]
-        for one in key.decode(errors="backslashreplace")
-    )
+    return "".join(map(_printable_character, key.decode(errors="backslashreplace")))
+
+
+def _printable_character(character: str) -> str:
+    return character if character.isprintable() else repr(character)[1:-1]

@@ -1,7 +1,7 @@
 """When to connect to a host again, and what its errors mean. Pure.
 
-`ufw limit`, fail2ban, and sshd from OpenSSH 9.8 on block an address that connects or fails too often. So existing hosts
-get fewer and fewer attempts, and a refused login is not repeated.
+`ufw limit`, fail2ban, and sshd from OpenSSH 9.8 on block an address that connects or fails too
+often. So existing hosts get fewer and fewer attempts, and a refused login is not repeated.
 """
 
 import math
@@ -30,24 +30,25 @@ class Attempts:
     def add(self, error: Exception) -> None:
         """Counts a failed attempt."""
         if isinstance(error, asyncssh.PermissionDenied) and self.refusal is None:
-            self.refusal, self.failures = error, 0
+            self.refusal = error
+            self.failures = 0
         self.failures += 1
 
     @property
     def pause(self) -> float:
         """Seconds until the next attempt; infinite if it is useless."""
-        if self.is_vm and self.refusal is None:
+        is_refused = self.refusal is not None
+        if self.is_vm and not is_refused:
             return BOOTING
-        return (
-            min(LONGEST, 2.0 ** (self.failures - 1))
-            if self.is_vm or self.refusal is None
-            else math.inf
-        )
+        if is_refused and not self.is_vm:
+            return math.inf
+        return min(LONGEST, 2.0 ** (self.failures - 1))
 
     def pause_within(self, left: float) -> float:
-        """Seconds until the next attempt if so many are left, and the last attempt is at their end; otherwise inf.
+        """Seconds until the next attempt if so many seconds are left; infinite if there is none.
 
-        After a refused login there is no earlier last attempt: it could cause the block.
+        The last pause is shortened, so that an attempt is made at the end. But not after a refused
+        login: an earlier attempt could cause the block.
         """
         if left < BOOTING or (self.refusal is not None and left < self.pause):
             return math.inf
@@ -58,21 +59,23 @@ class Attempts:
         if self.refusal is not None:
             return self.refusal
         if isinstance(error, TimeoutError) and not str(error):
-            blocked = (
-                f" (it answered before: it is down, or a firewall blocks this machine; {UNBLOCK})"
-            )
-            return TimeoutError(
-                f"no answer to SSH within {waited:g} s{blocked if self.answered else ''}"
-            )
+            problem = f"no answer to SSH within {waited:g} s"
+            if self.answered:
+                problem += (
+                    " (it answered before: it is down, or a firewall blocks this machine; "
+                    f"{UNBLOCK})"
+                )
+            return TimeoutError(problem)
         if self.is_vm:
             return error
         if isinstance(error, ConnectionRefusedError):
             return OSError(
-                f"Connection refused (sshd does not run, or ufw or fail2ban blocks this machine; {UNBLOCK})"
+                "Connection refused "
+                f"(sshd does not run, or ufw or fail2ban blocks this machine; {UNBLOCK})"
             )
         if isinstance(error, asyncssh.ConnectionLost | ConnectionResetError):
             return ClosedError(
-                "the host closes connections before the login (after refused logins, sshd or fail2ban blocks this "
-                f"machine; {UNBLOCK})"
+                "the host closes connections before the login "
+                f"(after refused logins, sshd or fail2ban blocks this machine; {UNBLOCK})"
             )
         return error

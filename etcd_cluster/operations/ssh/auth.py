@@ -11,45 +11,58 @@ from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.state.desired import SshAccess
 
 RSA_SIGNATURES = ["rsa-sha2-512", "rsa-sha2-256"]  # an ssh-rsa key signs with these
-ADVICE = {
-    "HostKeyNotVerifiable": "the host has another SSH host key than expected. Either the host was reinstalled, or "
-    "another machine answers in its place, which may be an attack. Run `ssh-keygen -lf "
-    "/etc/ssh/ssh_host_ed25519_key.pub` on the console of the host (in FIPS mode: ssh_host_ecdsa_key.pub). If the host "
-    "has a new key, write the new key into `host_key` (members of kind ssh, jump hosts)",
-    "KeyImportError": "`host_key` or `ssh.private_key` cannot be read: write both keys in the format of OpenSSH",
-    "PermissionDenied": "the host rejects the SSH user or key",
-}
-OTHER_HOST_KEY = ADVICE["HostKeyNotVerifiable"]
+AGENT = 5.0  # seconds that the SSH agent may take
+
+OTHER_HOST_KEY = (
+    "the host has another SSH host key than expected. "
+    "Either the host was reinstalled, or another machine answers in its place, "
+    "which may be an attack. "
+    "Run `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of the host "
+    "(in FIPS mode: ssh_host_ecdsa_key.pub). "
+    "If the host has a new key, write the new key into `host_key` (members of kind ssh, jump hosts)"
+)
+UNREADABLE_KEY = (
+    "`host_key` or `ssh.private_key` cannot be read: write both keys in the format of OpenSSH"
+)
 NO_KEY = (
     "there is no SSH key: set ssh.private_key, or start an SSH agent with a key (SSH_AUTH_SOCK)"
 )
-NO_ANSWER = "the SSH agent (SSH_AUTH_SOCK) does not list its keys: restart the SSH agent, or set ssh.private_key"
-AGENT = 5.0  # seconds that the SSH agent may take
+NO_ANSWER = (
+    "the SSH agent (SSH_AUTH_SOCK) does not list its keys: "
+    "restart the SSH agent, or set ssh.private_key"
+)
+ADVICE = {  # by the class of asyncssh's error
+    "HostKeyNotVerifiable": OTHER_HOST_KEY,
+    "KeyImportError": UNREADABLE_KEY,
+    "PermissionDenied": "the host rejects the SSH user or key",
+}
 
 
 class NoAccessError(OSError):
-    """No connection to a host, for a reason that is not on this host: a missing key, or the jump host."""
+    """No connection to a host, for a reason outside this host: a missing key, or the jump host."""
 
-    def __init__(self, words: str, *, refused: bool = True, exists: bool = True) -> None:
-        super().__init__(words)
-        self.refused, self.exists = refused, exists  # as in UnreachableError
+    def __init__(self, reason: str, *, refused: bool = True, exists: bool = True) -> None:
+        super().__init__(reason)
+        # Both as in UnreachableError.
+        self.refused = refused
+        self.exists = exists
 
 
 def connect_options(access: SshAccess) -> dict[str, Any]:
     """The options of asyncssh for a host, without keys and tunnel."""
-    trusted = asyncssh.import_public_key(access.host_key)
-    kind = access.host_key.split()[0]
+    host_key = asyncssh.import_public_key(access.host_key)
+    key_type = access.host_key.split()[0]
     return {
         "host": access.address,
         "port": access.port,
         "username": access.user,
-        "known_hosts": ([trusted], [], []),
-        "server_host_key_algs": RSA_SIGNATURES if kind == "ssh-rsa" else [kind],
+        "known_hosts": ([host_key], [], []),
+        "server_host_key_algs": RSA_SIGNATURES if key_type == "ssh-rsa" else [key_type],
         "config": None,  # ~/.ssh/config must not change a connection
         "preferred_auth": "publickey",
         "keepalive_interval": 5,
         "keepalive_count_max": 3,
-        "agent_path": None,  # `keys` uses the agent: asyncssh would also try the keys in ~/.ssh
+        "agent_path": None,  # `login_keys` uses the agent: asyncssh would also try ~/.ssh
     }
 
 
@@ -69,20 +82,21 @@ async def login_keys(
     except OSError:
         raise NoAccessError(NO_KEY) from None
     try:
-        yield await _offered(agent)
+        yield await _agent_keys(agent)
     finally:
-        agent.close()  # do not wait for it: that raises an error if the agent has closed the connection
+        # Do not wait for the end: that raises an error if the agent has closed the connection.
+        agent.close()
 
 
-async def _offered(agent: asyncssh.SSHAgentClient) -> Sequence[asyncssh.SSHKeyPair]:
+async def _agent_keys(agent: asyncssh.SSHAgentClient) -> Sequence[asyncssh.SSHKeyPair]:
     try:
         async with asyncio.timeout(AGENT):
-            offered = await agent.get_keys()
+            keys = await agent.get_keys()
     except (OSError, ValueError):  # asyncssh raises ValueError if the agent fails
         raise NoAccessError(NO_ANSWER) from None
-    if not offered:
+    if not keys:
         raise NoAccessError(NO_KEY)
-    return offered
+    return keys
 
 
 def failure_reason(error: Exception) -> str:
@@ -91,7 +105,8 @@ def failure_reason(error: Exception) -> str:
         return str(error) or "no answer within the time limit"
     if isinstance(error, OSError) and error.errno:
         return os.strerror(error.errno)
-    return ADVICE.get(type(error).__name__) or str(error) or type(error).__name__
+    class_name = type(error).__name__
+    return ADVICE.get(class_name) or str(error) or class_name
 
 
 def is_login_refused(error: Exception) -> bool:
@@ -103,21 +118,21 @@ def is_login_refused(error: Exception) -> bool:
 
 def is_host_present(error: Exception) -> bool:
     """Whether the host is not gone, or at least nothing shows that it is."""
-    return (
-        is_login_refused(error)
-        or isinstance(error, ClosedError)
-        or (isinstance(error, NoAccessError) and error.exists)
-    )
+    if is_login_refused(error) or isinstance(error, ClosedError):
+        return True
+    return isinstance(error, NoAccessError) and error.exists
 
 
 def jump_host_error(jump: SshAccess, error: Exception) -> NoAccessError:
-    """The error for a host behind a jump host that cannot be used. Only an unreachable jump host may be gone too."""
-    words = f"the connection to the jump host {jump.address} failed: {failure_reason(error)}"
-    other_key = isinstance(error, asyncssh.HostKeyNotVerifiable)
+    """The error for a host behind a jump host that cannot be used.
+
+    The host may be gone only if the jump host is unreachable.
+    """
+    has_other_key = isinstance(error, asyncssh.HostKeyNotVerifiable)
     return NoAccessError(
-        words,
-        refused=is_login_refused(error) or other_key,
-        exists=is_host_present(error) or other_key,
+        f"the connection to the jump host {jump.address} failed: {failure_reason(error)}",
+        refused=is_login_refused(error) or has_other_key,
+        exists=is_host_present(error) or has_other_key,
     )
 
 

@@ -4,6 +4,7 @@ import asyncio
 import logging
 from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
 from math import inf
 from types import TracebackType
 from typing import Self
@@ -26,9 +27,7 @@ from etcd_cluster.operations.ssh.script import BEGUN, Script
 from etcd_cluster.operations.ssh.session import ERROR_LENGTH, SshSession, start_shell, time_limit
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
 
-ATTEMPT = (
-    5.0  # seconds for one attempt to connect, and the longest time until a new one after it failed
-)
+ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until the next one
 ATTEMPTS = 4  # at least so many attempts fit into limits.observe
 REFUSED = 30.0  # seconds until a new attempt after a refused login
 ANSWER = 30.0  # seconds for the first line of a session
@@ -37,14 +36,23 @@ NO_SUDO = (
 )
 NO_SHELL = "gets no shell: check the login shell of this user"
 
+# The errors of asyncssh are raised, and reported with the texts of auth.py.
+logging.getLogger("asyncssh").setLevel(logging.CRITICAL)
 
-logging.getLogger("asyncssh").setLevel(
-    logging.CRITICAL
-)  # its errors are raised, and reported with the texts of auth.py
+
+@dataclass
+class _Dialer:
+    """The state of the attempts to connect to one host or jump host."""
+
+    patience: float  # seconds that attempts are repeated; one attempt is always made
+    attempts: Attempts
+    last_error: Exception | None = None  # is raised again until `next_attempt_at`
+    next_attempt_at: float = -inf
+    lock: asyncio.Lock = field(default_factory=asyncio.Lock)
 
 
 class Connections:
-    """Hosts over SSH: each connection is opened when it is first used, and stays open until the end of the run."""
+    """Hosts over SSH. A connection is opened at its first use, and stays open for the whole run."""
 
     def __init__(
         self,
@@ -54,21 +62,18 @@ class Connections:
         run: str = "",
         turn: float = 0,
     ) -> None:
-        self._names, self._limits = tuple(target.name for target in targets), limits
-        wait = (
-            limits.connect if patience is None else patience
-        )  # seconds; one attempt is always made
+        if patience is None:
+            patience = limits.connect
+        self._names = tuple(target.name for target in targets)
         self._access = {target.name: target.host for target in targets}
-        self._patience = {
-            access: wait for target in targets for access in with_jump_hosts(target.host)
-        }
-        self._attempt = max(ATTEMPT, limits.observe / ATTEMPTS)
-        self._attempts = {access: Attempts(is_vm=False) for access in self._patience}
-        self._attempts |= {target.host: Attempts(is_vm=target.data_volume) for target in targets}
-        # Until when no new attempt is made, and the error.
-        self._unreachable: dict[SshAccess, tuple[float, Exception]] = {}
+        self._limits = limits
+        self._attempt_seconds = max(ATTEMPT, limits.observe / ATTEMPTS)
         self._open: dict[SshAccess, asyncssh.SSHClientConnection] = {}
-        self._locks: dict[SshAccess, asyncio.Lock] = {}
+        self._dialers: dict[SshAccess, _Dialer] = {}
+        for target in targets:
+            for access in with_jump_hosts(target.host):
+                self._dialers.setdefault(access, _Dialer(patience, Attempts(is_vm=False)))
+            self._dialers[target.host].attempts.is_vm = target.data_volume
         self._host_locks = HostLocks(self, run, turn)  # waits `turn` seconds for another run
 
     async def __aenter__(self) -> Self:
@@ -100,50 +105,54 @@ class Connections:
         return asyncio.get_running_loop().time()
 
     async def lock(self, names: Iterable[str]) -> bool:
-        """Locks these hosts against other runs until this one ends, as described in `HostLocks.take`."""
+        """Locks these hosts against other runs until this one ends; see `HostLocks.take`."""
         return await self._host_locks.take(names)
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:
-        """Runs the script as root on the member's host, returns its output; raises UnreachableError or ScriptError."""
-        text = (
-            script.with_signature(self._host_locks.run) if name in self._host_locks else script
-        ).shell_input
-        limit, key = (self._limits.step, "limits.step") if seconds is None else (seconds, "")
-        async with self._answering(name) as connection, time_limit(limit, script, key):
-            process = await start_shell(connection, self._shell(name), text)
+        """Runs the script as root on the member's host; see `Hosts.run`."""
+        if name in self._host_locks:
+            script = script.with_signature(self._host_locks.run)
+        shell_input = script.shell_input
+        if seconds is None:
+            limit = time_limit(self._limits.step, script, "limits.step")
+        else:
+            limit = time_limit(seconds, script)
+        async with self._connection_to(name) as connection, limit:
+            process = await start_shell(connection, self._shell_command(name), shell_input)
             process.stdin.write_eof()
-            done = await process.wait()
-        login, begun, output = str(done.stdout or "").partition(BEGUN)
-        if done.exit_status != 0 or not begun:
-            raise await self._failed(name, script, done, login)
+            result = await process.wait()
+        login_output, begun, output = str(result.stdout or "").partition(BEGUN)
+        if result.exit_status != 0 or not begun:
+            raise await self._script_error(name, script, result, login_output)
         return output
 
     async def open_session(self, name: str, script: Script) -> SshSession:
-        """Starts the script as root on the member's host and waits for its first line; raises the errors of `run`."""
-        async with self._answering(name) as connection, time_limit(ANSWER, script):
-            process = await start_shell(connection, self._shell(name), script.shell_input)
-            login = ""
+        """Starts the script as root, and waits for its first line; raises the errors of `run`."""
+        async with self._connection_to(name) as connection, time_limit(ANSWER, script):
+            process = await start_shell(connection, self._shell_command(name), script.shell_input)
+            login_output = ""
             try:
                 await process.stdout.readuntil(BEGUN)
-                if first_line := (await process.stdout.readline()).strip():
+                first_line = (await process.stdout.readline()).strip()
+                if first_line:
                     await process.stderr.readuntil(BEGUN)
                     return SshSession(name, connection, process, first_line)
             except asyncio.IncompleteReadError as error:
-                login = str(error.partial)
-            done = await process.wait()
-        raise await self._failed(name, script, done, login)
+                login_output = str(error.partial)
+            result = await process.wait()
+        raise await self._script_error(name, script, result, login_output)
 
-    def _shell(self, name: str) -> str:
+    def _shell_command(self, name: str) -> str:
         return "bash -s" if self._access[name].user == "root" else "sudo -n bash -s"
 
     @asynccontextmanager
-    async def _answering(self, name: str) -> AsyncIterator[asyncssh.SSHClientConnection]:
+    async def _connection_to(self, name: str) -> AsyncIterator[asyncssh.SSHClientConnection]:
         """The connection to a host; its errors become an UnreachableError."""
         access = self._access[name]
         try:
-            yield await self._connected(access)
+            yield await self._reuse_or_connect(access)
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
-            await self._forget(access)
+            await self._disconnect(access)
             raise UnreachableError(
                 name,
                 failure_reason(error),
@@ -151,79 +160,76 @@ class Connections:
                 exists=is_host_present(error),
             ) from None
 
-    async def _failed(
-        self, name: str, script: Script, done: asyncssh.SSHCompletedProcess, login: str
+    async def _script_error(
+        self, name: str, script: Script, result: asyncssh.SSHCompletedProcess, login_output: str
     ) -> OperationError:
-        """The error of a script; `login` is the standard output from before the script started."""
+        """The error of a script; `login_output` is the standard output from before it started."""
         access = self._access[name]
-        code = done.exit_status if done.exit_status is not None else -1
-        if code < 0:
-            await self._forget(access)
+        if result.exit_status is None or result.exit_status < 0:
+            await self._disconnect(access)
             return UnreachableError(name, f"the connection was lost while '{script.name}' ran")
-        before, begun, stderr = str(done.stderr or "").partition(BEGUN)
+        login_errors, begun, stderr = str(result.stderr or "").partition(BEGUN)
         if not begun:
-            output = (before.strip() or login.strip())[-ERROR_LENGTH:]
+            output = (login_errors.strip() or login_output.strip())[-ERROR_LENGTH:]
             problem = NO_SHELL if access.user == "root" else NO_SUDO
-            words = f"the user {access.user} {problem} (output: {output or 'none'})"
-            return UnreachableError(name, words, refused=True)
-        return ScriptError(name, script.name, code, stderr.strip()[-ERROR_LENGTH:])
+            reason = f"the user {access.user} {problem} (output: {output or 'none'})"
+            return UnreachableError(name, reason, refused=True)
+        return ScriptError(name, script.name, result.exit_status, stderr.strip()[-ERROR_LENGTH:])
 
-    async def _forget(self, access: SshAccess) -> None:
+    async def _disconnect(self, access: SshAccess) -> None:
         connection = self._open.pop(access, None)
         if connection is not None:
             connection.abort()
             await connection.wait_closed()
 
-    async def _connected(self, access: SshAccess) -> asyncssh.SSHClientConnection:
-        async with self._locks.setdefault(access, asyncio.Lock()):
-            known = self._open.get(access)
-            if known is not None and not known.is_closed():
-                return known
-            self._open[access] = await self._connect(access)
-            self._patience[access] = 0  # the host has booted: from now on do not wait for it
-            self._attempts[access] = Attempts(is_vm=self._attempts[access].is_vm, answered=True)
+    async def _reuse_or_connect(self, access: SshAccess) -> asyncssh.SSHClientConnection:
+        dialer = self._dialers[access]
+        async with dialer.lock:
+            if access not in self._open or self._open[access].is_closed():
+                self._open[access] = await self._connect_when_due(access)
+                dialer.patience = 0  # the host has booted: from now on do not wait for it
+                dialer.attempts = Attempts(is_vm=dialer.attempts.is_vm, answered=True)
             return self._open[access]
 
-    async def _connect(self, access: SshAccess) -> asyncssh.SSHClientConnection:
-        """A new connection. After a failed attempt the same error is raised until the next attempt is due."""
-        clock = asyncio.get_running_loop().time
-        began = clock()
-        until, known_error = self._unreachable.get(access, (began, OSError()))
-        if began < until:
-            raise known_error
+    async def _connect_when_due(self, access: SshAccess) -> asyncssh.SSHClientConnection:
+        """A new connection. After a failure, its error is raised until the next attempt is due."""
+        dialer = self._dialers[access]
+        began = self.clock()
+        if dialer.last_error is not None and began < dialer.next_attempt_at:
+            raise dialer.last_error
         try:
-            return await self._patiently(access)
+            return await self._connect_with_retries(access)
         except (OSError, asyncssh.Error, TimeoutError) as error:
-            pause = max(min(clock() - began, ATTEMPT), min(self._attempts[access].pause, REFUSED))
-            self._unreachable[access] = clock() + pause, error
+            took = self.clock() - began
+            pause = max(min(took, ATTEMPT), min(dialer.attempts.pause, REFUSED))
+            dialer.next_attempt_at = self.clock() + pause
+            dialer.last_error = error
             raise
 
-    async def _patiently(self, access: SshAccess) -> asyncssh.SSHClientConnection:
-        """A new connection, with retries while the patience lasts, because the host may still boot."""
-        clock = asyncio.get_running_loop().time
-        until = clock() + self._patience.get(access, 0)
-        given, attempts = connect_options(access), self._attempts[access]
+    async def _connect_with_retries(self, access: SshAccess) -> asyncssh.SSHClientConnection:
+        """A new connection, with retries while the patience lasts: the host may still boot."""
+        dialer = self._dialers[access]
+        deadline = self.clock() + dialer.patience
+        options = connect_options(access)
         while True:
             try:
-                tunnel = await self._tunnel(access.jump) if access.jump else None
-                async with login_keys(access) as offered, asyncio.timeout(self._attempt):
-                    return await asyncssh.connect(**given, client_keys=offered, tunnel=tunnel)
+                tunnel = await self._open_tunnel(access.jump) if access.jump else None
+                async with login_keys(access) as keys, asyncio.timeout(self._attempt_seconds):
+                    return await asyncssh.connect(**options, client_keys=keys, tunnel=tunnel)
             except (asyncssh.HostKeyNotVerifiable, NoAccessError):
                 raise
             except (OSError, asyncssh.Error, TimeoutError) as error:
-                attempts.add(error)
-                pause = attempts.pause_within(until - clock())
+                dialer.attempts.add(error)
+                pause = dialer.attempts.pause_within(deadline - self.clock())
                 if pause == inf:
-                    waited, self._patience[access] = (
-                        self._patience.get(access) or self._attempt,
-                        0,
-                    )  # wait only once
-                    raise attempts.reason(error, waited) from None
+                    waited = dialer.patience or self._attempt_seconds
+                    dialer.patience = 0  # wait only once
+                    raise dialer.attempts.reason(error, waited) from None
             await asyncio.sleep(pause)
 
-    async def _tunnel(self, jump: SshAccess) -> asyncssh.SSHClientConnection:
-        """The connection to a jump host; NoWayError with the address of the jump host if it fails."""
+    async def _open_tunnel(self, jump: SshAccess) -> asyncssh.SSHClientConnection:
+        """The connection to a jump host; NoAccessError with its address if that fails."""
         try:
-            return await self._connected(jump)
+            return await self._reuse_or_connect(jump)
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
             raise jump_host_error(jump, error) from None

@@ -1,4 +1,7 @@
-"""The protocols for the hosts of a cluster, and for scripts that stay open on them. They need no SSH library."""
+"""The protocols for the hosts of a cluster, and for scripts that stay open on them.
+
+They need no SSH library.
+"""
 
 import asyncio
 from collections.abc import Callable, Iterable
@@ -34,16 +37,16 @@ class Hosts(Protocol):
         """The members whose hosts these are."""
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:
-        """Runs the script as root on the member's host and returns its output; raises UnreachableError or ScriptError.
+        """Runs the script as root on the member's host, and returns its output.
 
-        Without `seconds`, the time limit is limits.step.
+        Raises UnreachableError or ScriptError. Without `seconds`, the time limit is limits.step.
         """
 
     async def open_session(self, name: str, script: Script) -> Session:
-        """Starts the script as root on the member's host; raises UnreachableError or ScriptError."""
+        """Starts the script as root on the member's host; raises the errors of `run`."""
 
     async def lock(self, names: Iterable[str]) -> bool:
-        """Locks these hosts against other runs until this one ends, as described in `HostLocks.take`."""
+        """Locks these hosts against other runs until this one ends; see `HostLocks.take`."""
 
     async def sleep(self, seconds: float) -> None:
         """Returns after this time."""
@@ -55,10 +58,11 @@ class Hosts(Protocol):
 async def run_on_hosts(
     hosts: Hosts, names: Iterable[str], make: Callable[[str], Script], seconds: float | None = None
 ) -> None:
-    """Runs a script on all these hosts at the same time; all scripts end before the first error is raised."""
-    ends = await asyncio.gather(
-        *(hosts.run(name, make(name), seconds) for name in names), return_exceptions=True
-    )
-    for end in ends:
-        if isinstance(end, BaseException):
-            raise end
+    """Runs a script on all these hosts at the same time.
+
+    All scripts end before the first error is raised.
+    """
+    runs = [hosts.run(name, make(name), seconds) for name in names]
+    for result in await asyncio.gather(*runs, return_exceptions=True):
+        if isinstance(result, BaseException):
+            raise result

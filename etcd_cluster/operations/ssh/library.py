@@ -1,8 +1,8 @@
 """Imports asyncssh without its slow search for optional libraries, and without warnings.
 
-asyncssh starts compilers and linkers to find liboqs and libnettle. That takes a tenth of a second in every process, and
-adds only one key exchange and one checksum to the many that asyncssh has. Later releases of cryptography warn of the
-DSA keys that asyncssh supports.
+asyncssh starts compilers and linkers to find liboqs and libnettle. That takes a tenth of a second
+in every process, and adds only one key exchange and one checksum to the many that asyncssh has.
+Later releases of cryptography warn of the DSA keys that asyncssh supports.
 """
 
 import ctypes.util

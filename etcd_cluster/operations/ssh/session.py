@@ -1,4 +1,4 @@
-"""Sessions: a script on a host that stays open and answers questions. And the time limit of scripts."""
+"""A script that runs on a host: its start, its time limit, and a session that stays open."""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -14,15 +14,14 @@ CLOSING = 2.0  # seconds that a session may take to end
 
 
 @asynccontextmanager
-async def time_limit(seconds: float, script: Script, limit: str = "") -> AsyncIterator[None]:
-    """Stops the work after this time; the TimeoutError names the script, and the key of the limit."""
+async def time_limit(seconds: float, script: Script, key: str = "") -> AsyncIterator[None]:
+    """Stops the work after this time; the TimeoutError names the script and the limit's key."""
     try:
         async with asyncio.timeout(seconds):
             yield
     except TimeoutError:
-        raise TimeoutError(
-            f"'{script.name}' did not end within {f'{limit}, ' if limit else ''}{seconds:g} s"
-        ) from None
+        limit = f"{key}, {seconds:g} s" if key else f"{seconds:g} s"
+        raise TimeoutError(f"'{script.name}' did not end within {limit}") from None
 
 
 async def start_shell(
@@ -30,15 +29,14 @@ async def start_shell(
 ) -> "asyncssh.SSHClientProcess[str]":
     """Starts the shell, and sends the text to it."""
     process = await connection.create_process(shell, encoding="utf-8", errors="replace")
-    with suppress(
-        BrokenPipeError
-    ):  # sudo or the login has already failed, and its output has the reason
+    # If sudo or the login has already failed, its output has the reason.
+    with suppress(BrokenPipeError):
         process.stdin.write(text)
     return process
 
 
 class SshSession:
-    """A script that runs on a member's host until its connection closes."""
+    """A script that runs on a member's host until its connection closes, and answers questions."""
 
     def __init__(
         self,
@@ -47,21 +45,17 @@ class SshSession:
         process: "asyncssh.SSHClientProcess[str]",
         first_line: str,
     ) -> None:
-        self._name, self._connection, self._process, self.first_line = (
-            name,
-            connection,
-            process,
-            first_line,
-        )
+        self.first_line = first_line
+        self._name = name
+        self._connection = connection
+        self._process = process
 
     @property
     def is_open(self) -> bool:
         """Whether the script still runs, as far as this side can see."""
-        return (
-            not self._connection.is_closed()
-            and not self._process.is_closing()
-            and self._process.returncode is None
-        )
+        if self._connection.is_closed() or self._process.is_closing():
+            return False
+        return self._process.returncode is None
 
     def keepalive(self) -> None:
         """Sends a heartbeat of this run; does nothing if the script has ended."""
@@ -69,23 +63,23 @@ class SshSession:
             self._process.stdin.write("\n")
 
     async def ask(self, question: str, seconds: float) -> str:
-        """The lines of the answer, up to a line with only a dot; UnreachableError if that line does not come."""
-        lines: list[str] = []
+        """The answer; UnreachableError if it is not complete in time."""
         try:
             async with asyncio.timeout(seconds):
                 self._process.stdin.write(f"{question}\n")
-                while (line := await self._process.stdout.readline()) != ".\n":
-                    if not line:
-                        error_output = str(await self._process.stderr.read()).strip()[
-                            -ERROR_LENGTH:
-                        ]
-                        raise UnreachableError(
-                            self._name, error_output or "the connection was lost"
-                        )
-                    lines.append(line)
+                return await self._read_answer()
         except (OSError, asyncssh.Error, TimeoutError) as error:
             raise UnreachableError(self._name, failure_reason(error)) from None
-        return "".join(lines)
+
+    async def _read_answer(self) -> str:
+        """The lines up to a line with only a dot."""
+        lines: list[str] = []
+        while line := await self._process.stdout.readline():
+            if line == ".\n":
+                return "".join(lines)
+            lines.append(line)
+        stderr = str(await self._process.stderr.read()).strip()
+        raise UnreachableError(self._name, stderr[-ERROR_LENGTH:] or "the connection was lost")
 
     async def end(self) -> None:
         """Returns when the script has ended, or after CLOSING seconds."""

@@ -8,7 +8,7 @@ import pytest
 
 from etcd_cluster.operations.observe import usage
 from tests.etcd.cases import RELEASES
-from tests.etcd.test_start import release
+from tests.etcd.releases import release
 from tests.operations.directory import Place
 from tests.operations.ssh.real_member import clean, running
 
