@@ -60,9 +60,14 @@ class Facts(Strict):
     unsynchronised: bool  # no service synchronises the clock
 
     @property
-    def running(self) -> bool:
+    def is_running(self) -> bool:
         """Whether the member's etcd runs."""
         return bool(self.ours)
+
+    @property
+    def etcd_ports(self) -> list[int]:
+        """The ports on which the member's etcd listens."""
+        return sorted({holder.port for holder in self.holders if holder.pid in self.ours})
 
 
 class Reach(Strict):
@@ -72,9 +77,7 @@ class Reach(Strict):
     target: str
     port: int
     failure: str  # empty if the connection was opened
-    leaves_from: str = (
-        ""  # the source address of the packets, according to the routes of the source
-    )
+    leaves_from: str = ""  # the source address of the packets, by the routes of the source
     loss: PacketLoss | None = None  # of large packets
 
 
@@ -83,34 +86,35 @@ class HostVisit(Strict):
 
     began: float  # by the operator's clock
     ended: float
-    gathered_by: (
-        str  # the member whose command gathered the facts; empty for a command without a member
-    )
+    gathered_by: str  # the member whose command gathered the facts, if the command has a member
     hosts: dict[str, Facts]
     unreachable: dict[str, UnreachableHost]
-    clocks: dict[
-        str, tuple[float, float]
-    ]  # how many seconds a host is ahead of the operator's clock: minimum, maximum
+    # How many seconds a host is ahead of the operator's clock: minimum and maximum.
+    clocks: dict[str, tuple[float, float]]
     reaches: tuple[Reach, ...]
     failed_downloads: dict[str, str]  # why a host cannot download the release
-    # What the login prints before SFTP starts, which breaks uploads. Empty if the SSH server offers no SFTP.
+    # What the login prints before SFTP starts, which breaks uploads.
+    # Empty if the SSH server offers no SFTP.
     failed_uploads: dict[str, str]
 
     @property
-    def no_cluster(self) -> bool:
+    def has_no_cluster(self) -> bool:
         """Whether all hosts answered, and none has a member or its files."""
-        return not self.unreachable and not any(
-            one.running or one.marks for one in self.hosts.values()
-        )
+        if self.unreachable:
+            return False
+        return not any(facts.is_running or facts.marks for facts in self.hosts.values())
 
 
 def parse_facts(printed: str) -> Facts:
     """The facts that the script printed; ValueError or LookupError if its output is not valid."""
     lines: defaultdict[str, list[str]] = defaultdict(list)
     for line in printed.splitlines():
-        word, _, text = line.partition(" ")
-        lines[word].append(text)
+        label, _, text = line.partition(" ")
+        lines[label].append(text)
     free, filesystem, mount = lines["disk"][0].split(" ", 2)
+    leftovers = [f"the package {name}" for name in lines["package"]]
+    leftovers += [f"a package's unit {path}" for path in lines["package_unit"]]
+    leftovers += [f"data in {path}" for path in lines["other_data"]]
     return Facts(
         os=lines["os"][0],
         systemd=int(lines["systemd"][0]),
@@ -124,12 +128,8 @@ def parse_facts(printed: str) -> Facts:
         table="\n".join(lines["table"]),
         ours=tuple(lines["ours"]),
         foreign=tuple(lines["foreign"]),
-        holders=tuple(map(_holder, lines["holder"])),
-        leftovers=(
-            *(f"the package {name}" for name in lines["package"]),
-            *(f"a package's unit {place}" for place in lines["package_unit"]),
-            *(f"data in {place}" for place in lines["other_data"]),
-        ),
+        holders=tuple(map(_parse_holder, lines["holder"])),
+        leftovers=tuple(leftovers),
         unit="".join(lines["unit"][:1]),
         masked=bool(lines["masked"]),
         data="".join(lines["data"][:1]),
@@ -139,21 +139,19 @@ def parse_facts(printed: str) -> Facts:
         filesystem=filesystem,
         mount=mount,
         writes=tuple(map(float, lines["write"])),
-        rooms=tuple(map(_room, lines["room"])),
+        rooms=tuple(map(_parse_room, lines["room"])),
         unsynchronised=lines["synchronised"] == ["no"],
     )
 
 
-def _room(line: str) -> DiskRoom:
+def _parse_room(line: str) -> DiskRoom:
     use, place, free, mount = line.split(" ", 3)
     return DiskRoom(use=use, place=place, free=int(free), mount=mount)
 
 
-def _holder(line: str) -> PortHolder:
+def _parse_holder(line: str) -> PortHolder:
     """From `PORT ADDRESS users:(("name",pid=1,fd=2))`."""
     port, _, users = line.partition(" ")
-    name = users.partition('(("')[2].partition('"')[0]
+    name = users.partition('(("')[2].partition('"')[0] or "an unknown process"
     pid = users.partition("pid=")[2].partition(",")[0]
-    return PortHolder(
-        port=int(port), process=f"{name or 'an unknown process'} ({pid or '?'})", pid=pid
-    )
+    return PortHolder(port=int(port), process=f"{name} ({pid or '?'})", pid=pid)

@@ -16,7 +16,7 @@ WIDTH = 150  # columns: the output usually is not a terminal
 class Finding(Strict):
     """The result of a check on one host."""
 
-    host: str = ""  # `evaluate.findings` sets it
+    host: str = ""  # `evaluate.all_findings` sets it
     check: Check
     level: Level
     found: str
@@ -44,11 +44,10 @@ def findings_table(findings: Iterable[Finding]) -> str:
     from rich.table import Table  # noqa: PLC0415
     from rich.text import Text  # noqa: PLC0415
 
-    drawn = Table("host", "check", "level", "found", "what to do", width=WIDTH, show_lines=False)
+    table = Table("host", "check", "level", "found", "what to do", width=WIDTH, show_lines=False)
     for finding in findings:
-        drawn.add_row(
-            *map(Text, (finding.host, finding.check, finding.level, finding.found, finding.fix))
-        )
-    written = StringIO()
-    Console(file=written, width=WIDTH, color_system=None, force_terminal=False).print(drawn)
-    return "\n".join(line.rstrip() for line in written.getvalue().splitlines())
+        cells = (finding.host, finding.check, finding.level, finding.found, finding.fix)
+        table.add_row(*map(Text, cells))
+    output = StringIO()
+    Console(file=output, width=WIDTH, color_system=None, force_terminal=False).print(table)
+    return "\n".join(line.rstrip() for line in output.getvalue().splitlines())

@@ -1,9 +1,14 @@
-"""Gathers facts from all hosts at the same time, and tests the connections between them, in one session per host."""
+"""Gathers facts from all hosts at the same time, and tests the connections between them.
+
+Each host has one session for all of this.
+"""
 
 import asyncio
 import re
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Awaitable, Iterator, Mapping
+from itertools import chain
+from typing import NamedTuple, TypeVar
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.preflight.facts import (
@@ -18,177 +23,211 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.packets import parse_losses
 
-ROUTE = re.compile(
-    r"^(?:local )?(\S+) .*\bsrc (\S+)", re.MULTILINE
-)  # as `ip -o route get` prints it
+ROUTE = re.compile(r"^(?:local )?(\S+) .*\bsrc (\S+)", re.MULTILINE)  # from `ip -o route get`
 SHORT = 40.0  # seconds for a quick answer, from a host that may still boot
+
+T = TypeVar("T")
+
+
+class _Destination(NamedTuple):
+    member: str
+    port: int
 
 
 async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> HostVisit:
     """The facts of all hosts; a host without facts is listed as unreachable."""
     began = time.time()
     names = [target.name for target in desired.members]
-    opened = await asyncio.gather(*(_open(name, desired, hosts) for name in names))
-    sessions = {
-        name: one
-        for name, one in zip(names, opened, strict=True)
-        if not isinstance(one, UnreachableHost)
-    }
+    logins = await _gather_by_name({name: _open_session(name, desired, hosts) for name in names})
+    sessions, without_session = _split_unreachable(logins)
     try:
-        answers = await asyncio.gather(
-            *(_facts(one, desired.limits.observe) for one in sessions.values())
+        seconds = desired.limits.observe
+        answers = await _gather_by_name(
+            {name: _ask_facts(sessions[name], seconds) for name in sessions}
         )
-        facts = {
-            name: one for name, one in zip(sessions, answers, strict=True) if isinstance(one, Facts)
-        }
-        results = dict(zip(names, opened, strict=True)) | dict(zip(sessions, answers, strict=True))
-        clocks = await asyncio.gather(*(_clock(sessions[name]) for name in facts))
-        reaches = await _reaches(desired, facts, sessions)
-        failed = await _failed_downloads(desired, {name: sessions[name] for name in facts})
+        facts, without_facts = _split_unreachable(answers)
+        working = {name: sessions[name] for name in facts}
+        clocks = await _clock_offsets(working)
+        reaches = await _try_connections(desired, facts, working)
+        failed_downloads = await _failed_downloads(desired, working)
     finally:
         await asyncio.gather(*(session.end() for session in sessions.values()))
+    unreachable = without_session | without_facts
     return HostVisit(
         began=began,
         gathered_by=gathered_by,
         hosts=facts,
-        unreachable={
-            name: one for name, one in results.items() if isinstance(one, UnreachableHost)
-        },
-        clocks={name: one for name, one in zip(facts, clocks, strict=True) if one},
+        unreachable={name: unreachable[name] for name in names if name in unreachable},
+        clocks=clocks,
         reaches=reaches,
-        failed_downloads=failed,
+        failed_downloads=failed_downloads,
         failed_uploads={},
         ended=time.time(),
     )
 
 
-async def _open(name: str, desired: Desired, hosts: Hosts) -> Session | UnreachableHost:
-    """The session, or why it cannot be opened."""
+async def _gather_by_name(work: Mapping[str, Awaitable[T]]) -> dict[str, T]:
+    """Does the work of all hosts at the same time."""
+    return dict(zip(work, await asyncio.gather(*work.values()), strict=True))
+
+
+def _split_unreachable(
+    results: Mapping[str, T | UnreachableHost],
+) -> tuple[dict[str, T], dict[str, UnreachableHost]]:
+    reachable: dict[str, T] = {}
+    unreachable: dict[str, UnreachableHost] = {}
+    for name, result in results.items():
+        if isinstance(result, UnreachableHost):
+            unreachable[name] = result
+        else:
+            reachable[name] = result
+    return reachable, unreachable
+
+
+async def _open_session(name: str, desired: Desired, hosts: Hosts) -> Session | UnreachableHost:
     ports = (desired.client_port, desired.peer_port, desired.metrics_port)
-    asked = {"PORTS": " ".join(map(str, ports)), "ADDRESS": desired.target(name).address}
+    values = {"PORTS": " ".join(map(str, ports)), "ADDRESS": desired.target(name).address}
+    script = Script("preflight", values, parts=("free_space", "packets"))
     try:
-        return await hosts.open_session(
-            name, Script("preflight", asked, parts=("free_space", "packets"))
-        )
+        return await hosts.open_session(name, script)
     except UnreachableError as error:
-        return _unreachable(error)
+        return _unreachable_host(error)
     except ScriptError as error:
         reason = error.stderr or f"exit code {error.code}"
         return UnreachableHost(why=f"the script 'preflight' failed: {reason}", refuses=True)
 
 
-async def _facts(session: Session, seconds: float) -> Facts | UnreachableHost:
-    """The facts, or why there are none."""
+async def _ask_facts(session: Session, seconds: float) -> Facts | UnreachableHost:
     try:
         return parse_facts(await session.ask("facts", seconds))
     except UnreachableError as error:
-        return _unreachable(error)
+        return _unreachable_host(error)
     except (ValueError, LookupError) as error:
-        return UnreachableHost(
-            why=f"the output of 'preflight' is not valid: {type(error).__name__}", refuses=True
-        )
+        why = f"the output of 'preflight' is not valid: {type(error).__name__}"
+        return UnreachableHost(why=why, refuses=True)
 
 
-def _unreachable(error: UnreachableError) -> UnreachableHost:
+def _unreachable_host(error: UnreachableError) -> UnreachableHost:
     why = error.reason if error.refused else f"the host is unreachable: {error.reason}"
     return UnreachableHost(why=why, refuses=error.refused)
 
 
-async def _clock(session: Session) -> tuple[float, float] | None:
+async def _clock_offsets(sessions: Mapping[str, Session]) -> dict[str, tuple[float, float]]:
+    offsets = await _gather_by_name({name: _clock_offset(sessions[name]) for name in sessions})
+    return {name: offset for name, offset in offsets.items() if offset}
+
+
+async def _clock_offset(session: Session) -> tuple[float, float] | None:
     """How many seconds the host's clock is ahead of the operator's clock: minimum and maximum."""
     try:
-        before = time.time()
-        there = float(await session.ask("clock", SHORT))
-        return there - time.time(), there - before
+        asked_at = time.time()
+        host_time = float(await session.ask("clock", SHORT))
+        return host_time - time.time(), host_time - asked_at
     except (UnreachableError, ValueError):
         return None
 
 
-async def _reaches(
+async def _try_connections(
     desired: Desired, facts: Mapping[str, Facts], sessions: Mapping[str, Session]
 ) -> tuple[Reach, ...]:
-    """All attempts to connect from one host to another, in the order of the hosts."""
+    """All attempts to connect from one host to another, in the order of the hosts.
+
+    Where etcd does not run yet, the script listens on its ports meanwhile.
+    """
     if len(facts) < 2:
         return ()
-    asked = f"listen {desired.client_port} {desired.peer_port}"
-    listeners = [name for name, one in facts.items() if not one.running]
+    listeners = {name: sessions[name] for name in facts if not facts[name].is_running}
     try:
-        opened = await asyncio.gather(*(_answer(sessions[name], asked) for name in listeners))
-        there = {
-            name: [int(port) for port in ports.split()]
-            for name, ports in zip(listeners, opened, strict=True)
-        } | {
-            name: sorted({holder.port for holder in one.holders if holder.pid in one.ours})
-            for name, one in facts.items()
-            if one.running
-        }
-        attempts = await asyncio.gather(
-            *(_attempts(name, desired, facts, there, sessions[name]) for name in facts)
-        )
+        answers = await _ask_all(listeners, f"listen {desired.client_port} {desired.peer_port}")
+        open_ports = {name: host.etcd_ports for name, host in facts.items()}
+        for name, answer in answers.items():
+            open_ports[name] = list(map(int, answer.split()))
+        attempts = []
+        for source in facts:
+            destinations = _destinations(source, desired, facts, open_ports)
+            attempts.append(_connect_from(source, destinations, desired, sessions[source]))
+        reaches = await asyncio.gather(*attempts)
     finally:  # free the ports before etcd needs them
-        await asyncio.gather(*(_answer(sessions[name], "unlisten") for name in listeners))
-    return tuple(reach for made in attempts for reach in made)
+        await _ask_all(listeners, "unlisten")
+    return tuple(chain.from_iterable(reaches))
 
 
-async def _attempts(
-    source: str,
-    desired: Desired,
-    facts: Mapping[str, Facts],
-    there: Mapping[str, list[int]],
-    session: Session,
-) -> list[Reach]:
-    """The attempts of one host. Ports that the firewall of a running member does not open to this host are skipped."""
-    goals = {
-        f"{desired.target(target).address}/{port}": (target, port)
-        for target in facts
-        if target != source and _allowed(desired.target(source).address, facts[target])
-        for port in there[target]
-        if port in (desired.client_port, desired.peer_port)
-    }
-    if not goals:
-        return []
-    reaches = list(_read(source, goals, await _answer(session, " ".join(["reach", *goals]))))
-    connected = {
-        (one.target, one.port)
-        for one in reaches
-        if not one.failure and one.port == desired.peer_port
-    }
-    peers = {goal: place[0] for goal, place in goals.items() if place in connected}
-    printed = await _answer(session, " ".join(["lost_packets", *peers]))
-    losses = {
-        (loss.target, desired.peer_port): loss for loss in parse_losses(source, peers, printed)
-    }
-    return [one.model_copy(update={"loss": losses.get((one.target, one.port))}) for one in reaches]
+def _destinations(
+    source: str, desired: Desired, facts: Mapping[str, Facts], open_ports: Mapping[str, list[int]]
+) -> dict[str, _Destination]:
+    """What one host tries to reach, by ADDRESS/PORT.
+
+    A running member is skipped if its firewall does not allow this host yet.
+    """
+    destinations = {}
+    for name, host in facts.items():
+        if name == source or not _is_allowed(desired.target(source).address, host):
+            continue
+        for port in open_ports[name]:
+            if port in (desired.client_port, desired.peer_port):
+                destinations[f"{desired.target(name).address}/{port}"] = _Destination(name, port)
+    return destinations
 
 
-def _allowed(address: str, target: Facts) -> bool:
+def _is_allowed(address: str, target: Facts) -> bool:
     return not target.table or address in target.table.replace(",", " ").split()
 
 
-def _read(source: str, goals: Mapping[str, tuple[str, int]], printed: str) -> Iterator[Reach]:
-    sources = dict(ROUTE.findall(printed))
+async def _connect_from(
+    source: str, destinations: Mapping[str, _Destination], desired: Desired, session: Session
+) -> list[Reach]:
+    """The attempts of one host. Each peer port that it reaches also gets large packets."""
+    if not destinations:
+        return []
+    printed = await _ask(session, " ".join(["reach", *destinations]))
+    reaches = list(_parse_reaches(source, destinations, printed))
+    connected = {(reach.target, reach.port) for reach in reaches if not reach.failure}
+    peers = {
+        address_and_port: destination.member
+        for address_and_port, destination in destinations.items()
+        if destination.port == desired.peer_port and destination in connected
+    }
+    printed = await _ask(session, " ".join(["lost_packets", *peers]))
+    losses = {
+        (loss.target, desired.peer_port): loss for loss in parse_losses(source, peers, printed)
+    }
+    return [
+        reach.model_copy(update={"loss": losses.get((reach.target, reach.port))})
+        for reach in reaches
+    ]
+
+
+def _parse_reaches(
+    source: str, destinations: Mapping[str, _Destination], printed: str
+) -> Iterator[Reach]:
+    source_addresses = dict(ROUTE.findall(printed))  # by the address of the destination
     for line in printed.splitlines():
-        goal, _, answer = line.partition(" ")
-        if goal in goals:
-            target, port = goals[goal]
-            failure = answer.partition(" ")[2]
-            leaves_from = "" if failure else sources.get(goal.partition("/")[0], "")
-            yield Reach(
-                source=source, target=target, port=port, failure=failure, leaves_from=leaves_from
-            )
+        address_and_port, _, answer = line.partition(" ")
+        if address_and_port not in destinations:
+            continue
+        target, port = destinations[address_and_port]
+        address = address_and_port.partition("/")[0]
+        failure = answer.partition(" ")[2]
+        leaves_from = "" if failure else source_addresses.get(address, "")
+        yield Reach(
+            source=source, target=target, port=port, failure=failure, leaves_from=leaves_from
+        )
 
 
 async def _failed_downloads(desired: Desired, sessions: Mapping[str, Session]) -> dict[str, str]:
-    """Why hosts cannot download the release. Hosts that already have the release are not checked."""
-    asked = desired.preflight
-    if not asked.url:
+    """Why hosts cannot download the release. Hosts that already have it are not checked."""
+    preflight = desired.preflight
+    if not preflight.url:
         return {}
-    question = f"download {asked.url} {asked.release}"
-    errors = await asyncio.gather(*(_answer(session, question) for session in sessions.values()))
-    return {name: one.strip() for name, one in zip(sessions, errors, strict=True) if one.strip()}
+    errors = await _ask_all(sessions, f"download {preflight.url} {preflight.release}")
+    return {name: error.strip() for name, error in errors.items() if error.strip()}
 
 
-async def _answer(session: Session, question: str) -> str:
+async def _ask_all(sessions: Mapping[str, Session], question: str) -> dict[str, str]:
+    return await _gather_by_name({name: _ask(sessions[name], question) for name in sessions})
+
+
+async def _ask(session: Session, question: str) -> str:
     """The answer; empty if the host does not answer, because then this check has no result."""
     try:
         return await session.ask(question, SHORT)

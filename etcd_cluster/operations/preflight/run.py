@@ -31,97 +31,113 @@ def run_preflight(desired: Desired, member: str | None, *, again: bool = False) 
 
     With `again`, for a member that passed before, unreachable hosts do not stop the run.
     """
-    names = {member} if member else {target.name for target in desired.members}
-    seen = _look(desired, member or "", asyncio.run(_answered(desired, names)))
-    late = {name for name in seen.unreachable if name in desired.preflight.existing} - names
-    if late and is_before_bootstrap(seen):
-        seen = _look(desired, member or "", asyncio.run(_answered(desired, late)))
-    found = all_findings(desired, seen)
-    if blocking_errors(found, desired, seen, names, again=again):
-        raise preflight_refusal(found, desired, seen, member or "")
-    if words := _words(found, names):
-        print_progress(words)
-    return _printed(found)
+    all_names = {target.name for target in desired.members}
+    names = {member} if member else all_names
+    gatherer = member or ""
+    visit = _shared_visit(desired, gatherer, asyncio.run(_wait_for_hosts(desired, names)))
+    missing = _hosts_missing_for_bootstrap(desired, visit) - names
+    if missing:
+        visit = _shared_visit(desired, gatherer, asyncio.run(_wait_for_hosts(desired, missing)))
+    findings = all_findings(desired, visit)
+    if blocking_errors(findings, desired, visit, names, again=again):
+        raise preflight_refusal(findings, desired, visit, gatherer)
+    if measured := _measured_values(findings, names):
+        print_progress(measured)
+    return _findings_json(findings)
 
 
 def results_without_waiting(
     desired: Desired, gathered_by: str, *, again: bool
 ) -> dict[str, SharedResult]:
     """The output for each member that passes without waiting for any host."""
-    seen = _look(desired, gathered_by, {})
-    if is_before_bootstrap(seen) and set(seen.unreachable) & set(desired.preflight.existing):
+    visit = _shared_visit(desired, gathered_by, {})
+    if _hosts_missing_for_bootstrap(desired, visit):
         return {}
-    found = all_findings(desired, seen)
-    fit = [
-        name
-        for name in seen.hosts
-        if not blocking_errors(found, desired, seen, {name}, again=again)
-    ]
-    return {name: SharedResult(_words(found, {name}), _printed(found)) for name in fit}
+    findings = all_findings(desired, visit)
+    return {
+        name: SharedResult(_measured_values(findings, {name}), _findings_json(findings))
+        for name in visit.hosts
+        if not blocking_errors(findings, desired, visit, {name}, again=again)
+    }
 
 
-def _printed(found: tuple[Finding, ...]) -> str:
-    return json.dumps([one.model_dump(by_alias=True) for one in found])
+def _hosts_missing_for_bootstrap(desired: Desired, visit: HostVisit) -> set[str]:
+    """The existing hosts that are unreachable, if no host has a member yet."""
+    if not is_before_bootstrap(visit):
+        return set()
+    return set(visit.unreachable) & set(desired.preflight.existing)
 
 
-def _words(found: tuple[Finding, ...], names: set[str]) -> str:
-    """The measured values of these hosts. `commands` reports warnings: Pulumi cuts progress lines."""
+def _findings_json(findings: tuple[Finding, ...]) -> str:
+    return json.dumps([finding.model_dump(by_alias=True) for finding in findings])
+
+
+def _measured_values(findings: tuple[Finding, ...], names: set[str]) -> str:
+    """A line for each value of these hosts.
+
+    Warnings are reported by commands/ instead, because Pulumi cuts progress lines.
+    """
     return "\n".join(
-        f"{one.host}: {one.found}" for one in found if one.host in names and one.level == "ok"
+        f"{finding.host}: {finding.found}"
+        for finding in findings
+        if finding.host in names and finding.level == "ok"
     )
 
 
-async def _answered(desired: Desired, names: set[str]) -> dict[str, float]:
-    """When each of these hosts answered, without hosts that did not answer within limits.connect."""
+async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]:
+    """When each of these hosts answered, if it did so within limits.connect."""
     targets = tuple(target for target in desired.members if target.name in names)
+    answered_at: dict[str, float] = {}
     async with Connections(targets, desired.limits) as hosts:
 
-        async def answered(name: str) -> tuple[str, float]:
+        async def wait_for_host(name: str) -> None:
             await hosts.run(name, Script("clock"))
-            return name, time.time()
+            answered_at[name] = time.time()
 
-        answers = await asyncio.gather(*map(answered, sorted(names)), return_exceptions=True)
-    return dict(one for one in answers if isinstance(one, tuple))
-
-
-def is_visit_outdated(known: HostVisit, began: float, answered: dict[str, float]) -> bool:
-    """Whether a command that started at `began`, and that got these answers, has to gather the facts again."""
-    # An administrator may have repaired a host between the end of the old look and the start of this command.
-    return known.ended < began or any(
-        known.began < answered.get(name, 0) for name in known.unreachable
-    )
+        await asyncio.gather(*map(wait_for_host, sorted(names)), return_exceptions=True)
+    return answered_at
 
 
-def _look(desired: Desired, gathered_by: str, answered: dict[str, float]) -> HostVisit:
+def is_visit_outdated(visit: HostVisit, began: float, answered_at: dict[str, float]) -> bool:
+    """Whether a command that started at `began`, and got these answers, needs new facts."""
+    if visit.ended < began:  # an administrator may have repaired a host in between
+        return True
+    return any(visit.began < answered_at.get(name, 0) for name in visit.unreachable)
+
+
+def _shared_visit(desired: Desired, gathered_by: str, answered_at: dict[str, float]) -> HostVisit:
     """The facts of all hosts, shared by the commands of all members that run at the same time."""
-    plain = desired.model_copy(
-        update={"limits": DesiredLimits(), "known_cluster": ""}
-    ).model_dump_json()
-    key = hashlib.sha256(plain.encode()).hexdigest()[:16]
-    topic = f"{desired.stack} preflight {key}"
+    topic = _note_topic(desired)
     with stack_lock(f"{desired.stack} preflight", "preflight", WAIT_SECONDS, WAITING):
-        known = _read(topic)
-        if known is None or is_visit_outdated(known, STARTED_AT, answered):
-            known = asyncio.run(_fresh(desired, gathered_by))
-            if known.no_cluster:
-                note_no_cluster(
-                    desired.stack, {target.name: target.host.host_key for target in desired.members}
-                )
-            else:
-                forget_no_cluster(desired.stack)
-            local_notes.write_note(topic, known.model_dump_json())
-        return known
+        visit = _read_visit(topic)
+        if visit is not None and not is_visit_outdated(visit, STARTED_AT, answered_at):
+            return visit
+        visit = asyncio.run(_make_visit(desired, gathered_by))
+        if visit.has_no_cluster:
+            host_keys = {target.name: target.host.host_key for target in desired.members}
+            note_no_cluster(desired.stack, host_keys)
+        else:
+            forget_no_cluster(desired.stack)
+        local_notes.write_note(topic, visit.model_dump_json())
+        return visit
 
 
-def _read(topic: str) -> HostVisit | None:
+def _note_topic(desired: Desired) -> str:
+    """The same for all commands whose desired state leads to the same facts."""
+    relevant = desired.model_copy(update={"limits": DesiredLimits(), "known_cluster": ""})
+    digest = hashlib.sha256(relevant.model_dump_json().encode()).hexdigest()[:16]
+    return f"{desired.stack} preflight {digest}"
+
+
+def _read_visit(topic: str) -> HostVisit | None:
     with suppress(ValueError):
         return HostVisit.model_validate_json(local_notes.read_note(topic))
     return None
 
 
-async def _fresh(desired: Desired, gathered_by: str) -> HostVisit:
+async def _make_visit(desired: Desired, gathered_by: str) -> HostVisit:
     async with Uploads(desired.members, desired.limits, patience=0) as hosts:
-        seen = await visit_hosts(desired, hosts, gathered_by)
+        visit = await visit_hosts(desired, hosts, gathered_by)
         if desired.preflight.url:
-            return seen
-        return seen.model_copy(update={"failed_uploads": await hosts.failed(seen.hosts)})
+            return visit
+        return visit.model_copy(update={"failed_uploads": await hosts.failed(visit.hosts)})

@@ -1,4 +1,7 @@
-"""Tests whether files can be uploaded to hosts. pulumi-command uploads them with SFTP, not with a script."""
+"""Tests whether files can be uploaded to hosts.
+
+pulumi-command uploads them with SFTP, not with a script.
+"""
 
 import asyncio
 from collections.abc import Iterable
@@ -8,7 +11,8 @@ from etcd_cluster.operations.errors import UnreachableError
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.library import asyncssh
 
-HELLO = b"\0\0\0\5\1\0\0\0\3"  # begins SFTP version 3. The answer begins with a zero byte, and text does not
+# Begins SFTP version 3. The answer begins with a zero byte, and text does not.
+HELLO = b"\0\0\0\5\1\0\0\0\3"
 ANSWER = 10.0  # seconds
 SHOWN = 100  # characters
 
@@ -17,17 +21,16 @@ class Uploads(Connections):
     """Connections that can test uploads."""
 
     async def failed(self, names: Iterable[str]) -> dict[str, str]:
-        """The hosts without working SFTP, as in `Look.failed_uploads`."""
-        asked = tuple(names)
-        results = await asyncio.gather(*map(self._test, asked))
-        return {
-            name: result for name, result in zip(asked, results, strict=True) if result is not None
-        }
+        """The hosts without working SFTP, as in `HostVisit.failed_uploads`."""
+        members = tuple(names)
+        results = await asyncio.gather(*map(self._test_sftp, members))
+        by_name = zip(members, results, strict=True)
+        return {name: printed for name, printed in by_name if printed is not None}
 
-    async def _test(self, name: str) -> str | None:
+    async def _test_sftp(self, name: str) -> str | None:
         """None if SFTP works, or if the host does not answer: then this check has no result."""
         try:
-            async with self._answering(name) as connection, asyncio.timeout(ANSWER):
+            async with self._connection_to(name) as connection, asyncio.timeout(ANSWER):
                 return await _printed_before_sftp(connection)
         except UnreachableError:
             return None

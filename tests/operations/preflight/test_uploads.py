@@ -7,8 +7,7 @@ import pytest
 
 from etcd_cluster.operations.preflight.uploads import Uploads
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
-from tests.operations.ssh.test_auth import access
-from tests.operations.ssh.test_connections import HOST, LOOPBACK, USER, private, public
+from tests.operations.ssh.servers import HOST, LOOPBACK, USER, access, private, public
 
 
 async def failed(**sftp: object) -> dict[str, str]:
