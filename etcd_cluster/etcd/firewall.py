@@ -1,7 +1,7 @@
-"""The files on every host that depend on the list of members: firewall, /etc/hosts, endpoints. Pure.
+"""The files on every host that depend on the members: firewall, /etc/hosts, endpoints. Pure.
 
-They are not part of a member's settings: if a member is added or removed, these files change on all hosts, but no
-member restarts.
+They are not part of a member's settings: if a member is added or removed, these files change on all
+hosts, but no member restarts.
 """
 
 import hashlib
@@ -15,6 +15,14 @@ from etcd_cluster.etcd.members import LOOPBACK, Member
 
 Network = IPv4Network | IPv6Network
 TABLE = "inet etcd"
+HEADER = (
+    "# Put here by etcd-cluster; what is edited by hand is overwritten. "
+    "Loaded by etcd-firewall.service."
+)
+SERVICE = Path(__file__).parent / "etcd-firewall.service"
+# The lines around the block in /etc/hosts.
+BEGIN = "# BEGIN etcd-cluster"
+END = "# END etcd-cluster"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -23,71 +31,69 @@ class Networks:
 
     client: tuple[str, ...] = ()  # empty: every address, because etcd requires a client certificate
     metrics: tuple[str, ...] = ()  # empty: no address, because this port requires no certificate
-    # Only 127.0.0.1 reaches the client port. An API server on the host of a member uses the address of the host.
+    # Only 127.0.0.1 reaches the client port.
+    # An API server on the host of a member uses the address of the host.
     closed: bool = False
 
 
 def firewall_table(members: Iterable[Member], networks: Networks) -> str:
-    """The input of `nft -f`. It replaces the former table in one transaction, and changes no other table.
+    """The input of `nft -f`. It replaces the former table in one transaction, and no other table.
 
-    The rules apply to every packet, so an open connection is cut off when its peer is no longer allowed.
+    The rules apply to every packet, so an open connection is cut off when its peer is no longer
+    allowed.
     """
-    allowed = sorted(members)
-    ports = allowed[0].ports
-    own = [ip_network(member.address) for member in allowed]
-    client = [ip_network(text) for text in networks.client]
-    metrics = [ip_network(text) for text in networks.metrics]
-    closed = [
-        f'iif "lo" tcp dport != {ports.client} accept',
-        f'iif "lo" ip daddr {LOOPBACK} accept',
-        *_from(own, str(ports.peer)),
-    ]
-    opened = [
-        'iif "lo" accept',
-        *_from(own, f"{{ {ports.client}, {ports.peer} }}"),
-        *(_from(client, str(ports.client)) if client else [f"tcp dport {ports.client} accept"]),
-    ]
-    rules = [
-        *(closed if networks.closed else opened),
-        *_from(metrics, str(ports.metrics)),
-        f"tcp dport {{ {ports.client}, {ports.peer}, {ports.metrics} }} counter drop",
-    ]
     return "\n".join(
         [
-            "# Put here by etcd-cluster; what is edited by hand is overwritten. Loaded by etcd-firewall.service.",
+            HEADER,
             f"table {TABLE}",
             f"delete table {TABLE}",
             f"table {TABLE} {{",
             "\tchain input {",
             "\t\ttype filter hook input priority filter; policy accept;",
-            *(f"\t\t{rule}" for rule in rules),
+            *(f"\t\t{rule}" for rule in _rules(sorted(members), networks)),
             "\t}",
             "}",
         ]
     )
 
 
-def _from(networks: Iterable[Network], ports: str) -> Iterator[str]:
-    """One rule for IPv4 and one for IPv6, if there are such networks."""
-    known = list(networks)
-    for family, kind in (("ip", IPv4Network), ("ip6", IPv6Network)):
-        ranges = [network for network in known if isinstance(network, kind)]
+def _rules(members: list[Member], networks: Networks) -> Iterator[str]:
+    ports = members[0].ports
+    addresses = [member.address for member in members]
+    if networks.closed:
+        yield f'iif "lo" tcp dport != {ports.client} accept'
+        yield f'iif "lo" ip daddr {LOOPBACK} accept'
+        yield from _accept_rules(addresses, str(ports.peer))
+    else:
+        yield 'iif "lo" accept'
+        yield from _accept_rules(addresses, f"{{ {ports.client}, {ports.peer} }}")
+        if networks.client:
+            yield from _accept_rules(networks.client, str(ports.client))
+        else:
+            yield f"tcp dport {ports.client} accept"
+    yield from _accept_rules(networks.metrics, str(ports.metrics))
+    yield f"tcp dport {{ {ports.client}, {ports.peer}, {ports.metrics} }} counter drop"
+
+
+def _accept_rules(sources: Iterable[str], ports: str) -> Iterator[str]:
+    """One rule for IPv4 and one for IPv6, if there are such addresses or CIDRs."""
+    networks = dict.fromkeys(map(ip_network, sources))
+    for family, version in (("ip", 4), ("ip6", 6)):
+        ranges = [network for network in networks if network.version == version]
         # nft refuses ranges that overlap.
-        distinct = [
-            one
-            for one in ranges
-            if not any(one != other and one.subnet_of(other) for other in ranges)  # type: ignore[arg-type]
-        ]
-        if distinct:
-            written = [
-                str(one.network_address if one.num_addresses == 1 else one)
-                for one in dict.fromkeys(distinct)
-            ]
-            yield f"{family} saddr {{ {', '.join(written)} }} tcp dport {ports} accept"
+        widest = [network for network in ranges if not _is_inside_another(network, ranges)]
+        if widest:
+            addresses = ", ".join(map(_format_network, widest))
+            yield f"{family} saddr {{ {addresses} }} tcp dport {ports} accept"
 
 
-BEGIN, END = "# BEGIN etcd-cluster", "# END etcd-cluster"
-SERVICE = Path(__file__).parent / "etcd-firewall.service"
+def _is_inside_another(network: Network, ranges: list[Network]) -> bool:
+    """All ranges must have the IP version of the network."""
+    return any(network != other and network.subnet_of(other) for other in ranges)  # type: ignore[arg-type]
+
+
+def _format_network(network: Network) -> str:
+    return str(network.network_address if network.num_addresses == 1 else network)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -101,20 +107,21 @@ class ClusterFiles:
 
     @cached_property
     def digest(self) -> str:
-        """The result of `in_place` for a host that has exactly these texts."""
+        """The result of `files_digest` for a host that has exactly these texts."""
         return files_digest("\n".join([self.hosts, self.endpoints, self.firewall, self.service]))
 
 
 def cluster_files(members: Iterable[Member], networks: Networks) -> ClusterFiles:
     """The texts for a cluster of these members, with a firewall for them and for the networks."""
-    return _texts(tuple(sorted(members)), networks)
+    return _cached_files(tuple(sorted(members)), networks)
 
 
 @lru_cache
-def _texts(members: tuple[Member, ...], networks: Networks) -> ClusterFiles:
+def _cached_files(members: tuple[Member, ...], networks: Networks) -> ClusterFiles:
     named = [member for member in members if member.name]
+    host_lines = [f"{member.address} {member.name}" for member in named]
     return ClusterFiles(
-        hosts="\n".join([BEGIN, *(f"{member.address} {member.name}" for member in named), END]),
+        hosts="\n".join([BEGIN, *host_lines, END]),
         endpoints=",".join(member.client_url for member in named),
         firewall=firewall_table(members, networks),
         service=SERVICE.read_text().rstrip("\n"),
@@ -124,9 +131,14 @@ def _texts(members: tuple[Member, ...], networks: Networks) -> ClusterFiles:
 def members_in(text: str) -> tuple[str, ...]:
     """The names of the members in these texts, from the block in /etc/hosts."""
     block = text.partition(f"{BEGIN}\n")[2].partition(END)[0]
-    return tuple(line.split()[1] for line in block.splitlines() if len(line.split()) > 1)
+    rows = map(str.split, block.splitlines())
+    return tuple(row[1] for row in rows if len(row) > 1)
 
 
 def files_digest(text: str) -> str:
-    """The digest of the texts that a host reports; empty if it has none, or if its table is not loaded."""
-    return hashlib.sha256(text.strip().encode()).hexdigest()[:16] if text.strip() else ""
+    """The digest of the texts that a host reports.
+
+    Empty if the host has none, or if its table is not loaded.
+    """
+    text = text.strip()
+    return hashlib.sha256(text.encode()).hexdigest()[:16] if text else ""

@@ -46,5 +46,5 @@ class Member:
 
 
 def initial_cluster(members: Iterable[Member]) -> str:
-    """The value of `initial-cluster`: name=peer URL, comma separated, in the order of names, no spaces."""
+    """The value of `initial-cluster`: NAME=PEER_URL in the order of names, with commas between."""
     return ",".join(f"{member.name}={member.peer_url}" for member in sorted(members))

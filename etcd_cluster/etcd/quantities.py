@@ -19,66 +19,68 @@ MAXIMUM = timedelta(days=36500)
 LARGEST = 1024 * SIZES["TiB"]
 
 NUMBER = r"\d{1,16}(?:\.\d{1,2})?"  # with three decimals, 1.500 could be 1500
-BINARY = {word: unit for unit in SIZES for word in (unit.lower(), unit[:2].lower())} | {
-    "": "B",
-    "bytes": "B",
-}
+# The unit in SIZES or DURATIONS for each spelling. Sizes are read in lower case.
+BINARY = {
+    "": "B", "b": "B", "bytes": "B",
+    "ki": "KiB", "kib": "KiB",
+    "mi": "MiB", "mib": "MiB",
+    "gi": "GiB", "gib": "GiB",
+    "ti": "TiB", "tib": "TiB",
+}  # fmt: skip
 DECIMAL = {
-    word: unit
-    for unit in ("KiB", "MiB", "GiB", "TiB")
-    for word in (unit[0].lower(), f"{unit[0].lower()}b")
-}
+    "k": "KiB", "kb": "KiB",
+    "m": "MiB", "mb": "MiB",
+    "g": "GiB", "gb": "GiB",
+    "t": "TiB", "tb": "TiB",
+}  # fmt: skip
 TIMES = {
-    "msec": "ms",
-    "sec": "s",
-    "second": "s",
-    "min": "m",
-    "minute": "m",
-    "hr": "h",
-    "hour": "h",
-    "day": "d",
-}
-TIMES |= {f"{word}s": unit for word, unit in TIMES.items()} | {unit: unit for unit in DURATIONS}
+    "ms": "ms", "msec": "ms", "msecs": "ms",
+    "s": "s", "sec": "s", "secs": "s", "second": "s", "seconds": "s",
+    "m": "m", "min": "m", "mins": "m", "minute": "m", "minutes": "m",
+    "h": "h", "hr": "h", "hrs": "h", "hour": "h", "hours": "h",
+    "d": "d", "day": "d", "days": "d",
+}  # fmt: skip
 TIME = rf"({NUMBER}) *({'|'.join(TIMES)})(?![a-z]) *"
 
 
 def parse_size(value: object, whole: str = "B") -> int:
-    """Bytes, from text such as `1536KiB` or from a number of bytes; Malformed if they are no multiple of `whole`.
+    """Bytes, from text such as `1536KiB` or from a number of bytes.
 
-    Malformed also for other text, zero, a size that no disk has, and a value with two meanings, such as `2G`.
+    Malformed for other text, zero, a size that no disk has, a size that is no multiple of the unit
+    `whole`, and a value with two meanings, such as `2G`.
     """
     match = re.fullmatch(rf"({NUMBER}) *([A-Za-z]*)", _text(value))
-    word = match[2].lower() if match else ""
-    if match is None or word not in BINARY | DECIMAL:
-        raise Malformed(
-            "is not a size", f'write a number and a unit ({", ".join(SIZES)}), such as "2GiB"'
-        )
-    _refuse_two_meanings(match[1], word, whole)
-    size = Fraction(match[1]) * SIZES[BINARY[word]]
+    if match is None or match[2].lower() not in BINARY | DECIMAL:
+        fix = f'write a number and a unit ({", ".join(SIZES)}), such as "2GiB"'
+        raise Malformed("is not a size", fix)
+    number = match[1]
+    spelling = match[2].lower()
+    _refuse_two_meanings(number, spelling, whole)
+    size = Fraction(number) * SIZES[BINARY[spelling]]
     if size == 0:
         raise Malformed("is zero", 'write a larger size, such as "2GiB"')
     if size > LARGEST:
         raise Malformed("is larger than any disk", f"write {format_size(LARGEST)} or less")
     if size % SIZES[whole]:
-        raise Malformed(
-            f"is not a whole number of {whole}", f'write the size in {whole}, such as "4{whole}"'
-        )
+        fix = f'write the size in {whole}, such as "4{whole}"'
+        raise Malformed(f"is not a whole number of {whole}", fix)
     return int(size)
 
 
-def _refuse_two_meanings(number: str, word: str, whole: str) -> None:
-    """Malformed for a decimal unit, which many programs read as binary, and for a few bytes without a unit."""
-    if word in DECIMAL:
-        binary = f"{number}{DECIMAL[word]}"
-        decimal = int(Fraction(number) * 1000 ** list(SIZES).index(DECIMAL[word]))
-        also = "" if decimal % SIZES[whole] else f", or {decimal}B"
-        raise Malformed(f"has two meanings, {binary} and {decimal} bytes", f"write {binary}{also}")
-    if not word and 0 < Fraction(number) < SIZES["MiB"]:
-        units = (unit for unit in ("B", "MiB", "GiB") if SIZES[unit] >= SIZES[whole])
-        raise Malformed(
-            "is not a size, because it has no unit",
-            f"write {' or '.join(number + one for one in units)}",
-        )
+def _refuse_two_meanings(number: str, spelling: str, whole: str) -> None:
+    """Refuses a decimal unit, which many programs read as binary, and few bytes without a unit."""
+    if spelling in DECIMAL:
+        unit = DECIMAL[spelling]
+        binary = f"{number}{unit}"
+        power = list(SIZES).index(unit)
+        decimal = int(Fraction(number) * 1000**power)
+        fix = f"write {binary}"
+        if decimal % SIZES[whole] == 0:
+            fix += f", or {decimal}B"
+        raise Malformed(f"has two meanings, {binary} and {decimal} bytes", fix)
+    if not spelling and 0 < Fraction(number) < SIZES["MiB"]:
+        choices = [number + unit for unit in ("B", "MiB", "GiB") if SIZES[unit] >= SIZES[whole]]
+        raise Malformed("is not a size, because it has no unit", f"write {' or '.join(choices)}")
 
 
 def format_size(size: int) -> str:
@@ -88,20 +90,20 @@ def format_size(size: int) -> str:
 
 
 def parse_duration(value: object) -> timedelta:
-    """A duration, from text such as `100ms` or `1h30m`; Malformed for other text, zero, or more than a century."""
+    """A duration, from text such as `100ms` or `1h30m`.
+
+    Malformed for other text, zero, or more than a century.
+    """
     text = _text(value)
     if re.fullmatch(NUMBER, text) and float(text):
-        units = " or ".join(text + unit for unit in DURATIONS)
-        raise Malformed("is not a duration, because it has no unit", f"write {units}")
+        choices = " or ".join(text + unit for unit in DURATIONS)
+        raise Malformed("is not a duration, because it has no unit", f"write {choices}")
     if re.fullmatch(rf"({TIME})+", text) is None:
-        raise Malformed(
-            "is not a duration", f'write a number and a unit ({", ".join(DURATIONS)}), such as "8h"'
-        )
-    parts = re.findall(TIME, text)
-    total = sum(
-        (Fraction(number) * milliseconds(DURATIONS[TIMES[unit]]) for number, unit in parts),
-        Fraction(0),
-    )
+        fix = f'write a number and a unit ({", ".join(DURATIONS)}), such as "8h"'
+        raise Malformed("is not a duration", fix)
+    total = Fraction(0)  # milliseconds
+    for number, spelling in re.findall(TIME, text):
+        total += Fraction(number) * milliseconds(DURATIONS[TIMES[spelling]])
     if total == 0:
         raise Malformed("is zero", 'write a longer duration, such as "8h"')
     if total > milliseconds(MAXIMUM):
@@ -128,26 +130,26 @@ def milliseconds(duration: timedelta) -> int:
 
 
 def nanoseconds(duration: timedelta) -> int:
-    """The duration in nanoseconds: etcd's configuration file accepts most durations only in this form."""
+    """The duration in nanoseconds: etcd.yml accepts most durations only in this form."""
     return milliseconds(duration) * 1_000_000
 
 
-def mebibytes(text: object) -> int:
+def _parse_mebibytes(text: object) -> int:
     """Whole MiB, from a size; Malformed for anything else."""
     return parse_size(text, "MiB") // SIZES["MiB"]
 
 
-def gibibytes(text: object) -> int:
+def _parse_gibibytes(text: object) -> int:
     """Whole GiB, from a size; Malformed for anything else."""
     return parse_size(text, "GiB") // SIZES["GiB"]
 
 
-def seconds(text: object) -> float:
+def _parse_seconds(text: object) -> float:
     """Seconds, from a duration; Malformed for anything else."""
     return parse_duration(text).total_seconds()
 
 
-def days(text: object) -> timedelta:
+def _parse_days(text: object) -> timedelta:
     """A duration of whole days; Malformed for anything else."""
     duration = parse_duration(text)
     if duration % DURATIONS["d"]:
@@ -157,17 +159,21 @@ def days(text: object) -> timedelta:
     return duration
 
 
-def _seconds(value: float) -> str:
-    return format_duration(timedelta(seconds=value))
+def _format_mebibytes(count: int) -> str:
+    return format_size(count * SIZES["MiB"])
+
+
+def _format_gibibytes(count: int) -> str:
+    return format_size(count * SIZES["GiB"])
+
+
+def _format_seconds(count: float) -> str:
+    return format_duration(timedelta(seconds=count))
 
 
 Size = Annotated[int, file_validator(parse_size), Kind("size", format_size)]
-Mebibytes = Annotated[
-    int, file_validator(mebibytes), Kind("size", lambda mib: format_size(mib * SIZES["MiB"]))
-]
-Gibibytes = Annotated[
-    int, file_validator(gibibytes), Kind("size", lambda gib: format_size(gib * SIZES["GiB"]))
-]
+Mebibytes = Annotated[int, file_validator(_parse_mebibytes), Kind("size", _format_mebibytes)]
+Gibibytes = Annotated[int, file_validator(_parse_gibibytes), Kind("size", _format_gibibytes)]
 Duration = Annotated[timedelta, file_validator(parse_duration), Kind("duration", format_duration)]
-Days = Annotated[timedelta, file_validator(days), Kind("duration", format_duration)]
-Seconds = Annotated[float, file_validator(seconds), Kind("duration", _seconds)]
+Days = Annotated[timedelta, file_validator(_parse_days), Kind("duration", format_duration)]
+Seconds = Annotated[float, file_validator(_parse_seconds), Kind("duration", _format_seconds)]

@@ -39,24 +39,26 @@ class UnknownKeys(ValueError):  # noqa: N818
 
 
 def render_config(settings: Settings, member: Member, version: Version) -> str:
-    """The member's etcd.yml, without any `initial-*` key; UnknownKeys if the minor version would ignore one."""
+    """The member's etcd.yml, without any `initial-*` key.
+
+    Raises UnknownKeys if the minor version would ignore a key.
+    """
     keys = {
-        **_places(member, settings),
-        **_tls(settings),
-        **_raft(settings),
-        **_storage(settings),
-        **_limits_and_logs(settings),
+        **_address_keys(member, settings),
+        **_tls_keys(settings),
+        **_raft_keys(settings),
+        **_storage_keys(settings),
+        **_limit_and_log_keys(settings),
     }
-    return _yaml(
-        require_supported(_translated(keys, _gates(settings), version.minor), version.minor)
-    )
+    for_minor = _translate_keys(keys, _feature_gates(settings), version.minor)
+    return _format_yaml(require_supported(for_minor, version.minor))
 
 
 def render_initial(
     members: Iterable[Member], member: Member, *, state: Literal["new", "existing"], token: str
 ) -> str:
-    """The `initial-*` keys of a member's etcd.yml, which etcd reads only while its data directory is empty."""
-    return _yaml(
+    """The `initial-*` keys of etcd.yml, which etcd reads only while its data directory is empty."""
+    return _format_yaml(
         {
             "initial-advertise-peer-urls": member.peer_url,
             "initial-cluster": initial_cluster(members),
@@ -68,18 +70,7 @@ def render_initial(
 
 def require_supported(keys: Mapping[str, Value], minor: str) -> Mapping[str, Value]:
     """The same keys; UnknownKeys if this minor version does not support all of them."""
-    full = [
-        *keys,
-        *(
-            f"{key}.{inner}"
-            for key, value in keys.items()
-            if isinstance(value, Mapping)
-            for inner in value
-        ),
-    ]
-    gates = keys.get(GATES, "")
-    full += [f"{GATES}.{gate.partition('=')[0]}" for gate in str(gates).split(",") if gate]
-    unknown = [key for key in full if key not in _known_to(minor)]
+    unknown = [key for key in _key_paths(keys) if key not in _supported_keys(minor)]
     if unknown:
         raise UnknownKeys(
             f"etcd {minor} does not support {', '.join(unknown)} and would silently ignore it"
@@ -87,81 +78,96 @@ def require_supported(keys: Mapping[str, Value], minor: str) -> Mapping[str, Val
     return keys
 
 
+def _key_paths(keys: Mapping[str, Value]) -> list[str]:
+    """The keys as config_keys/ lists them: inner keys and feature gates follow a dot."""
+    key_paths = list(keys)
+    for key, value in keys.items():
+        if isinstance(value, Mapping):
+            key_paths += [f"{key}.{inner}" for inner in value]
+    gates = str(keys.get(GATES, "")).split(",")
+    key_paths += [f"{GATES}.{gate.partition('=')[0]}" for gate in gates if gate]
+    return key_paths
+
+
 @cache
-def _known_to(minor: str) -> frozenset[str]:
+def _supported_keys(minor: str) -> frozenset[str]:
     return frozenset((KEYS / minor).read_text().split())
 
 
-def _places(member: Member, settings: Settings) -> dict[str, Value]:
-    metrics = [LOOPBACK, *([member.address] if settings.metrics_listen == "member" else [])]
+def _address_keys(member: Member, settings: Settings) -> dict[str, Value]:
+    metrics_urls = [url("http", LOOPBACK, member.ports.metrics)]
+    if settings.metrics_listen == "member":
+        metrics_urls.append(url("http", member.address, member.ports.metrics))
     return {
         "name": member.name,
         "data-dir": str(paths.DATA),
         "listen-peer-urls": member.peer_url,
         "listen-client-urls": f"{member.client_url},{member.loopback_client_url}",
         "advertise-client-urls": member.client_url,
-        "listen-metrics-urls": ",".join(
-            url("http", address, member.ports.metrics) for address in metrics
-        ),
+        "listen-metrics-urls": ",".join(metrics_urls),
     }
 
 
-def _tls(settings: Settings) -> dict[str, Value]:
-    def plane(certificate: str, key: str, authorities: str) -> dict[str, Scalar]:
-        return {
-            "cert-file": str(paths.SSL / certificate),
-            "key-file": str(paths.SSL / key),
-            "trusted-ca-file": str(paths.SSL / authorities),
-            "client-cert-auth": True,
-        }
-
+def _tls_keys(settings: Settings) -> dict[str, Value]:
+    client = _transport_security(
+        paths.SERVER_CERTIFICATE, paths.SERVER_KEY, paths.CLIENT_AUTHORITIES
+    )
+    peer = _transport_security(paths.PEER_CERTIFICATE, paths.PEER_KEY, paths.PEER_AUTHORITIES)
     return {
-        "client-transport-security": plane(
-            paths.SERVER_CERTIFICATE, paths.SERVER_KEY, paths.CLIENT_AUTHORITIES
-        ),
-        "peer-transport-security": plane(
-            paths.PEER_CERTIFICATE, paths.PEER_KEY, paths.PEER_AUTHORITIES
-        ),
+        "client-transport-security": client,
+        "peer-transport-security": peer,
         "tls-min-version": settings.tls_min_version,
-        **({"cipher-suites": settings.cipher_suites} if settings.cipher_suites else {}),
+        **_if_set("cipher-suites", settings.cipher_suites),
     }
 
 
-def _raft(settings: Settings) -> dict[str, Value]:
+def _transport_security(certificate: str, key: str, authorities: str) -> dict[str, Scalar]:
+    return {
+        "cert-file": str(paths.SSL / certificate),
+        "key-file": str(paths.SSL / key),
+        "trusted-ca-file": str(paths.SSL / authorities),
+        "client-cert-auth": True,
+    }
+
+
+def _if_set(key: str, value: Value | None) -> dict[str, Value]:
+    return {key: value} if value else {}
+
+
+def _raft_keys(settings: Settings) -> dict[str, Value]:
     return {
         "heartbeat-interval": milliseconds(settings.heartbeat_interval),
         "election-timeout": milliseconds(settings.election_timeout),
-        **({"snapshot-count": settings.snapshot_count} if settings.snapshot_count else {}),
+        **_if_set("snapshot-count", settings.snapshot_count),
         "max-wals": settings.max_wals,
         "strict-reconfig-check": True,
     }
 
 
-def _storage(settings: Settings) -> dict[str, Value]:
-    compaction = settings.auto_compaction
+def _storage_keys(settings: Settings) -> dict[str, Value]:
     keys: dict[str, Value] = {"quota-backend-bytes": settings.quota}
+    compaction = settings.auto_compaction
     if compaction is not None:
         keys["auto-compaction-mode"] = compaction.mode
-        keys["auto-compaction-retention"] = (
-            _go_duration(compaction.retention)
-            if isinstance(compaction, PeriodicCompaction)
-            else str(compaction.retention)
-        )
+        if isinstance(compaction, PeriodicCompaction):
+            keys["auto-compaction-retention"] = _go_duration(compaction.retention)
+        else:
+            keys["auto-compaction-retention"] = str(compaction.retention)
     keys["compact-hash-check-time"] = nanoseconds(settings.compact_hash_check_time)
     if settings.corrupt_check_time is not None:
         keys["corrupt-check-time"] = nanoseconds(settings.corrupt_check_time)
     return keys
 
 
-def _limits_and_logs(settings: Settings) -> dict[str, Value]:
-    streams = settings.max_concurrent_streams
+def _limit_and_log_keys(settings: Settings) -> dict[str, Value]:
     return {
         "max-request-bytes": settings.max_request_bytes,
         "max-txn-ops": settings.max_txn_ops,
-        **({"max-concurrent-streams": streams} if streams else {}),
+        **_if_set("max-concurrent-streams", settings.max_concurrent_streams),
         "watch-progress-notify-interval": nanoseconds(settings.watch_progress_notify_interval),
         "warning-apply-duration": nanoseconds(settings.warning_apply_duration),
-        "enable-grpc-gateway": False,  # the gateway would connect to etcd with the server certificate
+        # The gateway would connect to etcd with the server certificate.
+        "enable-grpc-gateway": False,
         "metrics": settings.metrics,
         "logger": "zap",
         "log-level": settings.log_level,
@@ -169,7 +175,7 @@ def _limits_and_logs(settings: Settings) -> dict[str, Value]:
     }
 
 
-def _gates(settings: Settings) -> dict[str, bool]:
+def _feature_gates(settings: Settings) -> dict[str, bool]:
     return {
         "CompactHashCheck": settings.compact_hash_check,
         "InitialCorruptCheck": settings.initial_corrupt_check,
@@ -177,30 +183,31 @@ def _gates(settings: Settings) -> dict[str, bool]:
     }
 
 
-def _translated(
+def _translate_keys(
     keys: Mapping[str, Value], gates: Mapping[str, bool], minor: str
 ) -> dict[str, Value]:
+    """The keys and the feature gates under the names that this minor version has for them."""
     if minor != "3.5":
-        return {**keys, GATES: ",".join(f"{gate}={str(on).lower()}" for gate, on in gates.items())}
-    renamed = {
-        f"experimental-{key}" if key in EXPERIMENTAL_IN_3_5 else key: value
-        for key, value in keys.items()
-    }
-    return {**renamed, **{KEYS_OF_GATES_IN_3_5[gate]: on for gate, on in gates.items()}}
+        switches = [f"{gate}={str(is_on).lower()}" for gate, is_on in gates.items()]
+        return {**keys, GATES: ",".join(switches)}
+    translated: dict[str, Value] = {}
+    for key, value in keys.items():
+        prefix = "experimental-" if key in EXPERIMENTAL_IN_3_5 else ""
+        translated[prefix + key] = value
+    for gate, is_on in gates.items():
+        translated[KEYS_OF_GATES_IN_3_5[gate]] = is_on
+    return translated
 
 
 def _go_duration(duration: timedelta) -> str:
     # Go has no unit for days, and etcd reads a number without a unit as hours.
-    return (
-        f"{milliseconds(duration)}ms"
-        if milliseconds(duration) % 1000
-        else f"{milliseconds(duration) // 1000}s"
-    )
+    count = milliseconds(duration)
+    return f"{count}ms" if count % 1000 else f"{count // 1000}s"
 
 
-def _yaml(keys: Mapping[str, Value]) -> str:
-    # Every string has quotes: without them, YAML does not read `y`, `off` or `1e3` as a string, and etcd does not
-    # start.
+def _format_yaml(keys: Mapping[str, Value]) -> str:
+    # Every string has quotes: without them, YAML does not read `y`, `off` or `1e3` as a string,
+    # and etcd does not start.
     lines: list[str] = []
     for key, value in keys.items():
         if isinstance(value, Mapping):

@@ -8,9 +8,8 @@ from pydantic import Field
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import SIZES, Duration, Size
 
-Count = Annotated[
-    int, Field(ge=1, le=2**32 - 1)
-]  # etcd reads some into 32 bits: larger numbers stop it from starting
+# etcd reads some counts into 32 bits: larger numbers stop it from starting.
+Count = Annotated[int, Field(ge=1, le=2**32 - 1)]
 
 
 class PeriodicCompaction(Strict):
@@ -42,31 +41,42 @@ class Settings(Strict):
 
     heartbeat_interval: Duration = Field(
         default=timedelta(milliseconds=100),
-        description="Time between two heartbeats of the leader. Set it to about the longest round-trip time between "
-        "two members.",
+        description=(
+            "Time between two heartbeats of the leader. "
+            "Set it to about the longest round-trip time between two members."
+        ),
     )
     election_timeout: Duration = Field(
         default=timedelta(seconds=1),
-        description="Time without a heartbeat after which a follower starts an election: at least 5 heartbeat "
-        "intervals, better 10, and at most 50s.",
+        description=(
+            "Time without a heartbeat after which a follower starts an election: "
+            "at least 5 heartbeat intervals, better 10, and at most 50s."
+        ),
     )
     quota: Size = Field(
         default=2 * SIZES["GiB"],
-        description="The database size at which etcd refuses writes (quota-backend-bytes). A member needs this much "
-        "memory, and twice this much disk space. More than 8GiB requires `large_quota` in `allow`.",
+        description=(
+            "The database size at which etcd refuses writes (quota-backend-bytes). "
+            "A member needs this much memory, and twice this much disk space. "
+            "More than 8GiB requires `large_quota` in `allow`."
+        ),
     )
     snapshot_count: Count | None = Field(
         default=None,
-        description="The number of entries between two Raft snapshots. If not set, the default of the release "
-        "applies, which is best.",
+        description=(
+            "The number of entries between two Raft snapshots. "
+            "If not set, the default of the release applies, which is best."
+        ),
     )
     max_wals: Count = Field(
         default=5, description="The number of write-ahead log files that are kept."
     )
     auto_compaction: AutoCompaction | None = Field(
         default=None,
-        description="Automatic compaction by etcd. Do not set it for Kubernetes: its API server compacts every 5 "
-        "minutes.",
+        description=(
+            "Automatic compaction by etcd. "
+            "Do not set it for Kubernetes: its API server compacts every 5 minutes."
+        ),
         examples=[{"mode": "periodic", "retention": "8h"}],
     )
     max_request_bytes: Size = Field(
@@ -77,20 +87,29 @@ class Settings(Strict):
     )
     max_concurrent_streams: Count | None = Field(
         default=None,
-        description="The largest number of streams that a client connection has at the same time. If not set, only "
-        "the limit of HTTP/2 applies.",
+        description=(
+            "The largest number of streams that a client connection has at the same time. "
+            "If not set, only the limit of HTTP/2 applies."
+        ),
     )
     initial_corrupt_check: bool = Field(
         default=True,
-        description="Before a member serves clients, it compares its data with the data of the other members, and "
-        "does not start if they differ. Each of the other members accepts no writes while it reads its data: half "
-        "a second per GB, longer with a slow disk. etcd waits for each of them for 5 s and twice `election_timeout`, "
-        "then starts without its answer.",
+        description=(
+            "Before a member serves clients, "
+            "it compares its data with the data of the other members, "
+            "and does not start if they differ. "
+            "Each of the other members accepts no writes while it reads its data: "
+            "half a second per GB, longer with a slow disk. "
+            "etcd waits for each of them for 5 s and twice `election_timeout`, "
+            "then starts without its answer."
+        ),
     )
     compact_hash_check: bool = Field(
         default=True,
-        description="After compactions, the leader compares the data of the members, and raises an alarm if they "
-        "differ.",
+        description=(
+            "After compactions, the leader compares the data of the members, "
+            "and raises an alarm if they differ."
+        ),
     )
     compact_hash_check_time: Duration = Field(
         default=timedelta(minutes=1),
@@ -98,18 +117,26 @@ class Settings(Strict):
     )
     corrupt_check_time: Duration | None = Field(
         default=None,
-        description="Time between two comparisons of all data, which are a heavy load. If not set, there are none.",
+        description=(
+            "Time between two comparisons of all data, which are a heavy load. "
+            "If not set, there are none."
+        ),
         examples=["12h"],
     )
     stop_grpc_service_on_defrag: bool = Field(
         default=False,
-        description="A member stops serving clients while it defragments its database, so that they use another "
-        "member.",
+        description=(
+            "A member stops serving clients while it defragments its database, "
+            "so that they use another member."
+        ),
     )
     watch_progress_notify_interval: Duration = Field(
         default=timedelta(minutes=10),
-        description="Time between progress notifications to idle watches. The profile `kubernetes` sets "
-        "5s: API servers get no bookmark for a resource without changes before the next notification.",
+        description=(
+            "Time between progress notifications to idle watches. "
+            "The profile `kubernetes` sets 5s: API servers get no bookmark for a resource "
+            "without changes before the next notification."
+        ),
         examples=["5s"],
     )
     warning_apply_duration: Duration = Field(
@@ -125,13 +152,18 @@ class Settings(Strict):
     )
     metrics_listen: Literal["loopback", "member"] = Field(
         default="loopback",
-        description="Where metrics and health checks are served without TLS. `loopback`: only for programs on the "
-        "host. `member`: also on the address of the member.",
+        description=(
+            "Where metrics and health checks are served without TLS. "
+            "`loopback`: only for programs on the host. "
+            "`member`: also on the address of the member."
+        ),
     )
     tls_min_version: Literal["TLS1.2", "TLS1.3"] = Field(
         default="TLS1.2", description="The oldest TLS version that etcd accepts."
     )
     cipher_suites: tuple[CipherSuite, ...] = Field(
         default=(),
-        description="Cipher suites for TLS 1.2. If not set, those of the release apply, which is best.",
+        description=(
+            "Cipher suites for TLS 1.2. If not set, those of the release apply, which is best."
+        ),
     )

@@ -12,7 +12,10 @@ REQUIRED_BEFORE = {"3.6": Version(3, 5, 32), "3.7": Version(3, 6, 11)}
 
 @dataclass(frozen=True)
 class Obstacle:
-    """Why the members cannot change to a release. With neither `first` nor `downgrade`, members are unhealthy."""
+    """Why the members cannot change to a release.
+
+    With neither `first` nor `downgrade`, members are unhealthy.
+    """
 
     words: str
     first: str = ""  # the minor version whose latest release has to come first
@@ -29,71 +32,86 @@ def upgrade_obstacle(
 ) -> Obstacle | None:
     """Why the members cannot change to the release `wanted` now; None if they can.
 
-    `asked` is the minor version of release.downgrade in the configuration. `ordered` is the minor version of a
-    downgrade that is already enabled in etcd.
+    `asked` is the minor version of release.downgrade in the configuration. `ordered` is the minor
+    version of a downgrade that is already enabled in etcd.
     """
-    behind = {
-        name: version for name, version in running.items() if _minor(version) < _minor(wanted)
-    }
-    ahead = {name: version for name, version in running.items() if _minor(version) > _minor(wanted)}
-    if far := {
-        name: version
-        for name, version in running.items()
-        if abs(_minor(version) - _minor(wanted)) > 1
-    }:
-        between = min(_between(version, wanted) for version in far.values())
+    behind: dict[str, Version] = {}
+    ahead: dict[str, Version] = {}
+    too_far: dict[str, Version] = {}
+    for name, version in running.items():
+        distance = _minor_index(version) - _minor_index(wanted)
+        if abs(distance) > 1:
+            too_far[name] = version
+        elif distance < 0:
+            behind[name] = version
+        elif distance > 0:
+            ahead[name] = version
+
+    if too_far:
         return Obstacle(
-            f"etcd can change only one minor version at a time, but {_listed(far)}.", first=between
+            f"etcd can change only one minor version at a time, but {_list_releases(too_far)}.",
+            first=min(_next_minor(version, wanted) for version in too_far.values()),
         )
+    # Unhealthy members only prevent the beginning of a change, not its completion.
     if behind:
-        return _upward(behind, wanted, unhealthy if len(behind) == len(running) else ())
+        has_begun = len(behind) < len(running)
+        return _obstacle_to_later_minor(behind, wanted, () if has_begun else unhealthy)
     if ahead and len(ahead) == len(running):
-        return _downward(ahead, wanted, unhealthy if ordered != wanted.minor else (), asked)
+        has_begun = ordered == wanted.minor
+        return _obstacle_to_earlier_minor(ahead, wanted, () if has_begun else unhealthy, asked)
     return None
 
 
-def _upward(
+def _obstacle_to_later_minor(
     behind: Mapping[str, Version], wanted: Version, unhealthy: Collection[str]
 ) -> Obstacle | None:
     floor = REQUIRED_BEFORE.get(wanted.minor)
-    if floor and (low := {name: version for name, version in behind.items() if version < floor}):
-        return Obstacle(
-            f"every member must run {floor} or a later release of {floor.minor} before the first member runs "
-            f"{wanted.minor}, but {_listed(low)}.",
-            first=floor.minor,
-        )
+    if floor:
+        too_old = {name: version for name, version in behind.items() if version < floor}
+        if too_old:
+            return Obstacle(
+                f"every member must run {floor} or a later release of {floor.minor} "
+                f"before the first member runs {wanted.minor}, but {_list_releases(too_old)}.",
+                first=floor.minor,
+            )
     if unhealthy:
+        current = next(iter(behind.values()))
         return Obstacle(
-            f"all members must be healthy before an upgrade from {next(iter(behind.values())).minor} to "
-            f"{wanted.minor}, but these are not: {', '.join(sorted(unhealthy))}."
+            "all members must be healthy "
+            f"before an upgrade from {current.minor} to {wanted.minor}, "
+            f"but these are not: {', '.join(sorted(unhealthy))}."
         )
     return None
 
 
-def _downward(
+def _obstacle_to_earlier_minor(
     ahead: Mapping[str, Version], wanted: Version, unhealthy: Collection[str], asked: str
 ) -> Obstacle | None:
     """If all members run the later minor version, only etcd itself can downgrade their data."""
     if asked != wanted.minor:
-        words = f"all members run a later minor version ({_listed(ahead)}), and {wanted} cannot read their data."
-        return Obstacle(words, downgrade=True)
+        return Obstacle(
+            f"all members run a later minor version ({_list_releases(ahead)}), "
+            f"and {wanted} cannot read their data.",
+            downgrade=True,
+        )
     if unhealthy:
         return Obstacle(
-            f"all members must be healthy before etcd downgrades the data to {wanted.minor}, but these are not: "
-            f"{', '.join(sorted(unhealthy))}."
+            f"all members must be healthy before etcd downgrades the data to {wanted.minor}, "
+            f"but these are not: {', '.join(sorted(unhealthy))}."
         )
     return None
 
 
-def _minor(version: Version) -> int:
+def _minor_index(version: Version) -> int:
+    """The place of its minor version in MINORS. An unsupported one is too far from all of them."""
     return MINORS.index(version.minor) if version.minor in MINORS else -2
 
 
-def _between(version: Version, wanted: Version) -> str:
+def _next_minor(version: Version, wanted: Version) -> str:
     """The next minor version on the way to `wanted`."""
-    number = version.minor_number + (1 if version < wanted else -1)
-    return f"{version.major}.{number}"
+    direction = 1 if version < wanted else -1
+    return f"{version.major}.{version.minor_number + direction}"
 
 
-def _listed(versions: Mapping[str, Version]) -> str:
+def _list_releases(versions: Mapping[str, Version]) -> str:
     return ", ".join(f"{name} runs {version}" for name, version in sorted(versions.items()))

@@ -31,28 +31,28 @@ class Version:
         return f"{self.minor}.{self.patch}"
 
 
-# The first patch of each minor with the fix of GHSA-6vch-q96h-7gc3: TLS handshakes without a deadline.
+# The first patch of each minor with the fix of GHSA-6vch-q96h-7gc3:
+# TLS handshakes without a deadline.
 FLOORS = {
     "3.5": Version(3, 5, 33),
     "3.6": Version(3, 6, 14),
     "3.7": Version(3, 7, 1),
 }
 MINORS = tuple(FLOORS)
-# The first patch of each minor that syncs the directory of its database after a defragmentation (backend.go).
+# The first patch of each minor that syncs the directory of its database after a
+# defragmentation (backend.go).
 DURABLE_DEFRAGMENTATION = {
     "3.5": Version(3, 5, 37),
     "3.6": Version(3, 6, 18),
     "3.7": Version(3, 7, 5),
 }
-LAST_END_OF_LIFE = Version(3, 4, 0)  # 3.4 has had no fixes since 2026-06-01, older ones for longer
+# 3.4 has had no fixes since 2026-06-01, older ones for longer.
+LAST_END_OF_LIFE = Version(3, 4, 0)
 
 
 def is_end_of_life(version: Version) -> bool:
     """Whether its minor version gets no more fixes."""
-    return (version.major, version.minor_number) <= (
-        LAST_END_OF_LIFE.major,
-        LAST_END_OF_LIFE.minor_number,
-    )
+    return Version(version.major, version.minor_number, 0) <= LAST_END_OF_LIFE
 
 
 def is_known(version: Version) -> bool:
@@ -61,16 +61,20 @@ def is_known(version: Version) -> bool:
 
 
 def is_below_floor(version: Version) -> bool:
-    """Whether it lacks a security fix of its minor version; KeyError for a minor version that is not supported."""
+    """Whether it lacks a security fix; KeyError for a minor version that is not supported."""
     return version < FLOORS[version.minor]
 
 
 def known_fault(version: Version) -> str:
-    """A warning if a later patch repairs a loss of data; otherwise empty. KeyError for an unsupported minor version."""
+    """A warning if a later patch repairs a loss of data; otherwise empty.
+
+    Raises KeyError for a minor version that is not supported.
+    """
     repaired = DURABLE_DEFRAGMENTATION[version.minor]
     if version >= repaired:
         return ""
     return (
-        f"etcd {version} can lose writes if its host crashes after 'etcdctl defrag'. The defragmentation of this "
-        f"program is not affected. Change release to {repaired} or a later release of {version.minor}"
+        f"etcd {version} can lose writes if its host crashes after 'etcdctl defrag'. "
+        "The defragmentation of this program is not affected. "
+        f"Change release to {repaired} or a later release of {version.minor}"
     )

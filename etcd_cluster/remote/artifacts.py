@@ -1,4 +1,7 @@
-"""Releases and images on this machine: one file for each, created once, and checked before it gets its name."""
+"""Releases and images on this machine.
+
+Each is one file, which is created once, and checked before it gets its name.
+"""
 
 import gzip
 import hashlib
@@ -16,9 +19,8 @@ import pulumi
 
 SECONDS = 60  # without data from a server
 FASTEST = 1  # level of gzip, which already halves the upload
-_DOWNLOADING = (
-    Lock()
-)  # several hypervisors need the same image at the same time: it is downloaded once
+# Several hypervisors need the same image at the same time: it is downloaded once.
+_DOWNLOADING = Lock()
 
 
 class ArtifactError(Exception):
@@ -34,36 +36,38 @@ def file_sha256(path: Path) -> str:
 def url_without_secrets(url: str) -> str:
     """The URL with its host and file name only: the other parts may contain a token."""
     parts = urllib.parse.urlsplit(url)
-    above, _, file = parts.path.rpartition("/")
-    return f"{parts.scheme}://{parts.netloc}/{'.../' if above else ''}{file}"
+    folders, _, file = parts.path.rpartition("/")
+    ellipsis = ".../" if folders else ""
+    return f"{parts.scheme}://{parts.netloc}/{ellipsis}{file}"
 
 
 def verify_file(path: Path, sha256: str) -> Path:
     """The file; ArtifactError if it has another checksum."""
-    _check(path, sha256, str(path))
+    _require_checksum(path, sha256, str(path))
     return path
 
 
 def download_file(url: str, sha256: str, target: Path) -> Path:
-    """The file, downloaded if it is missing; ArtifactError if that fails or if it has another checksum."""
-
+    """The file, downloaded if it is missing; ArtifactError if that fails or gives another file."""
     source = url_without_secrets(url)
 
-    def fetch(new: Path) -> None:
+    def download(new: Path) -> None:
         pulumi.log.info(f"downloading {source}")
         try:
-            with urllib.request.urlopen(url, timeout=SECONDS) as answer, new.open("wb") as file:  # noqa: S310  http(s)
-                shutil.copyfileobj(answer, file)
+            with (
+                urllib.request.urlopen(url, timeout=SECONDS) as response,  # noqa: S310  http(s)
+                new.open("wb") as file,
+            ):
+                shutil.copyfileobj(response, file)
         except (OSError, urllib.error.URLError) as error:
-            raise ArtifactError(
-                f"could not download {source} to this machine: {error}; nothing was changed"
-            ) from None
-        _check(new, sha256, source)
+            problem = f"could not download {source} to this machine: {error}; nothing was changed"
+            raise ArtifactError(problem) from None
+        _require_checksum(new, sha256, source)
 
     with _DOWNLOADING:
-        return (
-            target if target.exists() and file_sha256(target) == sha256 else _created(target, fetch)
-        )
+        if target.exists() and file_sha256(target) == sha256:
+            return target
+        return _create_atomically(target, download)
 
 
 def pack_directory(directory: Path, checksums: Mapping[str, str], target: Path) -> Path:
@@ -81,27 +85,30 @@ def pack_directory(directory: Path, checksums: Mapping[str, str], target: Path) 
             tarfile.open(fileobj=stream, mode="w") as archive,
         ):
             for name, sha256 in sorted(checksums.items()):
-                _add(archive, verify_file(directory / name, sha256))
+                _add_executable(archive, verify_file(directory / name, sha256))
 
-    return _created(target, pack)
+    return _create_atomically(target, pack)
 
 
-def _check(path: Path, sha256: str, source: str) -> None:
-    if (got := file_sha256(path)) != sha256:
+def _require_checksum(path: Path, sha256: str, source: str) -> None:
+    actual = file_sha256(path)
+    if actual != sha256:
         raise ArtifactError(
-            f"{source} has the SHA-256 checksum {got}, but {sha256} is expected; nothing was changed"
+            f"{source} has the SHA-256 checksum {actual}, but {sha256} is expected; "
+            "nothing was changed"
         )
 
 
-def _add(archive: tarfile.TarFile, path: Path) -> None:
+def _add_executable(archive: tarfile.TarFile, path: Path) -> None:
     entry = tarfile.TarInfo(path.name)
-    entry.size, entry.mode = path.stat().st_size, 0o755
+    entry.size = path.stat().st_size
+    entry.mode = 0o755
     with path.open("rb") as file:
         archive.addfile(entry, file)
 
 
-def _created(target: Path, create: Callable[[Path], None]) -> Path:
-    """Creates the target under another name, then renames it: two runs may create it at the same time."""
+def _create_atomically(target: Path, create: Callable[[Path], None]) -> Path:
+    """Creates the target under another name first: two runs may create it at the same time."""
     target.parent.mkdir(parents=True, exist_ok=True)
     new = target.with_name(f".{target.name}.{os.getpid()}")
     try:

@@ -17,9 +17,9 @@ class File:
 
 
 def pack(files: Mapping[str, File]) -> str:
-    """The files as `==> NAME MODE` headers, each followed by its content; ValueError if a shell cannot unpack them.
+    """The files as `==> NAME MODE` headers, each followed by its content.
 
-    A name may include one directory: `check/status`.
+    A name may include one directory: `check/status`. ValueError if a shell cannot unpack them.
     """
     parts = []
     for name, file in sorted(files.items()):
@@ -35,9 +35,8 @@ def pack(files: Mapping[str, File]) -> str:
 
 def pack_public(texts: Mapping[str, str]) -> str:
     """The same for files without secrets. Files that begin with `#!` are executable."""
-    return pack(
-        {
-            name: File(content=text, mode="0755" if text.startswith("#!") else "0644")
-            for name, text in texts.items()
-        }
-    )
+    return pack({name: _public_file(text) for name, text in texts.items()})
+
+
+def _public_file(text: str) -> File:
+    return File(content=text, mode="0755" if text.startswith("#!") else "0644")

@@ -20,7 +20,7 @@ class JumpTarget:
 
 @dataclass(frozen=True, kw_only=True)
 class SshTarget:
-    """The SSH access to a host, and its identity. Only components/hosts/ knows the kind of a host."""
+    """The SSH access to a host, and its identity. Only components/hosts/ knows its kind."""
 
     name: str
     address: str  # for SSH
@@ -35,9 +35,7 @@ class SshTarget:
     data_device: str = ""  # the block device of the data directory, if it has its own
     patience: int = 60  # seconds until the host must answer
     resources: tuple[pulumi.Resource, ...] = field(default=())  # resources that must exist first
-    before_write: tuple[
-        pulumi.ResourceHook, ...
-    ] = ()  # each of them can refuse an upload or a script
+    before_write: tuple[pulumi.ResourceHook, ...] = ()  # each can refuse an upload or a script
 
     @property
     def dial_error_limit(self) -> int:
