@@ -1,6 +1,7 @@
-"""Lower limits for the time of `pulumi up`: shell commands upload and start the same release, or restart members.
+"""Lower limits for the time of `pulumi up`, with bare shell commands.
 
-There are no certificates, no users, and no checks before or after.
+They upload and start the same release, or restart members. There are no certificates, no users,
+and no checks before or after.
 """
 
 import subprocess
@@ -19,18 +20,22 @@ BINARIES = ("etcd", "etcdctl", "etcdutl")
 
 
 def time_bare_bootstrap(machines: Machines) -> float:
-    """Starts a cluster on these machines, and returns the seconds until every member is healthy."""
+    """Starts a cluster on these machines, and returns the seconds until all members are healthy."""
     archive = _archive()
     cluster = ",".join(f"{one['name']}=http://{one['address']}:2380" for one in machines.machines)
 
     def start(machine: dict[str, Any]) -> None:
-        client, peer = (f"http://{machine['address']}:{port}" for port in (2379, 2380))
-        _push(machines, machine["name"], archive)
+        name = machine["name"]
+        client = f"http://{machine['address']}:2379"
+        peer = f"http://{machine['address']}:2380"
+        _push(machines, name, archive)
         machines.run(
-            machine["name"],
-            f"systemd-run --quiet --unit=bare /opt/bare/etcd --name {machine['name']} --data-dir /opt/bare/data "
-            f"--listen-client-urls {client} --advertise-client-urls {client} --listen-peer-urls {peer} "
-            f"--initial-advertise-peer-urls {peer} --initial-cluster {cluster} --initial-cluster-state new",
+            name,
+            "systemd-run --quiet --unit=bare /opt/bare/etcd "
+            f"--name {name} --data-dir /opt/bare/data "
+            f"--listen-client-urls {client} --advertise-client-urls {client} "
+            f"--listen-peer-urls {peer} --initial-advertise-peer-urls {peer} "
+            f"--initial-cluster {cluster} --initial-cluster-state new",
         )
 
     def wait(machine: dict[str, Any]) -> None:
@@ -38,18 +43,18 @@ def time_bare_bootstrap(machines: Machines) -> float:
         machines.run(machine["name"], f"until {health} &>/dev/null; do sleep 0.1; done")
 
     began = time.monotonic()
-    _everywhere(start, machines)
-    _everywhere(wait, machines)
+    _run_everywhere(start, machines)
+    _run_everywhere(wait, machines)
     return time.monotonic() - began
 
 
 def time_bare_restarts(machines: Machines, names: Collection[str] = ()) -> float:
-    """The seconds of a loop that restarts one member of a running cluster at a time. No names: all."""
+    """The seconds of a loop that restarts one running member at a time. No names: all."""
     names = names or [one["name"] for one in machines.machines]
     return time_work(lambda: [machines.run(name, "systemctl restart etcd") for name in names])
 
 
-def _everywhere(act: Callable[[dict[str, Any]], None], machines: Machines) -> None:
+def _run_everywhere(act: Callable[[dict[str, Any]], None], machines: Machines) -> None:
     with ThreadPoolExecutor(len(machines.machines)) as pool:
         list(pool.map(act, machines.machines))
 
@@ -58,9 +63,8 @@ def _archive() -> Path:
     """The release as one compressed file, the same as `pulumi up` uploads."""
     release = PROJECT / ".cache" / "release" / VERSION
     checksums = {name: artifacts.file_sha256(release / name) for name in BINARIES}
-    return artifacts.pack_directory(
-        release, checksums, PROJECT / ".cache" / f"bench-{VERSION}.tar.gz"
-    )
+    target = PROJECT / ".cache" / f"bench-{VERSION}.tar.gz"
+    return artifacts.pack_directory(release, checksums, target)
 
 
 def _push(machines: Machines, name: str, archive: Path) -> None:

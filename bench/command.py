@@ -1,4 +1,4 @@
-"""The common part of the benchmarks in the lab: starts the lab, measures, prints and stores the figures."""
+"""The common part of the benchmarks in the lab: start, measure, print and store the figures."""
 
 import argparse
 import os
@@ -30,10 +30,15 @@ def run_benchmark(
     print_table: Callable[[Sequence[Figures]], None],
     worse: Callable[[Sequence[Figures]], list[str]] = lambda _: [],
 ) -> int:
-    """Runs a benchmark and returns the exit code. It is 1 if something fails, or if `worse` returns a line."""
+    """Runs a benchmark and returns the exit code.
+
+    It is 1 if something fails, or if `worse` returns a line.
+    """
     parser = argparse.ArgumentParser(prog=f"python -m bench.{name}", description=about)
-    place = PROJECT / ".cache" / f"bench-{name}.json"
-    parser.add_argument("--output", type=Path, default=place, help="file for the figures, as JSON")
+    default_output = PROJECT / ".cache" / f"bench-{name}.json"
+    parser.add_argument(
+        "--output", type=Path, default=default_output, help="file for the figures, as JSON"
+    )
     arguments = parser.parse_args()
     lab("up")
     if PULUMI_LOGS.is_file():  # the tests turn these logs off, but users wait for them
@@ -58,9 +63,10 @@ def time_work(work: Callable[[], object]) -> float:
     return time.monotonic() - began
 
 
-def spread(values: Sequence[float], shown: Callable[[float], str]) -> str:
+def spread(values: Sequence[float], format_value: Callable[[float], str]) -> str:
     """The median, the smallest and the largest value."""
-    return f"{shown(median(values))} ({shown(min(values))} to {shown(max(values))})"
+    extremes = f"{format_value(min(values))} to {format_value(max(values))}"
+    return f"{format_value(median(values))} ({extremes})"
 
 
 def config_for_all(machines: Machines, name: str) -> dict[str, object]:

@@ -15,12 +15,12 @@ class Counter:
 
     def read(self) -> int:
         """The number of connections until now. 0 if there is no lab."""
-        listed = self._nft("list", "counter", "inet", "bench", "ssh")
-        if listed is None:
+        listing = self._nft("list", "counter", "inet", "bench", "ssh")
+        if listing is None:
             self._nft("-f", str(RULES))
             return 0
-        found = re.search(r"packets (\d+)", listed)
-        return int(found[1]) if found else 0
+        match = re.search(r"packets (\d+)", listing)
+        return int(match[1]) if match else 0
 
     def _nft(self, *arguments: str) -> str | None:
         done = subprocess.run([self.run, "nft", *arguments], capture_output=True, text=True)

@@ -1,6 +1,9 @@
-"""python -m bench.delay ADDRESS...: adds 20 ms to each round trip of SSH to these machines, until standard input ends.
+"""Adds 20 ms to each round trip of SSH to these machines, until standard input ends.
 
-Run it in the lab. nftables redirects the connections to this program, because not every kernel has netem.
+    python -m bench.delay ADDRESS...
+
+Run it in the lab. nftables redirects the connections to this program, because not every kernel has
+netem.
 """
 
 import asyncio

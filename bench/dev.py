@@ -1,7 +1,10 @@
-"""python -m bench.dev [--warm-only] [--output FILE]: measures each phase of `make up` on this machine.
+"""Measures each phase of `make up` on this machine.
 
-The benchmark uses a clone of the last commit. The cold run starts with empty caches. This checkout, its lab and its
-caches are not changed. If a phase fails, the exit code is 1, and the end of its log is printed.
+    python -m bench.dev [--warm-only] [--output FILE]
+
+The benchmark uses a clone of the last commit. The cold run starts with empty caches. This checkout,
+its lab and its caches are not changed. If a phase fails, the exit code is 1, and the end of its log
+is printed.
 """
 
 import argparse
@@ -53,15 +56,13 @@ def print_table(figures: list[PhaseFigures]) -> None:
         "SSH connections",
         "peak memory of Pulumi and plugins, MiB",
     )
-    for one in figures:
-        spread = f"{min(one.seconds):.1f} to {max(one.seconds):.1f}" if len(one.seconds) > 1 else ""
-        table.add_row(
-            one.phase,
-            f"{one.median:.1f}",
-            spread,
-            str(one.connections or ""),
-            str(one.peak_mib or ""),
-        )
+    for phase in figures:
+        spread = ""
+        if len(phase.seconds) > 1:
+            spread = f"{min(phase.seconds):.1f} to {max(phase.seconds):.1f}"
+        connections = str(phase.connections or "")
+        memory = str(phase.peak_mib or "")
+        table.add_row(phase.phase, f"{phase.median:.1f}", spread, connections, memory)
     Console().print(table)
 
 
@@ -86,12 +87,11 @@ def main() -> int:
         if arguments.warm_only:
             shutil.copytree(PROJECT / ".cache", clone / ".cache", symlinks=True)
         try:
-            cold = (
-                [] if arguments.warm_only else measure(Checkout(clone, caches=Path(folder)), "cold")
-            )
-            figures = cold + measure(
-                Checkout(clone, caches=None if arguments.warm_only else Path(folder)), "warm"
-            )
+            if arguments.warm_only:
+                figures = measure(Checkout(clone, caches=None), "warm")
+            else:
+                checkout = Checkout(clone, caches=Path(folder))
+                figures = measure(checkout, "cold") + measure(checkout, "warm")
         except PhaseFailedError as error:
             sys.stderr.write(f"{error}\n")
             return 1

@@ -1,9 +1,12 @@
-"""python -m bench.hosts [--output FILE]: measures `pulumi up` of a new cluster with 3, 5, 7 and 9 members.
+"""Measures `pulumi up` of a new cluster with 3, 5, 7 and 9 members.
 
-Each run gets new container machines, and again new ones for a plain shell script that starts the same release. The
-machines share the processors of this machine, so a larger cluster takes longer in both cases. The time of the script
-varies much, so both are measured several times, in turns. Connections and commands are counted in the logs of sshd.
-If a cluster does not become healthy, the exit code is 1.
+    python -m bench.hosts [--output FILE]
+
+Each run gets new container machines, and again new ones for a plain shell script that starts the
+same release. The machines share the processors of this machine, so a larger cluster takes longer in
+both cases. The time of the script varies much, so both are measured several times, in turns.
+Connections and commands are counted in the logs of sshd. If a cluster does not become healthy, the
+exit code is 1.
 """
 
 import sys
@@ -19,10 +22,12 @@ from bench.command import ROUNDS, SIZES, config_for_all, run_benchmark, spread, 
 from tests.engine.conftest import Machines, made
 from tests.engine.stack import Stack
 
-GOALS = "goals for the medians: at most 2.5 times the shell script, 4 commands per member before the rollout"
-COMMANDS = (
-    "Starting session"  # sshd logs this at LogLevel VERBOSE for each command and each use of SFTP
+GOALS = (
+    "goals for the medians: at most 2.5 times the shell script, "
+    "4 commands per member before the rollout"
 )
+# sshd logs this at LogLevel VERBOSE for each command and each use of SFTP.
+COMMANDS = "Starting session"
 CONNECTIONS = "Accepted publickey"
 
 
@@ -41,7 +46,8 @@ class CreateFigures:
 
 def time_up(stack: Stack) -> tuple[float, float]:
     """Runs `pulumi up`. Returns its seconds, and the time at which its rollout began."""
-    began, rollout = time.monotonic(), 0.0
+    began = time.monotonic()
+    rollout = 0.0
     lines = []
     with stack.start("up", "--yes", "--skip-preview", "--suppress-outputs") as process:
         assert process.stdout is not None  # noqa: S101  Stack.start opens a pipe
@@ -54,7 +60,7 @@ def time_up(stack: Stack) -> tuple[float, float]:
 
 
 def count_logged(machines: Machines, what: str, until: float | None = None) -> int:
-    """The most of these lines in the log of sshd on one machine. Each call adds one line of each kind."""
+    """The most of these lines in sshd's log on one machine. A call adds one line of each kind."""
     end = f"--until @{until:.3f}" if until else ""
     command = f"journalctl -u ssh -o cat --no-pager {end} | grep -c '^{what}' || true"
     return max(int(machines.run(machine["name"], command)) for machine in machines.machines)
@@ -69,10 +75,8 @@ def measure(size: int) -> CreateFigures:
         stack_on(machines, "hosts", config_for_all(machines, "bench"), Stack.forget) as stack,
     ):
         # Lines from before the run, and lines from counting, do not count.
-        connections, commands = (
-            count_logged(machines, CONNECTIONS),
-            count_logged(machines, COMMANDS),
-        )
+        connections = count_logged(machines, CONNECTIONS)
+        commands = count_logged(machines, COMMANDS)
         seconds, rollout = time_up(stack)
         return CreateFigures(
             members=size,
@@ -106,22 +110,20 @@ def print_table(figures: Sequence[CreateFigures]) -> None:
         runs = [one for one in figures if one.members == size]
         times = [(one.seconds, one.bare, one.seconds / one.bare, one.no_op) for one in runs]
         counts = [(one.connections, one.commands_before_rollout, one.commands) for one in runs]
-        table.add_row(
-            str(size),
-            *(spread(column, "{:.1f}".format) for column in zip(*times, strict=True)),
-            *(str(max(column)) for column in zip(*counts, strict=True)),
-        )
+        time_cells = [spread(column, "{:.1f}".format) for column in zip(*times, strict=True)]
+        count_cells = [str(max(column)) for column in zip(*counts, strict=True)]
+        table.add_row(str(size), *time_cells, *count_cells)
     Console().print(table, GOALS)
+
+
+def measure_all() -> list[CreateFigures]:
+    """Measures each size several times."""
+    return [measure(size) for size in SIZES for _ in range(ROUNDS)]
 
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return run_benchmark(
-        "hosts",
-        __doc__,
-        lambda: [measure(size) for size in SIZES for _ in range(ROUNDS)],
-        print_table,
-    )
+    return run_benchmark("hosts", __doc__, measure_all, print_table)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,10 @@
-"""python -m bench.large [--output FILE]: changes a cluster that is far away, has 50 clients, or has 2 GB of data.
+"""Changes a cluster that is far away, has 50 clients, or has 2 GB of data.
 
-Each `pulumi up` is compared with a loop of `systemctl restart` just before it, with the same data and the same delay.
-The benchmark creates container machines for this, and needs 25 GB of disk space.
+    python -m bench.large [--output FILE]
+
+Each `pulumi up` is compared with a loop of `systemctl restart` just before it, with the same data
+and the same delay. The benchmark creates container machines for this, and needs 25 GB of disk
+space.
 """
 
 import subprocess
@@ -22,8 +25,10 @@ from tests.engine.conftest import Machines, lab, made
 from tests.engine.stack import PROJECT, Stack
 from tests.engine.test_ladder import LAST, release
 
-CLIENTS, MEGABYTES = 50, 2000
-# Without raft snapshots, each start would also read 2 GB of write-ahead log: the values are unusually large.
+CLIENTS = 50
+MEGABYTES = 2000
+# Without raft snapshots, each start would also read 2 GB of write-ahead log:
+# the values are unusually large.
 SETTINGS = {"quota": "4GiB", "snapshot_count": 100}
 GOAL = "goal: at most 2 times the loop"
 
@@ -40,13 +45,8 @@ class LargeFigures:
 @contextmanager
 def far_away(machines: Machines) -> Iterator[None]:
     """In this context, SSH to the machines has a round trip of 20 ms."""
-    argv = [
-        "./lab/run",
-        "python",
-        "-m",
-        "bench.delay",
-        *(one["address"] for one in machines.machines),
-    ]
+    addresses = [machine["address"] for machine in machines.machines]
+    argv = ["./lab/run", "python", "-m", "bench.delay", *addresses]
     with subprocess.Popen(
         argv, cwd=PROJECT, stdin=subprocess.PIPE, stdout=subprocess.PIPE
     ) as delay:
@@ -55,43 +55,40 @@ def far_away(machines: Machines) -> Iterator[None]:
         yield
 
 
-def changes(stack: Stack, three: Machines, four: Machines) -> Iterator[LargeFigures]:
+def measure_changes(stack: Stack, three: Machines, four: Machines) -> Iterator[LargeFigures]:
     """Measures one change after the other."""
 
     def up(config: dict[str, Any]) -> float:
         stack.configure(config)
         return time_work(stack.up)
 
-    def compared(what: str, change: Callable[[], float]) -> LargeFigures:
+    def compare(what: str, change: Callable[[], float]) -> LargeFigures:
         return LargeFigures(what, loop=round(time_bare_restarts(three), 1), up=round(change(), 1))
 
-    yield compared("a setting", lambda: time_roll(stack))
+    yield compare("a setting", lambda: time_roll(stack))
     with far_away(three):
-        yield compared("a setting, 20 ms to the hosts", lambda: time_roll(stack))
+        yield compare("a setting, 20 ms to the hosts", lambda: time_roll(stack))
     clients = [f"client-{number}" for number in range(CLIENTS)]
-    yield compared(f"add {CLIENTS} clients", lambda: up({"certificates": {"clients": clients}}))
-    yield compared(f"a setting, {CLIENTS} clients", lambda: time_roll(stack))
+    yield compare(f"add {CLIENTS} clients", lambda: up({"certificates": {"clients": clients}}))
+    yield compare(f"a setting, {CLIENTS} clients", lambda: time_roll(stack))
     up({"certificates": {}})
     write_values(three, MEGABYTES)
     time_bare_restarts(three)  # the first restarts wait until the disk has written the data
-    yield compared("a setting, 2 GB", lambda: time_roll(stack))
-    yield compared("the next minor version, 2 GB", lambda: up({"release": release(LAST)}))
-    yield compared(
-        "add a member, 2 GB",
-        lambda: up({"members": four.config("")["members"], "allow": ["even_size"]}),
-    )
+    yield compare("a setting, 2 GB", lambda: time_roll(stack))
+    yield compare("the next minor version, 2 GB", lambda: up({"release": release(LAST)}))
+    with_four = {"members": four.config("")["members"], "allow": ["even_size"]}
+    yield compare("add a member, 2 GB", lambda: up(with_four))
 
 
-def figures() -> list[LargeFigures]:
+def measure_all() -> list[LargeFigures]:
     """Creates the machines and the stack, and measures all changes."""
     lab("release", LAST)
     with made("large", 4) as four:
         three = replace(four, machines=four.machines[:3])
-        with stack_on(
-            three, "large", three.config("large", settings=SETTINGS), Stack.forget
-        ) as stack:
+        config = three.config("large", settings=SETTINGS)
+        with stack_on(three, "large", config, Stack.forget) as stack:
             stack.up()
-            return list(changes(stack, three, four))
+            return list(measure_changes(stack, three, four))
 
 
 def print_table(measured: Sequence[LargeFigures]) -> None:
@@ -103,4 +100,4 @@ def print_table(measured: Sequence[LargeFigures]) -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(run_benchmark("large", __doc__, figures, print_table))
+    sys.exit(run_benchmark("large", __doc__, measure_all, print_table))

@@ -1,15 +1,17 @@
-"""python -m bench.machines [--output FILE]: adds, removes, replaces and rebuilds VMs while clients write.
+"""Adds, removes, replaces and rebuilds VMs while clients write.
 
-Each change is one `pulumi up` of a cluster with three members. The VMs are like those of the dev stack, but belong to
-another stack. If an acknowledged write is lost, or if a change causes longer gaps or more failed writes than bare
-restarts of the members, the exit code is 1.
+    python -m bench.machines [--output FILE]
+
+Each change is one `pulumi up` of a cluster with three members. The VMs are like those of the dev
+stack, but belong to another stack. If an acknowledged write is lost, or if a change causes longer
+gaps or more failed writes than bare restarts of the members, the exit code is 1.
 """
 
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Collection
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +19,7 @@ import yaml
 
 from bench.command import ROUNDS, run_benchmark, time_work
 from bench.compare import ChangeFigures
-from bench.members import BARE, print_table, worse
+from bench.members import BARE, print_table, worse_changes
 from bench.writes import measure_change
 from etcd_cluster.remote.artifacts import file_sha256
 from tests.engine.stack import PROJECT, Stack
@@ -27,14 +29,14 @@ RATE = 2  # writes a second for each client: emulated machines are slow
 TIMEOUT = 3600  # seconds for one `pulumi up`
 
 
-def config() -> dict[str, Any]:
+def dev_config() -> dict[str, Any]:
     """The configuration of the dev stack, without its members."""
     declared = yaml.safe_load((PROJECT / "Pulumi.dev.yaml").read_text())["config"]
     settings = {key.removeprefix(PREFIX): value for key, value in declared.items()}
     return settings | {"name": "machines", "allow": ["even_size"]}
 
 
-def virtual(*names: str) -> dict[str, dict[str, Any]]:
+def vm_members(*names: str) -> dict[str, dict[str, Any]]:
     """VMs with these names. Their addresses differ from those of the dev stack."""
     return {
         name: {
@@ -47,60 +49,56 @@ def virtual(*names: str) -> dict[str, dict[str, Any]]:
     }
 
 
-def other_machines(folder: Path) -> dict[str, Any]:
-    """A configuration with another image file and larger data disks, so that every VM is replaced."""
-    image = config()["image"]
-    made = folder / "other.qcow2"
+def other_machines_config(folder: Path) -> dict[str, Any]:
+    """A configuration with another image file and larger data disks: every VM is replaced."""
+    image = dev_config()["image"]
+    other_image = folder / "other.qcow2"
     # Another cluster size, so that the new file has another checksum.
     convert = ["qemu-img", "convert", "-O", "qcow2", "-o", "cluster_size=128k"]
-    subprocess.run([*convert, PROJECT / image["source"], made], check=True)
-    larger = config()["machine"] | {"data_disk": "3GiB"}
-    return {"image": image | {"source": str(made), "sha256": file_sha256(made)}, "machine": larger}
+    subprocess.run([*convert, PROJECT / image["source"], other_image], check=True)
+    larger = dev_config()["machine"] | {"data_disk": "3GiB"}
+    return {
+        "image": image | {"source": str(other_image), "sha256": file_sha256(other_image)},
+        "machine": larger,
+    }
 
 
-def up(stack: Stack, members: dict[str, dict[str, Any]], **more: object) -> float:
-    """Sets the members and other keys in the configuration, and returns the seconds of `pulumi up`."""
+def time_up(stack: Stack, members: dict[str, dict[str, Any]], **more: object) -> float:
+    """Configures the members and other keys, and returns the seconds of `pulumi up`."""
     stack.configure({"members": members, **more})
-    began = time.monotonic()
-    stack.up()
-    return time.monotonic() - began
+    return time_work(stack.up)
 
 
-def restart(stack: Stack, names: Collection[str]) -> float:
+def time_restarts(stack: Stack, names: Collection[str]) -> float:
     """The seconds of a loop that restarts etcd on one VM at a time."""
     enter = ["./lab/run", ".venv/bin/python", "-m", "tests.vm.enter"]
     commands = [[*enter, name, "sudo -n systemctl restart etcd", stack.name] for name in names]
     return time_work(lambda: [subprocess.run(argv, cwd=PROJECT, check=True) for argv in commands])
 
 
-def figures() -> list[ChangeFigures]:
+def measure_all() -> list[ChangeFigures]:
     """Measures one change after the other."""
-    three, four = virtual("m1", "m2", "m3"), virtual("m1", "m2", "m3", "m4")
+    three = vm_members("m1", "m2", "m3")
+    four = vm_members("m1", "m2", "m3", "m4")
     rebuilt = three | {"m3": three["m3"] | {"rebuild": 1}}
     with tempfile.TemporaryDirectory(prefix="etcd-cluster-bench-") as folder:
-        others = other_machines(Path(folder))
-        stack = Stack("bench-machines", Path(folder), config() | {"members": three})
+        others = other_machines_config(Path(folder))
+        stack = Stack("bench-machines", Path(folder), dev_config() | {"members": three})
         stack.timeout = TIMEOUT
+        measure = partial(measure_change, rate=RATE)
+        up = partial(time_up, stack)
         try:
             stack.up()
             return [
-                *(
-                    measure_change(BARE, stack, lambda: restart(stack, three), rate=RATE)
-                    for _ in range(ROUNDS)
-                ),
-                measure_change("add a VM", stack, lambda: up(stack, four), rate=RATE),
-                measure_change(
-                    "remove a VM", stack, lambda: up(stack, three), removed={"m4"}, rate=RATE
-                ),
-                measure_change(
-                    "replace a VM", stack, lambda: up(stack, rebuilt), removed={"m3"}, rate=RATE
-                ),
-                measure_change(
+                *(measure(BARE, stack, lambda: time_restarts(stack, three)) for _ in range(ROUNDS)),
+                measure("add a VM", stack, lambda: up(four)),
+                measure("remove a VM", stack, lambda: up(three), removed={"m4"}),
+                measure("replace a VM", stack, lambda: up(rebuilt), removed={"m3"}),
+                measure(
                     "rebuild all VMs with larger disks",
                     stack,
-                    lambda: up(stack, rebuilt, **others),
+                    lambda: up(rebuilt, **others),
                     removed={"m1", "m2", "m3"},
-                    rate=RATE,
                 ),
             ]
         finally:
@@ -109,7 +107,7 @@ def figures() -> list[ChangeFigures]:
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return run_benchmark("machines", __doc__, figures, print_table, worse)
+    return run_benchmark("machines", __doc__, measure_all, print_table, worse_changes)
 
 
 if __name__ == "__main__":

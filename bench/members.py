@@ -1,14 +1,16 @@
-"""python -m bench.members [--output FILE]: adds, removes, replaces and rebuilds a member while clients write.
+"""Adds, removes, replaces and rebuilds a member while clients write.
 
-Each change is one `pulumi up` of a cluster with three members on new container machines. The clients connect and wait
-like API servers of Kubernetes. If an acknowledged write is lost, or if a change causes longer gaps or more failed
-writes than bare restarts of the members, the exit code is 1.
+    python -m bench.members [--output FILE]
+
+Each change is one `pulumi up` of a cluster with three members on new container machines. The
+clients connect and wait like API servers of Kubernetes. If an acknowledged write is lost, or if a
+change causes longer gaps or more failed writes than bare restarts of the members, the exit code is
+1.
 """
 
 import sys
 import time
-from collections.abc import Sequence
-from functools import partial
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from rich.console import Console
@@ -27,16 +29,17 @@ BARE = "bare restarts"
 POWER_CUT = "lose the host of the leader"  # no change of this program, so it is not compared
 
 
-def up(stack: Stack, machines: Machines, members: dict[str, dict[str, Any]]) -> float:
+def time_up(stack: Stack, machines: Machines, members: dict[str, dict[str, Any]]) -> float:
     """Sets the members in the configuration, and returns the seconds of `pulumi up`."""
     set_members(stack, machines, members)
     return time_work(stack.up)
 
 
 def lose_leader(machines: Machines) -> float:
-    """Cuts the power of m3 while it leads, and starts it again later. Returns the seconds between both."""
+    """Cuts the power of m3 while it leads, and returns the seconds until it starts m3 again."""
     [status] = etcdctl(machines, "m3", "endpoint status")
-    own, leader = status["Status"]["header"]["member_id"], status["Status"]["leader"]
+    own = status["Status"]["header"]["member_id"]
+    leader = status["Status"]["leader"]
     names = {one["ID"]: one["name"] for one in listed(machines)}
     if leader != own:
         etcdctl(machines, names[leader], f"move-leader {own:x}")
@@ -46,42 +49,33 @@ def lose_leader(machines: Machines) -> float:
     return AWAY
 
 
-def changes(stack: Stack, machines: Machines) -> list[ChangeFigures]:
+def measure_changes(stack: Stack, machines: Machines) -> list[ChangeFigures]:
     """Measures one change after the other."""
-    three, four = named("m1", "m2", "m3"), named("m1", "m2", "m3", "m4")
-    up(stack, machines, three)
-    measure = partial(writes.measure_change, kubernetes=True)
-    figures = [
-        *(measure(BARE, stack, lambda: time_bare_restarts(machines, three)) for _ in range(ROUNDS)),
-        measure("add a member", stack, lambda: up(stack, machines, four)),
-        measure("remove a member", stack, lambda: up(stack, machines, three), removed={"m4"}),
-        measure(
-            "rebuild a member",
-            stack,
-            lambda: up(stack, machines, three | {"m3": {"rebuild": 1}}),
-            removed={"m3"},
-        ),
-        measure(POWER_CUT, stack, lambda: lose_leader(machines), removed={"m3"}),
-    ]
+    three = named("m1", "m2", "m3")
+    four = named("m1", "m2", "m3", "m4")
+    rebuilt = three | {"m3": {"rebuild": 1}}
+    successor = named("m1", "m2", "m4")
+    figures = []
+
+    def measure(what: str, change: Callable[[], float], *removed: str) -> None:
+        figures.append(writes.measure_change(what, stack, change, removed=removed, kubernetes=True))
+
+    time_up(stack, machines, three)
+    for _ in range(ROUNDS):
+        measure(BARE, lambda: time_bare_restarts(machines, three))
+    measure("add a member", lambda: time_up(stack, machines, four))
+    measure("remove a member", lambda: time_up(stack, machines, three), "m4")
+    measure("rebuild a member", lambda: time_up(stack, machines, rebuilt), "m3")
+    measure(POWER_CUT, lambda: lose_leader(machines), "m3")
+
     lab("machines", "kill", "--set", machines.name, "m3")
     # If m3 was the leader, requests wait for some seconds. Continue when a request is answered.
     etcdctl(machines, "m1", "--command-timeout=30s put led who")
-    successor = named("m1", "m2", "m4")
-    figures.append(
-        measure(
-            "replace a lost host", stack, lambda: up(stack, machines, successor), removed={"m3"}
-        )
-    )
+    measure("replace a lost host", lambda: time_up(stack, machines, successor), "m3")
+
     lab("machines", "wipe", "--set", machines.name, "m2", "--new-host-key")
     reinstalled = fresh(machines)
-    figures.append(
-        measure(
-            "replace a reinstalled host",
-            stack,
-            lambda: up(stack, reinstalled, successor),
-            removed={"m2"},
-        )
-    )
+    measure("replace a reinstalled host", lambda: time_up(stack, reinstalled, successor), "m2")
     return figures
 
 
@@ -89,41 +83,40 @@ def print_table(figures: Sequence[ChangeFigures]) -> None:
     """Prints the figures as a table."""
     columns = ("longest gap", "gap with one remaining member", "writes", "failed", "longest wait")
     table = Table("change", "seconds", *columns)
-    for one in figures:
-        gaps = (f"{one.gap * 1000:.0f} ms", f"{one.pinned_gap * 1000:.0f} ms")
+    for change in figures:
         table.add_row(
-            one.what,
-            f"{one.seconds:.1f}",
-            *gaps,
-            str(one.acknowledged),
-            str(one.failed),
-            f"{one.wait:.1f} s",
+            change.what,
+            f"{change.seconds:.1f}",
+            f"{change.gap * 1000:.0f} ms",
+            f"{change.pinned_gap * 1000:.0f} ms",
+            str(change.acknowledged),
+            str(change.failed),
+            f"{change.wait:.1f} s",
         )
     Console().print(table)
 
 
-def worse(figures: Sequence[ChangeFigures]) -> list[str]:
+def worse_changes(figures: Sequence[ChangeFigures]) -> list[str]:
     """Compares each change with the bare restarts."""
-    bare = [one for one in figures if one.what == BARE]
-    return [
-        line
-        for one in figures
-        if one.what not in {BARE, POWER_CUT}
-        for line in compare.worse_figures([one], bare)
-    ]
+    bare = [change for change in figures if change.what == BARE]
+    lines = []
+    for change in figures:
+        if change.what not in {BARE, POWER_CUT}:
+            lines += compare.worse_figures([change], bare)
+    return lines
 
 
-def figures() -> list[ChangeFigures]:
+def measure_all() -> list[ChangeFigures]:
     """Creates the machines and the stack, and measures all changes."""
     with made("bmembers", 4) as machines:
         config = machines.config("members", allow=["even_size"], limits={"connect": "5s"})
         with stack_on(machines, "members", config) as stack:
-            return changes(stack, machines)
+            return measure_changes(stack, machines)
 
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return run_benchmark("members", __doc__, figures, print_table, worse)
+    return run_benchmark("members", __doc__, measure_all, print_table, worse_changes)
 
 
 if __name__ == "__main__":

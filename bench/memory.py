@@ -10,7 +10,7 @@ OF_THE_ENGINE = ("pulumi", "pulumi-language", "pulumi-resource")
 
 
 class Peak:
-    """The highest resident memory of the engine and its plugins together, among the descendants of a process."""
+    """The highest resident memory of the engine and its plugins together, below a process."""
 
     def __init__(self, pid: int) -> None:
         self.pid = pid
@@ -33,26 +33,30 @@ class Peak:
 
     def _watch(self) -> None:
         while not self._over.wait(PAUSE):
-            self.mib = max(self.mib, sum(map(_mib, filter(_of_the_engine, _below(self.pid)))))
+            processes = filter(_is_engine_or_plugin, _process_tree(self.pid))
+            self.mib = max(self.mib, sum(map(_resident_mib, processes)))
 
 
-def _below(pid: int) -> list[int]:
-    parents: dict[int, list[int]] = {}
+def _process_tree(root: int) -> list[int]:
+    children: dict[int, list[int]] = {}
     for entry in Path("/proc").iterdir():
-        if entry.name.isdigit() and (stat := _read(entry / "stat")):
-            parents.setdefault(int(stat.rpartition(")")[2].split()[1]), []).append(int(entry.name))
-    found = [pid]
-    for one in found:
-        found += parents.get(one, [])
-    return found
+        if not entry.name.isdigit():
+            continue
+        if stat := _read(entry / "stat"):
+            parent = int(stat.rpartition(")")[2].split()[1])
+            children.setdefault(parent, []).append(int(entry.name))
+    tree = [root]
+    for pid in tree:
+        tree += children.get(pid, [])
+    return tree
 
 
-def _of_the_engine(pid: int) -> bool:
-    words = _read(Path(f"/proc/{pid}/cmdline")).split("\0")
-    return any(Path(word).name.startswith(OF_THE_ENGINE) for word in words[:3])
+def _is_engine_or_plugin(pid: int) -> bool:
+    argv = _read(Path(f"/proc/{pid}/cmdline")).split("\0")
+    return any(Path(argument).name.startswith(OF_THE_ENGINE) for argument in argv[:3])
 
 
-def _mib(pid: int) -> int:
+def _resident_mib(pid: int) -> int:
     fields = _read(Path(f"/proc/{pid}/statm")).split()
     return int(fields[1]) // PAGES_PER_MIB if fields else 0
 

@@ -1,4 +1,4 @@
-"""Measures a phase of `make up`: its seconds, its SSH connections, and the memory of Pulumi's engine."""
+"""Measures a phase of `make up`: seconds, SSH connections, and the memory of Pulumi's engine."""
 
 import os
 import statistics
@@ -20,12 +20,12 @@ class PhaseFailedError(Exception):
 
 @dataclass(frozen=True)
 class PhaseFigures:
-    """The seconds of each run of a phase, the connections of the last run, and the highest memory of all runs."""
+    """The figures of all runs of a phase."""
 
     phase: str
-    seconds: list[float]
-    connections: int
-    peak_mib: int
+    seconds: list[float]  # of each run
+    connections: int  # of the last run
+    peak_mib: int  # the highest of all runs
 
     @property
     def median(self) -> float:
@@ -34,32 +34,36 @@ class PhaseFigures:
 
 
 class Checkout:
-    """A clone of the project. If `caches` is set, this folder has the caches for downloads and compiled files."""
+    """A clone of the project. `caches` is a folder for downloads and compiled files, if set."""
 
     def __init__(self, path: Path, *, caches: Path | None) -> None:
         self.path = path
         self.environment = dict(os.environ)
         if caches:
+            # With -modcacherw, the cache of modules can be deleted.
+            go_flags = f"{os.environ.get('GOFLAGS', '')} -modcacherw".strip()
             self.environment |= {
                 "GOCACHE": str(caches / "go-build"),
                 "GOMODCACHE": str(caches / "go-mod"),
-                "GOFLAGS": f"{os.environ.get('GOFLAGS', '')} -modcacherw".strip(),  # so that it can be deleted
+                "GOFLAGS": go_flags,
                 "PIP_CACHE_DIR": str(caches / "pip"),
             }
 
     def run(self, phase: str, argv: list[str], *, times: int = 1) -> PhaseFigures:
-        """Runs a command `times` times and measures it. Raises PhaseFailedError if the command fails."""
+        """Runs a command `times` times and measures it; PhaseFailedError if it fails."""
         sys.stderr.write(f"{phase} ...\n")
         counter = Counter(self.path)
-        seconds, peak = [], 0
+        seconds = []
+        peak = 0
         for _ in range(times):
-            before, start = counter.read(), time.monotonic()
-            peak = max(peak, self._once(phase, argv))
+            before = counter.read()
+            start = time.monotonic()
+            peak = max(peak, self._run_once(phase, argv))
             seconds.append(round(time.monotonic() - start, 2))
             connections = counter.read() - before
         return PhaseFigures(phase, seconds, connections, peak)
 
-    def _once(self, phase: str, argv: list[str]) -> int:
+    def _run_once(self, phase: str, argv: list[str]) -> int:
         process = subprocess.Popen(
             argv,
             cwd=self.path,

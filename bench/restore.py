@@ -1,8 +1,11 @@
-"""python -m bench.restore [--output FILE]: restores a database of 500 MB from the backup store, on three members.
+"""Restores a database of 500 MB from the backup store, on three members.
 
-The command `restore` is compared with a shell script that reads the same backup with restic on all hosts at the same
-time, restores it with etcdutl, starts etcd, and waits until it is healthy. The speed of a machine varies, so both are
-measured several times, in turns. The benchmark creates container machines for this.
+    python -m bench.restore [--output FILE]
+
+The command `restore` is compared with a shell script that reads the same backup with restic on all
+hosts at the same time, restores it with etcdutl, starts etcd, and waits until it is healthy. The
+speed of a machine varies, so both are measured several times, in turns. The benchmark creates
+container machines for this.
 """
 
 import json
@@ -23,9 +26,11 @@ from tests.engine.conftest import Machines, lab, made
 from tests.engine.stack import PROJECT, Stack
 from tests.engine.test_backups import STORE, USER
 
-VALUES, AT_ONCE = 500, 50  # of 1 MB each; so many are written by one command
+VALUES = 500  # of 1 MB each
+AT_ONCE = 50  # so many values are written by one command
 GOAL = "goal for the median of the command: at most 2 times the script"
-SCRIPT, RESTORE = "the script", "etcd-cluster restore"
+SCRIPT = "the script"
+RESTORE = "etcd-cluster restore"
 FILL = """
 for number in {{{first}..{last}}}; do
   openssl rand -base64 750000 | tr -d '\\n' | etcdctl put "value/$number" >/dev/null
@@ -37,8 +42,9 @@ set -euo pipefail
 source /opt/etcd/backup/bin/lib
 cd /opt/etcd/data
 restic 600 --no-lock dump {backup} "$SNAPSHOT/etcd.db" >bare.db
-../current/bin/etcdutl snapshot restore bare.db --data-dir bare --name {name} --initial-cluster '{members}' \
-  --initial-advertise-peer-urls {peer} --initial-cluster-token bare --bump-revision 1000000000 --mark-compacted
+../current/bin/etcdutl snapshot restore bare.db --data-dir bare --name {name} \
+  --initial-cluster '{members}' --initial-advertise-peer-urls {peer} \
+  --initial-cluster-token bare --bump-revision 1000000000 --mark-compacted
 sed '/^data-dir/s/data"/data\\/bare"/; s/InitialCorruptCheck=true/InitialCorruptCheck=false/' \
   ../cfg/etcd.yml >bare.yml
 systemd-run --quiet --unit=bare /opt/etcd/current/bin/etcd --config-file /opt/etcd/data/bare.yml
@@ -54,42 +60,42 @@ class RestoreFigures:
     seconds: float
 
 
-def everywhere(machines: Machines, written: Callable[[dict[str, str]], str]) -> None:
+def run_everywhere(machines: Machines, command_for: Callable[[dict[str, str]], str]) -> None:
     """Runs a command on all machines at the same time."""
     with ThreadPoolExecutor(len(machines.machines)) as pool:
-        list(pool.map(lambda one: machines.run(one["name"], written(one)), machines.machines))
+        list(pool.map(lambda one: machines.run(one["name"], command_for(one)), machines.machines))
 
 
-def script(members: Machines, backup: str) -> float:
+def time_script(members: Machines, backup: str) -> float:
     """The seconds of the shell script. The cluster does not run meanwhile."""
     peers = {one["name"]: f"https://{one['address']}:2380" for one in members.machines}
-    listed = ",".join(f"{name}={url}" for name, url in peers.items())
-    everywhere(members, lambda _: "systemctl stop etcd")
+    cluster = ",".join(f"{name}={url}" for name, url in peers.items())
+
+    def script_for(machine: dict[str, str]) -> str:
+        name = machine["name"]
+        return BARE.format(name=name, peer=peers[name], members=cluster, backup=backup)
+
+    run_everywhere(members, lambda _: "systemctl stop etcd")
     began = time.monotonic()
-    known = {"members": listed, "backup": backup}
-    everywhere(members, lambda one: BARE.format(name=one["name"], peer=peers[one["name"]], **known))
+    run_everywhere(members, script_for)
     seconds = time.monotonic() - began
-    everywhere(
-        members,
-        lambda _: (
-            "systemctl stop bare; rm -r /opt/etcd/data/bare*; systemctl start --no-block etcd"
-        ),
-    )
-    everywhere(members, lambda _: "until etcdctl endpoint health; do sleep 0.1; done")
+    clean_up = "systemctl stop bare; rm -r /opt/etcd/data/bare*; systemctl start --no-block etcd"
+    run_everywhere(members, lambda _: clean_up)
+    run_everywhere(members, lambda _: "until etcdctl endpoint health; do sleep 0.1; done")
     return seconds
 
 
-def restore(stack: Stack, members: Machines, backup: str) -> float:
+def time_restore(stack: Stack, members: Machines, backup: str) -> float:
     """The seconds of the command, from its start to its end."""
-    asked = ["restore", "--from", backup, "--yes", "--again", "--stack", stack.name]
-    argv = ["./lab/run", ".venv/bin/python", "-m", "operations", *asked]
+    arguments = ["restore", "--from", backup, "--yes", "--again", "--stack", stack.name]
+    argv = ["./lab/run", ".venv/bin/python", "-m", "operations", *arguments]
     environment = os.environ | {"PULUMI_OPTION_CONFIG_FILE": str(stack.file)}
     began = time.monotonic()
     done = subprocess.run(argv, cwd=PROJECT, env=environment, capture_output=True, text=True)
     seconds = time.monotonic() - began
     assert done.returncode == 0, done.stderr  # noqa: S101  a failed restore has no figures
     sys.stderr.write(done.stderr)
-    everywhere(members, lambda _: "rm -r /opt/etcd/data/before-*")
+    run_everywhere(members, lambda _: "rm -r /opt/etcd/data/before-*")
     return seconds
 
 
@@ -99,13 +105,13 @@ def write_values(members: Machines, count: int) -> None:
         members.run("m1", FILL.format(first=first, last=first + AT_ONCE - 1))
 
 
-def fill(members: Machines) -> str:
+def fill_and_back_up(members: Machines) -> str:
     """Writes the database, makes a backup of it, and returns the ID of the backup."""
     write_values(members, VALUES)
     return str(json.loads(members.run("m1", "/opt/etcd/backup/bin/backup now"))["id"])
 
 
-def forget(stack: Stack) -> None:
+def forget_stack(stack: Stack) -> None:
     """Removes the stack without a last backup of its machines."""
     stack.forget()
     shutil.rmtree(PROJECT / ".recovery" / stack.name, ignore_errors=True)
@@ -124,33 +130,33 @@ def print_table(figures: Sequence[RestoreFigures]) -> None:
     console.print(GOAL)
 
 
-def figures() -> list[RestoreFigures]:
+def measure_all() -> list[RestoreFigures]:
     """Measures both in turns."""
     lab("restic")
     results = []
     with made("restore", 4) as machines:
         machines.run(STORE, USER)
-        members, store = replace(machines, machines=machines.machines[:-1]), machines.machines[-1]
+        members = replace(machines, machines=machines.machines[:-1])
+        store = machines.machines[-1]
         backups = {
             "store": f"sftp:keeper@{store['address']}:/home/keeper/etcd",
             "host_key": store["host_key"],
             "restic": {"archive": ".cache/restic/restic.deb"},
         }
-        with stack_on(
-            members, "restore", members.config("restore", backup=backups), forget
-        ) as stack:
+        config = members.config("restore", backup=backups)
+        with stack_on(members, "restore", config, forget_stack) as stack:
             stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
             stack.up()
-            backup = fill(members)
+            backup = fill_and_back_up(members)
             for _ in range(ROUNDS):
-                results.append(RestoreFigures(SCRIPT, script(members, backup)))
-                results.append(RestoreFigures(RESTORE, restore(stack, members, backup)))
+                results.append(RestoreFigures(SCRIPT, time_script(members, backup)))
+                results.append(RestoreFigures(RESTORE, time_restore(stack, members, backup)))
     return results
 
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return run_benchmark("restore", __doc__, figures, print_table)
+    return run_benchmark("restore", __doc__, measure_all, print_table)
 
 
 if __name__ == "__main__":

@@ -1,14 +1,16 @@
-"""python -m bench.roll [--output FILE]: changes a setting of 3, 5, 7 and 9 members while clients write.
+"""Changes a setting of 3, 5, 7 and 9 members while clients write.
 
-The whole `pulumi up` is compared with a loop of `systemctl restart` of the same unit on the same machines. The speed of
-a machine varies, so both are measured several times, in turns. The benchmark creates container machines for this. If an
-acknowledged write is lost, or if clients have longer gaps or more failed writes than in the loop, the exit code is 1.
+    python -m bench.roll [--output FILE]
+
+The whole `pulumi up` is compared with a loop of `systemctl restart` of the same unit on the same
+machines. The speed of a machine varies, so both are measured several times, in turns. The benchmark
+creates container machines for this. If an acknowledged write is lost, or if clients have longer
+gaps or more failed writes than in the loop, the exit code is 1.
 """
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from functools import partial
 from itertools import count
 
 from rich.console import Console
@@ -24,7 +26,10 @@ from tests.engine.conftest import made
 from tests.engine.stack import Stack
 
 WRITES = 80  # a second, of all clients together
-GOALS = "goals for the medians of `pulumi up`: at most 2 times the loop, gaps of at most 60 ms and 1.5 s"
+GOALS = (
+    "goals for the medians of `pulumi up`: at most 2 times the loop, "
+    "gaps of at most 60 ms and 1.5 s"
+)
 _VALUES = count(101)
 
 
@@ -38,87 +43,80 @@ class Round:
     no_op: float  # seconds of a `pulumi up` without changes
 
 
+COLUMNS: tuple[tuple[str, Callable[[Round], float], str], ...] = (  # title, value, format
+    ("pulumi up", lambda one: one.up.seconds, "{:.1f} s"),
+    ("the loop", lambda one: one.loop.seconds, "{:.1f} s"),
+    ("times the loop", lambda one: one.up.seconds / one.loop.seconds, "{:.1f}"),
+    ("without changes", lambda one: one.no_op, "{:.1f} s"),
+    ("longest gap", lambda one: one.up.gap * 1000, "{:.0f} ms"),
+    ("in the loop", lambda one: one.loop.gap * 1000, "{:.0f} ms"),
+    ("gap with one endpoint", lambda one: one.up.pinned_gap, "{:.2f} s"),
+    ("in the loop", lambda one: one.loop.pinned_gap, "{:.2f} s"),
+    ("failed writes", lambda one: one.up.failed, "{:.0f}"),
+    ("in the loop", lambda one: one.loop.failed, "{:.0f}"),
+)
+
+
 def time_roll(stack: Stack) -> float:
-    """The seconds of a `pulumi up` that restarts all members. The setting has no effect on the speed of etcd."""
-    stack.pulumi(
-        "config",
-        "set",
-        "--path",
-        "etcd-cluster:settings.warning_apply_duration",
-        f"{next(_VALUES)}ms",
-    )
+    """The seconds of a `pulumi up` that restarts all members."""
+    key = "etcd-cluster:settings.warning_apply_duration"  # has no effect on the speed of etcd
+    stack.pulumi("config", "set", "--path", key, f"{next(_VALUES)}ms")
     return time_work(stack.up)
 
 
-def rounds(size: int) -> list[Round]:
+def measure_size(size: int) -> list[Round]:
     """Measures a new cluster of this size, and removes it."""
+    rate = WRITES // (size + 1)
+    rounds = []
     with (
         made("roll", size) as machines,
         stack_on(machines, "roll", config_for_all(machines, "roll"), Stack.forget) as stack,
     ):
         stack.up()
-        measured = partial(measure_change, stack=stack, rate=WRITES // (size + 1))
-        loop, up = partial(time_bare_restarts, machines), partial(time_roll, stack)
-        return [
-            Round(
-                size,
-                measured("the loop", change=loop),
-                measured(f"{size} members", change=up),
-                time_no_op(stack),
+        for _ in range(ROUNDS):
+            loop = measure_change(
+                "the loop", stack, lambda: time_bare_restarts(machines), rate=rate
             )
-            for _ in range(ROUNDS)
-        ]
+            up = measure_change(f"{size} members", stack, lambda: time_roll(stack), rate=rate)
+            rounds.append(Round(size, loop, up, time_no_op(stack)))
+    return rounds
+
+
+def measure_all() -> list[Round]:
+    """Measures each size."""
+    return [one for size in SIZES for one in measure_size(size)]
+
+
+def rounds_by_size(figures: Sequence[Round]) -> dict[int, list[Round]]:
+    """The rounds of each size, the smallest size first."""
+    by_size: dict[int, list[Round]] = {}
+    for one in sorted(figures, key=lambda one: one.members):
+        by_size.setdefault(one.members, []).append(one)
+    return by_size
 
 
 def print_table(figures: Sequence[Round]) -> None:
     """Prints the figures as a table."""
-    table = Table(
-        *("members", "pulumi up", "the loop", "times the loop", "without changes"),
-        *(
-            "longest gap",
-            "in the loop",
-            "gap with one endpoint",
-            "in the loop",
-            "failed writes",
-            "in the loop",
-        ),
-    )
-    for size in sorted({one.members for one in figures}):
-        runs = [one for one in figures if one.members == size]
-        table.add_row(
-            str(size),
-            spread([one.up.seconds for one in runs], "{:.1f} s".format),
-            spread([one.loop.seconds for one in runs], "{:.1f} s".format),
-            spread([one.up.seconds / one.loop.seconds for one in runs], "{:.1f}".format),
-            spread([one.no_op for one in runs], "{:.1f} s".format),
-            spread([one.up.gap * 1000 for one in runs], "{:.0f} ms".format),
-            spread([one.loop.gap * 1000 for one in runs], "{:.0f} ms".format),
-            spread([one.up.pinned_gap for one in runs], "{:.2f} s".format),
-            spread([one.loop.pinned_gap for one in runs], "{:.2f} s".format),
-            spread([one.up.failed for one in runs], "{:.0f}".format),
-            spread([one.loop.failed for one in runs], "{:.0f}".format),
-        )
+    table = Table("members", *(title for title, _, _ in COLUMNS))
+    for size, rounds in rounds_by_size(figures).items():
+        cells = [spread(list(map(value, rounds)), form.format) for _, value, form in COLUMNS]
+        table.add_row(str(size), *cells)
     Console().print(table, GOALS)
 
 
-def worse(figures: Sequence[Round]) -> list[str]:
+def worse_sizes(figures: Sequence[Round]) -> list[str]:
     """Compares the rounds of each size."""
-    sizes = [
-        [one for one in figures if one.members == size]
-        for size in sorted({one.members for one in figures})
-    ]
-    return [
-        line
-        for runs in sizes
-        for line in compare.worse_figures([one.up for one in runs], [one.loop for one in runs])
-    ]
+    lines = []
+    for rounds in rounds_by_size(figures).values():
+        ups = [one.up for one in rounds]
+        loops = [one.loop for one in rounds]
+        lines += compare.worse_figures(ups, loops)
+    return lines
 
 
 def main() -> int:
     """Runs the benchmark and returns the exit code."""
-    return run_benchmark(
-        "roll", __doc__, lambda: [one for size in SIZES for one in rounds(size)], print_table, worse
-    )
+    return run_benchmark("roll", __doc__, measure_all, print_table, worse_sizes)
 
 
 if __name__ == "__main__":

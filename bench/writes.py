@@ -16,20 +16,21 @@ def measure_change(
     rate: int = 50,
     kubernetes: bool = False,
 ) -> ChangeFigures:
-    """Measures a change while clients write. `change` returns its seconds, `removed` names members that leave.
+    """Measures a change while clients write.
 
-    With `kubernetes`, the clients connect and wait like an API server.
+    `change` returns its seconds, `removed` names members that leave. With `kubernetes`, the clients
+    connect and wait like an API server.
     """
     with writing(stack, rate=rate, kubernetes=kubernetes) as writer:
         seconds = change()
         report = writer.finish()
     clients = (report.everyone, *report.pinned.values())
-    stay = [client for name, client in report.pinned.items() if name not in removed]
+    staying = [client for name, client in report.pinned.items() if name not in removed]
     return ChangeFigures(
         what=what,
         seconds=round(seconds, 1),
         gap=round(report.everyone.longest_gap, 3),
-        pinned_gap=round(max((client.longest_gap for client in stay), default=0.0), 3),
+        pinned_gap=round(max((client.longest_gap for client in staying), default=0.0), 3),
         acknowledged=sum(client.acknowledged for client in clients),
         unknown=sum(client.unknown for client in clients),
         failed=report.everyone.unknown + report.everyone.failed,

@@ -1,4 +1,7 @@
-"""A small language host for Python. Pulumi starts it to run a program in a virtual environment that exists already."""
+"""A small language host for Python.
+
+Pulumi starts it to run a program in a virtual environment that exists already.
+"""
 
 # ruff: noqa: ARG002, N802 - gRPC defines these names and signatures
 
@@ -28,7 +31,10 @@ MISTAKEN = "Program failed with an unhandled exception:"
 
 
 class LanguageHost(LanguageServer):
-    """The server of the SDK, which runs programs, and the requests that it does not implement. One `Run` at a time."""
+    """The server of the SDK, which runs programs, and the requests that it does not implement.
+
+    One `Run` at a time.
+    """
 
     def __init__(self) -> None:
         super().__init__(program=lambda: None)
@@ -74,9 +80,10 @@ class LanguageHost(LanguageServer):
     def Run(
         self, request: messages.RunRequest, context: grpc.ServicerContext
     ) -> messages.RunResponse:
-        """Return when the program has registered all resources. Errors of the program are logged before.
+        """Return when the program has registered all resources.
 
-        As with the official host, the engine adds a message of its own to a RunError, but not to other exceptions.
+        Errors of the program are logged before. As with the official host, the engine adds a
+        message of its own to a RunError, but not to other exceptions.
         """
         with self._running:
             entry = entry_point(request)
@@ -88,7 +95,7 @@ class LanguageHost(LanguageServer):
 
 
 def entry_point(request: messages.RunRequest) -> Path:
-    """Return the absolute path of the file to run: the entry point, or `__main__.py` in it if it is a directory."""
+    """Return the absolute path of the entry point, or of its `__main__.py` if it is a directory."""
     asked = Path(
         request.info.program_directory or request.pwd,
         request.info.entry_point or request.program or ".",
@@ -97,7 +104,10 @@ def entry_point(request: messages.RunRequest) -> Path:
 
 
 def run_program(entry: Path, directory: Path) -> None:
-    """Run the file as `__main__`. An exception becomes a RunError with its traceback, without frames of this host."""
+    """Run the file as `__main__`.
+
+    An exception becomes a RunError with its traceback, without frames of this host.
+    """
     os.chdir(directory)
     forget_modules_under(entry.parent)
     if sys.path[0] != str(entry.parent):
@@ -127,7 +137,7 @@ def program_traceback(mistake: Exception, entry: Path) -> str:
 
 
 def forget_modules_under(directory: Path) -> None:
-    """Unload the modules of the program, so that a second run in this process reads their source again."""
+    """Unload the modules of the program, so that a second run in this process reads them again."""
     ours, installed = f"{directory}{os.sep}", f"{Path(sys.prefix)}{os.sep}"
     for name, module in list(sys.modules.items()):
         origin = getattr(module, "__file__", None)
@@ -145,12 +155,11 @@ def leave_with_parent(parent: int) -> None:
 
 
 def main() -> None:
-    """Serve the engine on a loopback port. The first line of the output is the number of this port."""
-    gc.disable()  # collections take a tenth of the CPU time of a run, and this process ends with the run
-    for farewell in (
-        signal.SIGINT,
-        signal.SIGTERM,
-    ):  # the engine stops plugins with SIGINT, and waits 5 s
+    """Serve the engine on a loopback port. The first line of the output is its number."""
+    # Collections take a tenth of the CPU time of a run, and this process ends with the run.
+    gc.disable()
+    # The engine stops plugins with SIGINT, and waits 5 s.
+    for farewell in (signal.SIGINT, signal.SIGTERM):
         signal.signal(farewell, lambda *_: os._exit(0))
     threading.Thread(target=leave_with_parent, args=(os.getppid(),), daemon=True).start()
     server = grpc.server(ThreadPoolExecutor(max_workers=4), options=UNLIMITED)

@@ -1,6 +1,7 @@
-"""Cloud-init's four stages in one interpreter, as it does it itself from 24.3 on: its imports cost more than its work.
+"""Cloud-init's four stages in one interpreter, as it does it itself from 24.3 on.
 
-Runs the first stage, returns to systemd, and leaves a process behind that runs each later stage when its unit asks.
+Its imports cost more than its work. This program runs the first stage, returns to systemd, and
+leaves a process behind that runs each later stage when its unit asks.
 """
 
 import os
@@ -18,7 +19,7 @@ LATER = {
 
 
 def exit_code(arguments: list[str]) -> int:
-    """Returns the exit code of one stage, run in a child so that it finds the interpreter as if just started."""
+    """Returns the exit code of one stage. It runs in a child, to find the interpreter unused."""
     child = os.fork()
     if child == 0:
         sys.exit(main(["cloud-init", *arguments]) or 0)
@@ -26,7 +27,7 @@ def exit_code(arguments: list[str]) -> int:
 
 
 def serve() -> None:
-    """Runs each later stage when something is written to its pipe, and answers with its exit code."""
+    """Runs each later stage when its pipe is written to, and answers with its exit code."""
     for stage, arguments in LATER.items():
         (PIPES / stage).read_text()
         code = exit_code(arguments)
