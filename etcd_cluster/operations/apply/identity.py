@@ -1,46 +1,71 @@
-"""The identity of a member, which is recorded on its host when the member is healthy for the first time."""
+"""Records the identity of a member on its host, when it is healthy for the first time."""
 
 import json
+from typing import NamedTuple
 
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.operations.errors import ChangedError
+from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import is_outdated
-from etcd_cluster.operations.state.observed import Identity, InitialSettings, ObservedHost
+from etcd_cluster.operations.state.observed import (
+    Identity,
+    InitialSettings,
+    Observation,
+    ObservedHost,
+)
 from etcd_cluster.operations.state.restores import Origin
 
 
-def record_member(
-    desired: Desired, host: ObservedHost, origin: Origin | None = None
-) -> tuple[Script, ObservedHost]:
-    """The script that records a healthy member with its IDs as `existing`, and its host as it is after that.
+class _Recording(NamedTuple):
+    """The script that records a member, and its host as it is after that."""
 
-    `origin` is that of the other members: a new member has to know it too, because it can be the last one that is left.
-    """
-    if host.status is None or host.token is None:
-        raise ChangedError(
-            f"{host.name}: the member was healthy, but now its status or its initial-* settings are missing"
-        )
+    script: Script
+    host: ObservedHost
+
+
+async def record_members(
+    names: tuple[str, ...], healthy: Observation, desired: Desired, hosts: Hosts
+) -> Observation:
+    """Records these healthy members. Returns the observation as it is after that."""
+    recordings = {name: _recording(healthy[name], desired) for name in names}
+    await run_on_hosts(hosts, names, lambda name: recordings[name].script)
+    return healthy.with_hosts(*(recording.host for recording in recordings.values()))
+
+
+async def record_new_member(
+    name: str, healthy: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Records a healthy member that has joined the cluster."""
+    # It gets the origin of the others, because it can be the last member that is left.
+    origin = next(iter(healthy.origins), None)
+    await hosts.run(name, _recording(healthy[name], desired, origin).script)
+
+
+def _recording(host: ObservedHost, desired: Desired, origin: Origin | None = None) -> _Recording:
     token = host.token
-    first = host.identity.minor if host.identity else host.status.minor
+    if host.status is None or token is None:
+        raise ChangedError(
+            f"{host.name}: the member was healthy, "
+            "but now its status or its initial-* settings are missing"
+        )
     identity = Identity(
         cluster_id=host.status.cluster_id,
         member_id=host.status.member_id,
         token=token,
-        minor=first,
-        origin=(host.identity and host.identity.origin) or origin,
+        minor=host.identity.minor if host.identity else host.status.minor,
+        origin=host.origin or origin,
     )
     last_good = host.last_good if is_outdated(host, desired.target(host.name)) else host.current
-    block = render_initial(desired.voters, desired.member(host.name), state="existing", token=token)
-    values = {
-        "INITIAL": block,
+    member = desired.member(host.name)
+    variables = {
+        "INITIAL": render_initial(desired.voters, member, state="existing", token=token),
         "IDENTITY": json.dumps(identity.model_dump()),
         "LAST_GOOD": last_good or "",
     }
-    existing = InitialSettings(
-        state="existing", token=token, cluster=initial_cluster(desired.voters)
-    )
-    after = {"identity": identity, "initial": existing, "last_good": last_good}
-    return Script("record_member", values), host.model_copy(update=after)
+    members = initial_cluster(desired.voters)
+    initial = InitialSettings(state="existing", token=token, cluster=members)
+    changes = {"identity": identity, "initial": initial, "last_good": last_good}
+    return _Recording(Script("record_member", variables), host.model_copy(update=changes))

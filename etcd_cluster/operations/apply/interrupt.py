@@ -1,4 +1,4 @@
-"""Interrupts of a run: the first signal stops the run between two steps, the second one stops it at once."""
+"""Interrupts of a run: the first signal stops it between two steps, the second one at once."""
 
 import asyncio
 import signal
@@ -18,54 +18,54 @@ class Interrupts:
     """Whether the run has to stop before its next step."""
 
     def __init__(self, hosts: Hosts, seconds: float) -> None:
-        self._hosts, self._seconds, self._began = hosts, seconds, hosts.clock()
-        self.requested = self._idle = False
+        self.requested = False
+        self._is_idle = False
+        self._hosts = hosts
+        self._limit = seconds
+        self._began = hosts.clock()
 
     def between_steps(self) -> None:
-        """Raises StoppedError after an interrupt, and NotHealthyError if the run took longer than limits.whole."""
+        """Raises StoppedError after an interrupt, and NotHealthyError after limits.whole."""
         if self.requested:
             raise StoppedError("the run was interrupted and stopped between two steps.", CONTINUE)
-        if self._hosts.clock() - self._began > self._seconds:
+        if self._hosts.clock() - self._began > self._limit:
             raise NotHealthyError(
-                f"the run took longer than limits.whole, {self._seconds:.0f} s, and stopped between two steps.",
+                f"the run took longer than limits.whole, {self._limit:.0f} s, "
+                "and stopped between two steps.",
                 CONTINUE,
             )
 
     @contextmanager
     def idle(self) -> Iterator[None]:
         """In this context nothing is changed, so the first signal stops the run at once."""
-        self._idle = True
+        self._is_idle = True
         yield
-        self._idle = False
+        self._is_idle = False
 
     @contextmanager
     def handled(self) -> Iterator[None]:
-        """In this context the first signal stops the run between two steps, and the second one interrupts the step."""
-        loop, run = asyncio.get_running_loop(), asyncio.current_task()
-
-        def handle() -> None:
-            if run and (self.requested or self._idle):
-                run.cancel()
-                return
-            self.requested = True
-            print_progress(
-                "interrupted: the run stops after the current step. A second interrupt stops this command at once"
-            )
-
-        former = {number: signal.getsignal(number) for number in SIGNALS}
+        """In this context, signals stop the run with a StoppedError."""
+        loop = asyncio.get_running_loop()
+        former_handlers = {number: signal.getsignal(number) for number in SIGNALS}
         for number in SIGNALS:
-            loop.add_signal_handler(number, handle)
+            loop.add_signal_handler(number, self._handle_signal, asyncio.current_task())
         try:
             yield
         except asyncio.CancelledError:
-            if self._idle:
-                raise StoppedError("the run was interrupted while it waited.", CONTINUE) from None
-            raise StoppedError(
-                "the run was interrupted in the middle of a step.", CONTINUE
-            ) from None
+            when = "while it waited" if self._is_idle else "in the middle of a step"
+            raise StoppedError(f"the run was interrupted {when}.", CONTINUE) from None
         finally:
-            for number, handler in former.items():
-                loop.remove_signal_handler(
-                    number
-                )  # then SIGTERM would end the process without any cleanup
+            for number, handler in former_handlers.items():
+                # After the removal alone, SIGTERM would end the process without any cleanup.
+                loop.remove_signal_handler(number)
                 signal.signal(number, handler or signal.SIG_DFL)
+
+    def _handle_signal(self, run: asyncio.Task[object] | None) -> None:
+        if run and (self.requested or self._is_idle):
+            run.cancel()
+            return
+        self.requested = True
+        print_progress(
+            "interrupted: the run stops after the current step. "
+            "A second interrupt stops this command at once"
+        )

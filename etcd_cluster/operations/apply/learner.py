@@ -10,72 +10,77 @@ from etcd_cluster.operations.state.fixes import AGAIN, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down, repair_action
 from etcd_cluster.operations.state.member_list import with_joined_members
 from etcd_cluster.operations.state.observed import Entry, ObservedHost
+from etcd_cluster.operations.state.units import MIB
 
-MIB = 1024**2
 BEHIND = "in sync with leader"  # etcd refuses to promote a learner that has not received all data
 
 
 async def promote_learner(
     entry: Entry, name: str, through: ObservedHost, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when the member is a voter. limits.step starts again whenever the member has received more data."""
+    """Returns when the member is a voter.
+
+    limits.step starts again whenever the member has received more data.
+    """
     endpoint = desired.member(through.name).loopback_client_url
-    size = through.status.db_size // MIB if through.status else 0
+    is_promoted = False
     reason = "not tried yet"
 
-    async def look() -> tuple[HealthIssue, ...]:
-        nonlocal reason
-        if not reason:  # the member was promoted a moment ago
+    async def try_to_promote() -> tuple[HealthIssue, ...]:
+        nonlocal is_promoted, reason
+        if is_promoted:
             return ()
         try:
             await etcdctl.promote_learner(through.name, endpoint, entry.id, hosts, 0)
         except ScriptError as error:
-            if not any(words in error.stderr for words in etcdctl.NOT_NOW):
+            if not any(text in error.stderr for text in etcdctl.NOT_NOW):
                 raise
-            reason = f"{await received_mebibytes(name, hosts)} of {size} MiB received"
-            if BEHIND not in error.stderr:
-                # Only the last line: the others have the time, which would look like progress.
-                reason += f"; {error.stderr.splitlines()[-1].removeprefix('Error: ')}"
-            return (
-                HealthIssue(
-                    member=name, words=reason, restarts=await _restarts(name, desired, hosts)
-                ),
-            )
-        reason = ""
+            reason = await _refusal_reason(error, name, through, hosts)
+            restarts = await _count_restarts(name, desired, hosts)
+            return (HealthIssue(member=name, words=reason, restarts=restarts),)
+        is_promoted = True
         return ()
 
     try:
-        await wait_until(look, hosts, desired.limits, "step", 0, limit_per_issue=True)
+        await wait_until(try_to_promote, hosts, desired.limits, "step", 0, limit_per_issue=True)
     except NotHealthyError:
-        raise await _explained(name, reason, desired, hosts) from None
+        raise await _not_promoted_error(name, reason, desired, hosts) from None
 
 
-async def _restarts(name: str, desired: Desired, hosts: Hosts) -> int:
+async def _refusal_reason(
+    error: ScriptError, name: str, through: ObservedHost, hosts: Hosts
+) -> str:
+    """How much the learner has received, and the error if etcd refuses for another reason."""
+    size = through.status.db_size // MIB if through.status else 0
+    progress = f"{await received_mebibytes(name, hosts)} of {size} MiB received"
+    if BEHIND in error.stderr:
+        return progress
+    # Only the last line: the others have the time, which would look like progress.
+    last_line = error.stderr.splitlines()[-1]
+    return f"{progress}; {last_line.removeprefix('Error: ')}"
+
+
+async def _count_restarts(name: str, desired: Desired, hosts: Hosts) -> int:
     """How often systemd has restarted the learner. To wait for one that crashes would not help."""
     seen = await observe(desired, hosts)
     return seen[name].unit.restarts if name in seen.reached else 0
 
 
-async def _explained(name: str, reason: str, desired: Desired, hosts: Hosts) -> NotHealthyError:
-    """etcd reports only that the learner is not in sync. The reason is on the learner's host."""
-    now = await observe(desired, hosts)
-    why = [
-        issue
-        for issue in health_issues(now, with_joined_members(now, desired, name))
-        if issue.member == name
-    ]
-    why = [
-        issue.model_copy(update={"fix": issue.fix or (way(repair_action([issue])),)})
-        for issue in why
-    ]
-    crashes = name in now.reached and is_down(now[name])
-    since = (
-        "etcd does not run"
-        if crashes
-        else f"This did not change within {desired.limits.described('step')}"
-    )
-    heading = f"{name} cannot be promoted to a voter: {reason}. {since}"
-    problem = "".join(f"{line}\n" for line in (f"{heading}.", *why))
-    return NotHealthyError(
-        problem, way(repair_action(why), AGAIN) if why else way(AGAIN), issues=why
-    )
+async def _not_promoted_error(
+    name: str, reason: str, desired: Desired, hosts: Hosts
+) -> NotHealthyError:
+    """etcd reports only that the learner is not in sync. The cause is on the learner's host."""
+    seen = await observe(desired, hosts)
+    if name in seen.reached and is_down(seen[name]):
+        outlook = "etcd does not run"
+    else:
+        outlook = f"This did not change within {desired.limits.described('step')}"
+    heading = f"{name} cannot be promoted to a voter: {reason}. {outlook}.\n"
+    issues = health_issues(seen, with_joined_members(seen, desired, name))
+    issue = next((issue for issue in issues if issue.member == name), None)
+    if issue is None:
+        return NotHealthyError(heading, way(AGAIN))
+    if not issue.fix:
+        issue = issue.model_copy(update={"fix": (way(repair_action([issue])),)})
+    fix = way(repair_action([issue]), AGAIN)
+    return NotHealthyError(f"{heading}{issue}\n", fix, issues=[issue])

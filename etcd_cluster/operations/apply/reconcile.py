@@ -29,16 +29,15 @@ from etcd_cluster.operations.ssh.script import CHANGED
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
-MAX_SURPRISES = (
-    3  # how often the cluster may change unexpectedly during a run before this is an error
-)
+MAX_SURPRISES = 3  # how often the cluster may change unexpectedly during a run
 SURPRISE_PAUSE = 2.0  # seconds until the next observation after such a change
-ENDLESS = "the plan is not empty after more steps than a change needs. Run the command again, and report this bug."
-EACH, MORE = (
-    4,
-    8,
-)  # the most steps of a run: EACH for every member, leaving members included, and MORE
-
+# A run has at most so many steps for each member, leaving ones included, and the spare ones.
+STEPS_PER_MEMBER = 4
+SPARE_STEPS = 8
+ENDLESS = (
+    "the plan is not empty after more steps than a change needs. "
+    "Run the command again, and report this bug."
+)
 
 Planner = Callable[[Observation, Desired], Plan | Refusal]
 
@@ -46,118 +45,141 @@ Planner = Callable[[Observation, Desired], Plan | Refusal]
 async def converge(
     desired: Desired, hosts: Hosts, warn: Callable[[str], None] = print_progress
 ) -> str:
-    """The IDs of the changed cluster as JSON; an OperationError has the reason if the cluster cannot be changed."""
+    """Changes the cluster to the desired state, and returns its IDs as JSON.
+
+    An OperationError has the reason if the cluster cannot be changed.
+    """
     done: list[Step] = []
     try:
         seen = await follow_plan(plan, desired, hosts, done)
     except NotHealthyError as error:
-        raise await _with_way_out(error, desired, hosts) from None
+        raise await _with_fix_of_next_run(error, desired, hosts) from None
     for warning in (*warnings(seen, desired), *endpoint_reminders(done, seen, desired)):
         warn(warning)
-    paused = tuple(
-        name for step in plan(seen, desired) if isinstance(step, Pause) for name in step.members
-    )
-    size = len(desired.members)
-    members = (
-        f"all {size} members are healthy and match"
-        if size > 1
-        else "the member is healthy and matches"
-    )
-    healthy = f"{desired.cluster}: {members} the configuration"
-    print_progress(pause_message(desired, paused) if paused else healthy)
+    pauses = [step for step in plan(seen, desired) if isinstance(step, Pause)]
+    paused = tuple(name for pause in pauses for name in pause.members)
+    print_progress(_final_message(desired, paused))
     return outcome_json(seen, desired, paused)
 
 
-async def _with_way_out(error: NotHealthyError, desired: Desired, hosts: Hosts) -> NotHealthyError:
-    """If no member has a fix, the cause may be in the whole cluster. Then the next run is refused, and has the fix."""
+def outcome_json(seen: Observation, desired: Desired, paused: tuple[str, ...] = ()) -> str:
+    """The IDs of the cluster and its members, and the members that wait for `pause_after`."""
+    [cluster_id] = {identity.cluster_id for identity in seen.identities.values()}
+    members = {target.name: seen.identities[target.name].member_id for target in desired.members}
+    outcome = {"cluster_id": cluster_id, "members": members, "waiting": paused}
+    return json.dumps(outcome, sort_keys=True)
+
+
+def _final_message(desired: Desired, paused: tuple[str, ...]) -> str:
+    if paused:
+        return pause_message(desired, paused)
+    size = len(desired.members)
+    if size > 1:
+        return f"{desired.cluster}: all {size} members are healthy and match the configuration"
+    return f"{desired.cluster}: the member is healthy and matches the configuration"
+
+
+async def _with_fix_of_next_run(
+    error: NotHealthyError, desired: Desired, hosts: Hosts
+) -> NotHealthyError:
+    """If no member has a fix, the cause may be in the whole cluster.
+
+    Then the next run is refused, and its refusal has the fix.
+    """
     if not error.issues or any(issue.fix for issue in error.issues):
         return error
-    refusal = plan(await observe(desired, hosts), desired)
-    if not isinstance(refusal, Refusal):
+    next_plan = plan(await observe(desired, hosts), desired)
+    if not isinstance(next_plan, Refusal):
         return error
-    now = refusal.error()
-    return NotHealthyError(f"{error.problem.rstrip()}\n{now.problem}", *now.fix, issues=now.issues)
+    refusal = next_plan.error()
+    problem = f"{error.problem.rstrip()}\n{refusal.problem}"
+    return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
 
 
 async def follow_plan(
     planner: Planner, desired: Desired, hosts: Hosts, done: list[Step] | None = None
 ) -> Observation:
-    """The last observation, when the plan is empty; an OperationError has the reason if a step cannot be done.
+    """Does steps until the plan is empty, and returns the last observation.
 
-    Each finished step is added to `done`.
+    Each finished step is added to `done`. An OperationError has the reason if a step fails.
     """
+    if done is None:
+        done = []
     interrupts = Interrupts(hosts, desired.limits.whole)
     with interrupts.handled():
-        return await _follow(planner, desired, hosts, interrupts, [] if done is None else done)
+        with interrupts.idle():
+            await hosts.lock(
+                target.name for target in desired.members if target.name in hosts.names
+            )
+        return await _do_steps(planner, desired, hosts, interrupts, done)
 
 
-async def _follow(
+async def _do_steps(
     planner: Planner, desired: Desired, hosts: Hosts, interrupts: Interrupts, done: list[Step]
 ) -> Observation:
-    surprises, started, seen = 0, False, None
-    known = {member.peer_url for member in desired.voters}
-    with interrupts.idle():
-        await hosts.lock(target.name for target in desired.members if target.name in hosts.names)
+    seen: Observation | None = None
+    has_begun = False
+    surprises = 0
+    peer_urls = {member.peer_url for member in desired.voters}
     for turn in count():
         seen = seen or await observe(desired, hosts)
-        known |= {entry.peer_url for entry in seen.entries or ()}
-        if turn >= EACH * len(known) + MORE:
+        peer_urls.update(entry.peer_url for entry in seen.member_list)
+        if turn >= STEPS_PER_MEMBER * len(peer_urls) + SPARE_STEPS:
             break
+
         steps = planner(seen, desired)
         if isinstance(steps, Refusal):
             surprises += 1
-            if not started or surprises > MAX_SURPRISES:
+            if not has_begun or surprises > MAX_SURPRISES:
                 raise steps.error()
-            seen = await _again(
-                desired, hosts
-            )  # a single missing answer must not leave the change unfinished
+            # A single missing answer must not leave the change unfinished.
+            seen = await _observe_after_pause(desired, hosts)
             continue
         if not steps or isinstance(steps[0], Pause):
             return seen
-        if not turn:
-            _announce(steps, seen, desired)
+        if turn == 0:
+            _announce_plan(steps, seen, desired)
+
         interrupts.between_steps()
         with interrupts.idle():
-            if await hosts.lock(seen.reached):
-                seen = None  # another run may have changed these hosts after the observation
-                continue
-        print_progress(str(steps[0]))
-        started = True
+            has_new_locks = await hosts.lock(seen.reached)
+        if has_new_locks:  # another run may have changed these hosts after the observation
+            seen = None
+            continue
+
+        step = steps[0]
+        print_progress(str(step))
+        has_begun = True
         try:
-            seen = await apply_step(steps[0], seen, desired, hosts)
-            done.append(steps[0])
+            seen = await apply_step(step, seen, desired, hosts)
+            done.append(step)
         except (UnreachableError, ScriptError, ChangedError) as error:
             surprises += 1
-            if surprises > MAX_SURPRISES or not _changed(error):
+            if surprises > MAX_SURPRISES or not _is_surprise(error):
                 raise
-            print_progress(
-                f"{error.cause if isinstance(error, ChangedError) else error}; checking the cluster again"
-            )
-            seen = await _again(
-                desired, hosts
-            )  # never repeat a step without a new observation: it may be done
+            _announce_surprise(error)
+            # Never repeat a step without a new observation: it may be done.
+            seen = await _observe_after_pause(desired, hosts)
     raise NotHealthyError(f"{desired.cluster}: {ENDLESS}")
 
 
-def _announce(steps: Plan, seen: Observation, desired: Desired) -> None:
+def _announce_plan(steps: Plan, seen: Observation, desired: Desired) -> None:
     print_progress(describe_cluster(seen, desired))
     print_progress(f"plan: {describe_steps(steps, len(desired.members))}")
 
 
-async def _again(desired: Desired, hosts: Hosts) -> Observation:
+def _announce_surprise(error: OperationError) -> None:
+    cause = error.cause if isinstance(error, ChangedError) else error
+    print_progress(f"{cause}; checking the cluster again")
+
+
+def _is_surprise(error: OperationError) -> bool:
+    """Whether the step failed because the cluster has changed, so that a new plan may help."""
+    if isinstance(error, ScriptError):
+        return error.code == CHANGED or error.retryable
+    return True
+
+
+async def _observe_after_pause(desired: Desired, hosts: Hosts) -> Observation:
     await hosts.sleep(SURPRISE_PAUSE)
     return await observe(desired, hosts)
-
-
-def _changed(error: OperationError) -> bool:
-    return not isinstance(error, ScriptError) or error.code == CHANGED or error.retryable
-
-
-def outcome_json(seen: Observation, desired: Desired, paused: tuple[str, ...] = ()) -> str:
-    """The IDs of the cluster and its members, which never change, and the members that wait for `pause_after`."""
-    identities = {host.name: host.identity for host in seen.hosts if host.identity}
-    [cluster_id] = {identity.cluster_id for identity in identities.values()}
-    members = {target.name: identities[target.name].member_id for target in desired.members}
-    return json.dumps(
-        {"cluster_id": cluster_id, "members": members, "waiting": paused}, sort_keys=True
-    )

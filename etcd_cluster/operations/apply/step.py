@@ -1,12 +1,23 @@
-"""Does one step. Each change on a host is complete or absent, so the next run can continue an interrupted one."""
+"""Does one step.
+
+Each change on a host is complete or absent, so the next run can continue an interrupted one.
+"""
 
 import secrets
 
 from etcd_cluster.etcd.render import render_initial
-from etcd_cluster.operations.apply import downgrade, maintenance, membership, restore
-from etcd_cluster.operations.apply.firewall import firewall_variables
-from etcd_cluster.operations.apply.identity import record_member
-from etcd_cluster.operations.apply.roll import roll_member, switch_script
+from etcd_cluster.operations.apply.downgrade import apply_downgrade_step
+from etcd_cluster.operations.apply.identity import record_members
+from etcd_cluster.operations.apply.leader import disarm_alarms, move_leader
+from etcd_cluster.operations.apply.maintenance import MaintenanceStep, apply_maintenance_step
+from etcd_cluster.operations.apply.membership import apply_membership_step
+from etcd_cluster.operations.apply.restore import RestoreStep, apply_restore_step
+from etcd_cluster.operations.apply.roll import roll_member
+from etcd_cluster.operations.apply.scripts import (
+    firewall_variables,
+    start_and_wait_script,
+    switch_script,
+)
 from etcd_cluster.operations.errors import ChangedError, NotHealthyError
 from etcd_cluster.operations.observe.packets import find_packet_losses
 from etcd_cluster.operations.observe.wait import wait_healthy
@@ -30,7 +41,6 @@ from etcd_cluster.operations.plan.steps import (
     UpdateFirewall,
     WaitHealthy,
 )
-from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
@@ -42,30 +52,24 @@ from etcd_cluster.operations.state.packets import describe_losses, lower_mtu_act
 async def apply_step(
     step: Step, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """The observation after the step, if one was made; an OperationError has the reason if the step cannot be done."""
-    if _starts_etcd(
-        step
-    ):  # not earlier: an etcd that runs as the former owner would lose access to its data
-        broken = [name for name in step.members if seen[name].has_wrong_owner]
-        await run_on_hosts(hosts, broken, lambda _: Script("repair_owner"))
-    if isinstance(step, restore.RestoreStep):
-        return await restore.act(step, seen, desired, hosts)
-    if isinstance(step, maintenance.MaintenanceStep):
-        return await maintenance.act(step, seen, desired, hosts)
+    """The observation after the step, if one was made.
+
+    An OperationError has the reason if the step cannot be done.
+    """
+    # Not earlier: an etcd that runs as the former owner would lose access to its data.
+    if _starts_etcd(step):
+        wrong_owners = [name for name in step.members if seen[name].has_wrong_owner]
+        await run_on_hosts(hosts, wrong_owners, lambda _: Script("repair_owner"))
+    if isinstance(step, RestoreStep):
+        return await apply_restore_step(step, seen, desired, hosts)
+    if isinstance(step, MaintenanceStep):
+        return await apply_maintenance_step(step, seen, desired, hosts)
     try:
-        return await _act(step, seen, desired, hosts)
+        return await _apply_converge_step(step, seen, desired, hosts)
     except NotHealthyError as error:
         needs_peers = isinstance(step, RecordMembers | PromoteLearner | WaitHealthy)
-        if (
-            needs_peers
-            and not isinstance(error, ChangedError)
-            and (lost := await find_packet_losses(desired, hosts))
-        ):
-            heading = error.problem.partition("\n")[0].rstrip(".:")
-            raise NotHealthyError(
-                f"{heading}.\nBetween the hosts, {describe_losses(lost)}.",
-                way(lower_mtu_action(lost), AGAIN),
-            ) from None
+        if needs_peers and not isinstance(error, ChangedError):
+            await _raise_if_packets_are_lost(error, desired, hosts)
         raise
 
 
@@ -75,90 +79,96 @@ def _starts_etcd(step: Step) -> bool:
     return isinstance(step, Start | StartLearner | SwitchRevision | StartRestored | FinishAbort)
 
 
-async def _act(step: Step, seen: Observation, desired: Desired, hosts: Hosts) -> Observation | None:
+async def _raise_if_packets_are_lost(
+    error: NotHealthyError, desired: Desired, hosts: Hosts
+) -> None:
+    """Replaces the health issues of the error with their cause, if that is the network."""
+    losses = await find_packet_losses(desired, hosts)
+    if losses:
+        heading = error.problem.partition("\n")[0].rstrip(".:")
+        problem = f"{heading}.\nBetween the hosts, {describe_losses(losses)}."
+        raise NotHealthyError(problem, way(lower_mtu_action(losses), AGAIN)) from None
+
+
+async def _apply_converge_step(  # noqa: C901
+    step: Step, seen: Observation, desired: Desired, hosts: Hosts
+) -> Observation | None:
     match step:
         case Bootstrap():
-            token = "-".join(filter(None, [desired.token_prefix, secrets.token_hex(16)]))
-            firewall = firewall_variables(desired_firewall(seen, desired))
-            await run_on_hosts(
-                hosts, step.members, lambda name: _bootstrap(desired, name, token, firewall)
-            )
+            await _bootstrap(step, seen, desired, hosts)
         case UpdateFirewall():
-            update = Script(
-                "update_firewall",
-                firewall_variables(desired_firewall(seen, desired)),
-                parts=("firewall",),
-            )
+            firewall = firewall_variables(desired_firewall(seen, desired))
+            update = Script("update_firewall", firewall, parts=("firewall",))
             await run_on_hosts(hosts, step.members, lambda _: update)
         case SwitchRevision() | RenewCertificates():
-            return await _switch_all(step, seen, desired, hosts)
+            return await _switch_members(step, seen, desired, hosts)
         case Start():
-            await _start(step, seen, desired, hosts)
+            await _start_members(step, seen, desired, hosts)
         case RecordMembers():
-            return await _record(step, seen, desired, hosts)
+            return await _check_and_record(step, seen, desired, hosts)
         case WaitHealthy():
             return await wait_healthy(desired, hosts, "step")
         case MoveLeader():
-            await _move_leader(step, seen, desired, hosts)
+            leader, successor = step.members
+            await move_leader(leader, successor, seen, desired, hosts)
         case Roll():
             return await roll_member(step, seen, desired, hosts)
-        case Downgrade() | CancelDowngrade() | FinishVersionChange() | DisarmAlarms():
-            await downgrade.act(step, seen, desired, hosts)
+        case DisarmAlarms():
+            await disarm_alarms(seen, desired, hosts)
+        case Downgrade() | CancelDowngrade() | FinishVersionChange():
+            await apply_downgrade_step(step, seen, desired, hosts)
         case _:
-            await membership.act(step, seen, desired, hosts)
+            await apply_membership_step(step, seen, desired, hosts)
     return None
 
 
-def _bootstrap(desired: Desired, name: str, token: str, firewall: dict[str, str]) -> Script:
-    block = render_initial(desired.voters, desired.member(name), state="new", token=token)
-    values = {"INITIAL": block, **desired.target(name).revision.variables, **firewall}
-    return Script("bootstrap", values, parts=("firewall", "revision"))
+async def _bootstrap(step: Bootstrap, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    token = secrets.token_hex(16)
+    if desired.token_prefix:
+        token = f"{desired.token_prefix}-{token}"
+    firewall = firewall_variables(desired_firewall(seen, desired))
+
+    def script_for(name: str) -> Script:
+        initial = render_initial(desired.voters, desired.member(name), state="new", token=token)
+        variables = {"INITIAL": initial, **desired.target(name).revision.variables, **firewall}
+        return Script("bootstrap", variables, parts=("firewall", "revision"))
+
+    await run_on_hosts(hosts, step.members, script_for)
 
 
-async def _start(step: Start, seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Starts all members at the same time, but in a new cluster the one with the first peer URL before the others.
+async def _start_members(step: Start, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    """Starts all at the same time, but in a new cluster the one with the first peer URL before.
 
-    A member of a new cluster asks its peers in the order of their URLs until one answers, and waits a second for each
-    peer that does the same at that moment (`isMemberBootstrapped` in etcd).
+    A member of a new cluster asks its peers in the order of their URLs until one answers. It waits
+    a second for each peer that does the same at that moment (`isMemberBootstrapped` in etcd).
     """
     names = sorted(step.members, key=lambda name: desired.member(name).peer_url)
-    new = not any(host.has_member_files for host in seen.hosts)
-    if new:
-        await hosts.run(names.pop(0), restore.start_and_wait(desired))
-    await run_on_hosts(hosts, names, lambda _: Script("start", {"WAIT": "yes" if new else ""}))
+    is_new_cluster = not seen.has_member_files
+    if is_new_cluster:
+        await hosts.run(names.pop(0), start_and_wait_script(desired))
+    start = Script("start", {"WAIT": "yes" if is_new_cluster else ""})
+    await run_on_hosts(hosts, names, lambda _: start)
 
 
-async def _record(
+async def _check_and_record(
     step: RecordMembers, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
-    if any(host.identity for host in seen.hosts):
+    if seen.identities:
         healthy = await wait_healthy(desired, hosts, "bootstrap")
     else:  # no client uses a new cluster yet, so the second check needs no pause
         healthy = await wait_healthy(desired, hosts, "bootstrap", stable_seconds=0, first=seen)
-    recorded = {name: record_member(desired, healthy[name]) for name in step.members}
-    await run_on_hosts(hosts, step.members, lambda name: recorded[name][0])
-    return healthy.since(*(host for _, host in recorded.values()))
+    return await record_members(step.members, healthy, desired, hosts)
 
 
-async def _switch_all(
+async def _switch_members(
     step: SwitchRevision | RenewCertificates, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
     restarts = isinstance(step, SwitchRevision)
-    await run_on_hosts(
-        hosts,
-        step.members,
-        lambda name: switch_script(desired, name, restarted=restarts and seen[name].unit.started),
-    )
-    return None if restarts else await wait_healthy(desired, hosts, "step")
 
+    def script_for(name: str) -> Script:
+        return switch_script(desired, name, restarted=restarts and seen[name].unit.is_started)
 
-async def _move_leader(step: MoveLeader, seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    leader, new_leader = step.members
-    target = seen[new_leader].status
-    if target is None:
-        raise ChangedError(
-            f"{new_leader} does not answer any more, so {leader} is still the leader"
-        )
-    await etcdctl.move_leader(
-        leader, desired.member(leader).loopback_client_url, target.member_id, hosts
-    )
+    await run_on_hosts(hosts, step.members, script_for)
+    if restarts:
+        return None
+    return await wait_healthy(desired, hosts, "step")

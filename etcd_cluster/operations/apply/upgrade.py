@@ -1,10 +1,13 @@
 """Checks and a snapshot before the first member runs a later minor version."""
 
 import asyncio
+from functools import partial
+from typing import NamedTuple
 
-from etcd_cluster.operations.apply.downgrade import complete, keep_snapshot, request
+from etcd_cluster.operations.apply.downgrade import request_downgrade, wait_for_version
+from etcd_cluster.operations.apply.leader import keep_snapshot
 from etcd_cluster.operations.errors import RefusalError, ScriptError
-from etcd_cluster.operations.observe.wait import wait_healthy, wait_until
+from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
@@ -13,72 +16,89 @@ from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, RevertKeys, w
 from etcd_cluster.operations.state.health import HealthIssue
 from etcd_cluster.operations.state.observed import Observation
 
-REFUSED = 67  # exit code of check_v2store.sh if it finds v2 data
+HAS_V2_DATA = 67  # exit code of check_v2store.sh
 REMOVE_V2 = "remove the v2 data as etcd's guide 'Upgrade etcd from v3.5 to v3.6' describes"
+
+
+class _RaftLog(NamedTuple):
+    """The output of raft_log.sh for one member."""
+
+    has_old_entries: bool  # it may have entries of etcd 3.5
+    snapshot_index: int  # the entry of its newest raft snapshot
 
 
 async def check_before_upgrade(
     minor: str, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when the new minor version can read the data of all members, and the leader's host has a snapshot."""
+    """Returns when the new minor version can read all data, and the leader has a snapshot."""
+    names = [target.name for target in desired.members]
     if minor == "3.6":
-        await _without_v2_data(desired, hosts)
+        await _refuse_v2_data(names, hosts)
     await keep_snapshot(f"before-etcd-{minor}", seen, desired, hosts)
     if minor == "3.7":
-        await _without_old_entries(seen, desired, hosts)
+        await _force_raft_snapshots(names, seen, desired, hosts)
 
 
-async def _without_v2_data(desired: Desired, hosts: Hosts) -> None:
+async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
     try:
-        await run_on_hosts(
-            hosts, [target.name for target in desired.members], lambda _: Script("check_v2store")
-        )
+        await run_on_hosts(hosts, names, lambda _: Script("check_v2store"))
     except ScriptError as error:
-        if error.code != REFUSED:
+        if error.code != HAS_V2_DATA:
             raise
         raise RefusalError(
-            f"{error.name}: etcd 3.6 cannot read the data of this member: {error.stderr}\nNo member was upgraded.",
+            f"{error.name}: etcd 3.6 cannot read the data of this member: {error.stderr}\n"
+            "No member was upgraded.",
             way(ByHand(task="remove_v2_data", words=REMOVE_V2, members=(error.name,)), AGAIN),
             way(RevertKeys(keys=("release",)), UP, when="you still need these data"),
         ) from None
 
 
-async def _without_old_entries(seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """etcd 3.7 panics on raft log entries of 3.5 after the newest raft snapshot (3.7.3, wal and apply of entries).
+async def _force_raft_snapshots(
+    names: list[str], seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Has all members write a raft snapshot, if a raft log has entries of etcd 3.5.
 
-    The only request that makes etcd 3.6 write a raft snapshot on every member is a downgrade (ClusterVersionSet). So
-    this step enables a downgrade to 3.5 and cancels it. No member restarts.
+    etcd 3.7 panics on such entries after the newest raft snapshot (3.7.3, wal and apply of
+    entries). The only request that makes etcd 3.6 write a raft snapshot on every member is a
+    downgrade (ClusterVersionSet). So this enables a downgrade to 3.5 and cancels it.
+    No member restarts.
     """
-    names = [target.name for target in desired.members]
-    if not any(old for old, _ in await _logs(names, hosts)):
+    logs = await _read_raft_logs(names, hosts)
+    if not any(log.has_old_entries for log in logs.values()):
         return
-    due = max((host.status.index for host in seen.hosts if host.status), default=0)
+    needed_index = seen.committed_index
     print_progress(
-        f"the raft logs have entries of etcd 3.5: every member writes a raft snapshot of entry {due} or later"
+        "the raft logs have entries of etcd 3.5: "
+        f"every member writes a raft snapshot of entry {needed_index} or later"
     )
-
-    async def look() -> tuple[HealthIssue, ...]:
-        newest = {
-            name: index for name, (_, index) in zip(names, await _logs(names, hosts), strict=True)
-        }
-        return tuple(
-            HealthIssue(
-                member=name,
-                words=f"its newest raft snapshot is of entry {index}, but entry {due} or later is needed",
-            )
-            for name, index in newest.items()
-            if index < due
-        )
-
-    await request("enable 3.5", seen, desired, hosts)
+    await request_downgrade("enable 3.5", seen, desired, hosts)
     try:
+        look = partial(_raft_snapshot_issues, names, needed_index, hosts)
         await wait_until(look, hosts, desired.limits, "step")
     finally:
-        await request("cancel", seen, desired, hosts)
-    await wait_healthy(desired, hosts, "step", complete("3.6"))
+        await request_downgrade("cancel", seen, desired, hosts)
+    await wait_for_version("3.6", desired, hosts)
 
 
-async def _logs(names: list[str], hosts: Hosts) -> list[tuple[bool, int]]:
-    """For each member, whether its raft log may have entries of 3.5, and the entry of its newest raft snapshot."""
-    printed = await asyncio.gather(*(hosts.run(name, Script("raft_log")) for name in names))
-    return [(old == "old", int(index, 16)) for old, index in map(str.split, printed)]
+async def _raft_snapshot_issues(
+    names: list[str], needed_index: int, hosts: Hosts
+) -> tuple[HealthIssue, ...]:
+    logs = await _read_raft_logs(names, hosts)
+    issues = []
+    for name, log in logs.items():
+        if log.snapshot_index < needed_index:
+            problem = (
+                f"its newest raft snapshot is of entry {log.snapshot_index}, "
+                f"but entry {needed_index} or later is needed"
+            )
+            issues.append(HealthIssue(member=name, words=problem))
+    return tuple(issues)
+
+
+async def _read_raft_logs(names: list[str], hosts: Hosts) -> dict[str, _RaftLog]:
+    outputs = await asyncio.gather(*(hosts.run(name, Script("raft_log")) for name in names))
+    logs = {}
+    for name, output in zip(names, outputs, strict=True):
+        age, index = output.split()
+        logs[name] = _RaftLog(has_old_entries=age == "old", snapshot_index=int(index, 16))
+    return logs

@@ -1,6 +1,7 @@
 """The users of an etcd with authentication, and whom they lock out. Pure.
 
-etcd takes the common name of a client certificate as the name of the user. This program creates no users.
+etcd takes the common name of a client certificate as the name of the user.
+This program creates no users.
 """
 
 from collections.abc import Iterable, Mapping
@@ -14,7 +15,7 @@ from etcd_cluster.operations.state.fixes import ByHand, way
 
 ROOT = "root"  # the role with all rights
 READ, WRITE, READ_AND_WRITE = 0, 1, 2  # as etcd numbers them
-VERBS = {READ: "read", WRITE: "write", READ_AND_WRITE: "read and write"}
+PERMISSION_VERBS = {READ: "read", WRITE: "write", READ_AND_WRITE: "read and write"}
 UNLOCK = (
     way(
         ByHand(
@@ -41,7 +42,7 @@ class Permission(Record):
 
     def __str__(self) -> str:
         """The right in words."""
-        return f"{VERBS.get(self.kind, 'use')} {self.key!r}"
+        return f"{PERMISSION_VERBS.get(self.kind, 'use')} {self.key!r}"
 
 
 class Accounts(Record):
@@ -56,11 +57,8 @@ class Accounts(Record):
 
     def permissions(self, user: str) -> list[Permission]:
         """The permissions of all roles of the user."""
-        return [
-            permission
-            for role in self.users.get(user, ())
-            for permission in self.roles.get(role, ())
-        ]
+        roles = self.users.get(user, ())
+        return [permission for role in roles for permission in self.roles.get(role, ())]
 
     def without_rights(self, users: Iterable[str]) -> list[str]:
         """The users for which every read and every write is denied."""
@@ -75,27 +73,27 @@ def tools_user(member: str) -> str:
 
 
 def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
-    """The certificates of the stack that cannot do their work. Backups and changes of members need the role root."""
-    tools = [tools_user(target.name) for target in desired.members]
-    return [
-        *accounts.without_rights(desired.clients),
-        *(user for user in tools if not accounts.is_root(user)),
-    ]
+    """The certificates of the stack that cannot do their work."""
+    tools_users = [tools_user(target.name) for target in desired.members]
+    # Backups and changes of members need the role root.
+    limited_tools = [user for user in tools_users if not accounts.is_root(user)]
+    return accounts.without_rights(desired.clients) + limited_tools
 
 
 def describe_denial(names: Iterable[str]) -> str:
     """What is wrong with a running cluster that locks these certificates out, and what to do."""
-    locked = ", ".join(sorted(names))
-    return problem_with_fix(
-        f"authentication is on in etcd, and these certificates get 'permission denied': {locked}",
-        UNLOCK,
+    problem = (
+        "authentication is on in etcd, "
+        f"and these certificates get 'permission denied': {', '.join(sorted(names))}"
     )
+    return problem_with_fix(problem, UNLOCK)
 
 
 def describe_limits(accounts: Accounts, desired: Desired) -> list[str]:
     """The rights of each client that does not have all of them."""
-    limited = [client for client in sorted(desired.clients) if not accounts.is_root(client)]
-    return [
-        f"{client} can only {', '.join(map(str, accounts.permissions(client)))}"
-        for client in limited
-    ]
+    lines = []
+    for client in sorted(desired.clients):
+        if not accounts.is_root(client):
+            rights = ", ".join(map(str, accounts.permissions(client)))
+            lines.append(f"{client} can only {rights}")
+    return lines

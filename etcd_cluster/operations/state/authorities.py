@@ -1,4 +1,4 @@
-"""Which certificate authorities sign and are trusted, while a new generation replaces the former one. Pure."""
+"""Which certificate authorities sign and are trusted in each phase of their rotation. Pure."""
 
 from dataclasses import dataclass
 from typing import Literal
@@ -11,16 +11,19 @@ Phase = Literal["trust", "sign", "check", "done"]
 
 
 class Trust(BaseModel):
-    """The generation that signs certificates, and all generations that members trust, the oldest first."""
+    """The generation that signs certificates, and all generations that members trust."""
 
     model_config = ConfigDict(frozen=True)
 
     signs: int
-    trusted: tuple[int, ...]
+    trusted: tuple[int, ...]  # the oldest first
 
 
 class Rotation(BaseModel):
-    """The phase of one run. The output `authorities` of a stack has the last phase that was completed."""
+    """The phase of the rotation in one run.
+
+    The output `authorities` of a stack has the last phase that was completed.
+    """
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 
@@ -30,21 +33,20 @@ class Rotation(BaseModel):
     attempt: int = 0  # of the phase `check`, or `trust`: with another number, Pulumi runs it again
     quiet: float = 600  # seconds of the phase `check`
     refused: tuple[str, ...] = ()  # the clients that the phase `check` has found
-    # The clients that members accepted without the former authority. None if `check` did not compare them with the
-    # connected ones, as in version 0.2.0.
-    accepted: tuple[str, ...] | None = Field(
-        default=None, exclude_if=lambda clients: clients is None
-    )
-    by_company: bool = Field(
-        default=False, exclude_if=lambda known: not known
-    )  # a company has signed this generation
+    # The clients that members accepted without the former authority.
+    # None if `check` did not compare them with the connected ones, as in version 0.2.0.
+    accepted: tuple[str, ...] | None = Field(default=None, exclude_if=lambda names: names is None)
+    # A company has signed this generation.
+    by_company: bool = Field(default=False, exclude_if=lambda by_company: not by_company)
 
     def trust(self, plane: Plane) -> Trust:
         """Who signs and who is trusted in this phase."""
         former, new = self.generation - 1, self.generation
         if self.phase == "done" or (self.revoked and plane == "client"):
             return Trust(signs=new, trusted=(new,))
-        return Trust(signs=former if self.phase == "trust" else new, trusted=(former, new))
+        if self.phase == "trust":
+            return Trust(signs=former, trusted=(former, new))
+        return Trust(signs=new, trusted=(former, new))
 
     @property
     def has_passed_check(self) -> bool:

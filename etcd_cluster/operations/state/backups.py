@@ -1,6 +1,7 @@
 """The backups and drills that hosts report, and what is wrong with them. Pure.
 
-The scripts for backups on a host can be newer than this program. So unknown keys are no error here.
+The scripts for backups on a host can be newer than this program.
+So unknown keys are no error here.
 """
 
 from collections.abc import Iterator, Mapping
@@ -15,20 +16,23 @@ from etcd_cluster.operations.state.store_causes import cause_named_in
 from etcd_cluster.operations.state.units import duration_text, size_text
 
 SHORT_ID_LENGTH = 8  # characters of an ID that people see, and that restic accepts
-LATE = 2  # a backup is too old after so many intervals
+MAX_INTERVALS = 2  # a backup is too old after so many intervals
 DRILL_LATE = timedelta(weeks=3)  # one is due every week
 FIRST_DRILL_LATE = timedelta(days=3)  # each host tries daily
 CLOCK_TOLERANCE = timedelta(minutes=5)  # clocks of hosts may differ so much
-UNREADABLE = "the host does not report its backups. Run '/opt/etcd/backup/bin/state' on the host: it prints the reason"
+UNREADABLE = (
+    "the host does not report its backups. "
+    "Run '/opt/etcd/backup/bin/state' on the host: it prints the reason"
+)
 
 
-class Reported(BaseModel):
-    """Frozen; unknown keys are ignored."""
+class HostReport(BaseModel):
+    """Data that a script on a host has written. Frozen; unknown keys are ignored."""
 
     model_config = ConfigDict(frozen=True, extra="ignore", coerce_numbers_to_str=True)
 
 
-class Backup(Reported):
+class Backup(HostReport):
     """One backup in the store."""
 
     id: str
@@ -39,29 +43,31 @@ class Backup(Reported):
     version: str = ""  # of etcd
     cluster_id: str = ""
     sha256: str = ""
-    order: AwareDatetime | None = (
-        None  # its time, but later than the order of all backups before it
-    )
+    # Its time, but later than the order of all backups before it. Earlier releases stored none.
+    order: AwareDatetime | None = None
 
     @property
     def rank(self) -> datetime:
-        """Greater for a backup that was made later, also if a clock was wrong. Earlier releases stored no order."""
+        """Greater for a backup that was made later, also if a clock was wrong."""
         return self.order or self.time
 
 
-class BackupAttempt(Reported):
+class BackupAttempt(HostReport):
     """The last time when a host made a backup, or looked for one."""
 
     time: AwareDatetime
     ended: Literal["done", "skipped", "failed"]
     reason: str = ""
     newest: Backup | None = None  # in the store; other members may have made it
-    awaits_restore: bool = (
-        False  # the cluster is empty, and the store has the backups of a former one
-    )
+    awaits_restore: bool = False  # the cluster is empty, and the store has backups of a former one
+
+    @property
+    def has_problem(self) -> bool:
+        """Whether the backup failed, or something after it, such as the removal of old ones."""
+        return self.ended == "failed" or (self.ended == "done" and self.reason != "")
 
 
-class Drill(Reported):
+class Drill(HostReport):
     """The last drill of a host: a backup was restored and compared."""
 
     id: str = ""  # of the backup; empty if the drill found none
@@ -71,7 +77,7 @@ class Drill(Reported):
     reason: str = ""
 
 
-class HostBackups(Reported):
+class HostBackups(HostReport):
     """What one host knows of the backups of its cluster."""
 
     every: int = 0  # seconds between two backups; 0: the host does not report its backups
@@ -91,27 +97,30 @@ class BackupSummary(BaseModel):
     drill: Drill | None  # the newest one
     drill_age: float | None  # in seconds
     warnings: tuple[str, ...]
-    fixes: Mapping[str, Fix] = Field(
-        default={}
-    )  # by cause, for each cause that a host has named for its last backup
+    # By cause, for each cause that a host has named for its last backup.
+    fixes: Mapping[str, Fix] = Field(default={})
 
     def __str__(self) -> str:
         """The newest backup and the newest drill in one line."""
         backup = drill = "none yet"
         if self.newest:
-            backup = f"{duration_text(self.age)} ago, {size_text(self.newest.size)}, by {self.newest.member}"
+            size = size_text(self.newest.size)
+            backup = f"{duration_text(self.age)} ago, {size}, by {self.newest.member}"
         if self.drill:
             drill = f"{self.drill.ended} {duration_text(self.drill_age)} ago"
         return f"newest backup: {backup}; newest drill: {drill}"
 
 
+Reports = Mapping[str, HostBackups]  # by member
+
+
 def parse_host_backups(printed: str) -> HostBackups | None:
-    """Parses the output of bin/state. None if the host makes no backups. Never an error: no plan depends on backups."""
+    """Parses the output of bin/state. None if the host makes no backups."""
     if not printed:
         return None
     try:
         return HostBackups.model_validate_json(printed)
-    except ValidationError:
+    except ValidationError:  # never an error: no plan depends on backups
         return HostBackups()
 
 
@@ -119,104 +128,144 @@ def summarize_backups(
     hosts: Mapping[str, HostBackups | None], clock: float
 ) -> BackupSummary | None:
     """The newest backup and drill, and all warnings; None if no host makes backups."""
-    known = {name: host for name, host in hosts.items() if host}
-    if not known:
+    reports = {name: report for name, report in hosts.items() if report}
+    if not reports:
         return None
     now = datetime.fromtimestamp(clock, UTC)
-    stored = [host.backup.newest for host in known.values() if host.backup and host.backup.newest]
-    newest = max(stored, key=lambda one: one.rank, default=None)
-    drills = [(host.drill.time, name, host.drill) for name, host in known.items() if host.drill]
-    _, at, drill = max(drills, key=lambda one: one[:2], default=(now, "", None))
-    every = max(host.every for host in known.values())
+    backup = _newest_backup(reports)
+    drill_host, drill = _newest_drill(reports)
+    age = _age(backup.time, now) if backup else None
+    drill_age = _age(drill.time, now) if drill else None
+    warnings = [
+        *_awaited_restore_warnings(reports),
+        *_age_warnings(backup, reports, now),
+        *_unreadable_warnings(reports),
+        *_problem_warnings(reports, now),
+    ]
+    if drill:
+        warnings += _drill_warnings(drill_host, drill, now)
+    else:
+        warnings += _no_drill_warnings(reports, now)
     return BackupSummary(
-        newest=newest,
-        age=_age(newest.time, now) if newest else None,
+        newest=backup,
+        age=age,
         drill=drill,
-        drill_age=_age(drill.time, now) if drill else None,
-        warnings=(
-            *_of_awaited_restore(known),
-            *_of_age(newest, every, now),
-            *_of_hosts(known, now),
-            *(_of_drill(at, drill, now) if drill else _of_no_drill(known, now)),
-        ),
-        fixes={
-            cause.name: cause.fix
-            for one in _problems(known).values()
-            if (cause := cause_named_in(one.reason))
-        },
+        drill_age=drill_age,
+        warnings=tuple(warnings),
+        fixes=_fixes_by_cause(reports),
     )
 
 
-def _of_awaited_restore(known: Mapping[str, HostBackups]) -> list[str]:
-    """The reason why an empty cluster makes no backups. A report can be older than the restore."""
-    attempts = [host.backup for host in known.values() if host.backup and not host.restored]
-    return sorted({one.reason for one in attempts if one.awaits_restore})
+def reason_kind(reason: str) -> str:
+    """Equal for reasons with the same cause. Their errors differ by ports, times and file names."""
+    cause = cause_named_in(reason)
+    if cause and reason.startswith(cause.problem):
+        return cause.problem
+    return reason
 
 
-def _of_age(newest: Backup | None, every: int, now: datetime) -> Iterator[str]:
-    """A warning if the newest backup is too old."""
-    if newest is None or not every:
+def _newest_backup(reports: Reports) -> Backup | None:
+    attempts = [report.backup for report in reports.values() if report.backup]
+    backups = [attempt.newest for attempt in attempts if attempt.newest]
+    return max(backups, key=lambda backup: backup.rank, default=None)
+
+
+def _newest_drill(reports: Reports) -> tuple[str, Drill | None]:
+    """The member whose host did the newest drill, and this drill."""
+    drills = {name: report.drill for name, report in reports.items() if report.drill}
+    if not drills:
+        return "", None
+    member = max(drills, key=lambda name: (drills[name].time, name))
+    return member, drills[member]
+
+
+def _attempts_with_problems(reports: Reports) -> dict[str, BackupAttempt]:
+    return {
+        name: report.backup
+        for name, report in sorted(reports.items())
+        if report.backup and report.backup.has_problem
+    }
+
+
+def _fixes_by_cause(reports: Reports) -> dict[str, Fix]:
+    fixes = {}
+    for attempt in _attempts_with_problems(reports).values():
+        if cause := cause_named_in(attempt.reason):
+            fixes[cause.name] = cause.fix
+    return fixes
+
+
+def _awaited_restore_warnings(reports: Reports) -> list[str]:
+    """The reason why an empty cluster makes no backups."""
+    reasons = set()
+    for report in reports.values():
+        # The last attempt can be older than the restore.
+        if report.backup and report.backup.awaits_restore and not report.restored:
+            reasons.add(report.backup.reason)
+    return sorted(reasons)
+
+
+def _age_warnings(newest: Backup | None, reports: Reports, now: datetime) -> Iterator[str]:
+    """A warning if the newest backup is too old, or from the future."""
+    interval = timedelta(seconds=max(report.every for report in reports.values()))
+    if newest is None or not interval:
         return
     if newest.time > now + CLOCK_TOLERANCE:
         yield (
             f"the newest backup has a time in the future, {newest.time:%Y-%m-%d %H:%M} UTC. "
             f"Correct the clock of {newest.member or 'the member that made it'}"
         )
-    elif now - newest.time > LATE * timedelta(seconds=every):
+    elif now - newest.time > MAX_INTERVALS * interval:
         yield (
-            f"the newest backup is {_ago(newest.time, now)} old, but one is due every "
-            f"{format_duration(timedelta(seconds=every))}. The command 'backup' makes one now"
+            f"the newest backup is {_age_text(newest.time, now)} old, "
+            f"but one is due every {format_duration(interval)}. "
+            "The command 'backup' makes one now"
         )
 
 
-def _of_hosts(known: Mapping[str, HostBackups], now: datetime) -> Iterator[str]:
+def _unreadable_warnings(reports: Reports) -> Iterator[str]:
+    names = sorted(name for name, report in reports.items() if not report.every)
+    if names:
+        yield f"{', '.join(names)}: {UNREADABLE}"
+
+
+def _problem_warnings(reports: Reports, now: datetime) -> Iterator[str]:
     """A warning for each problem; hosts with the same one share a line."""
-    if unreadable := sorted(name for name, host in known.items() if not host.every):
-        yield f"{', '.join(unreadable)}: {UNREADABLE}"
     groups: dict[tuple[bool, str], dict[str, BackupAttempt]] = {}
-    for name, one in _problems(known).items():
-        groups.setdefault((one.ended == "failed", reason_kind(one.reason)), {})[name] = one
-    for (failed, _), same in sorted(groups.items()):
-        ended = "failed" if failed else "ended with a problem"
-        last = max(same.values(), key=lambda one: one.time)
-        yield f"{', '.join(same)}: the last backup {ended} {_ago(last.time, now)} ago: {last.reason or 'no reason'}"
+    for name, attempt in _attempts_with_problems(reports).items():
+        has_failed = attempt.ended == "failed"
+        groups.setdefault((has_failed, reason_kind(attempt.reason)), {})[name] = attempt
+    for (has_failed, _), attempts in sorted(groups.items()):
+        ended = "failed" if has_failed else "ended with a problem"
+        last = max(attempts.values(), key=lambda attempt: attempt.time)
+        yield (
+            f"{', '.join(attempts)}: the last backup {ended} {_age_text(last.time, now)} ago: "
+            f"{last.reason or 'no reason'}"
+        )
 
 
-def _problems(known: Mapping[str, HostBackups]) -> dict[str, BackupAttempt]:
-    """A backup can be in the store although something else went wrong, such as the removal of old ones."""
-    attempts = {name: host.backup for name, host in sorted(known.items()) if host.backup}
-    return {
-        name: one
-        for name, one in attempts.items()
-        if one.ended == "failed" or (one.ended == "done" and one.reason)
-    }
-
-
-def reason_kind(reason: str) -> str:
-    """Equal for reasons with the same cause. The errors in them differ by ports, times and names of files."""
-    cause = cause_named_in(reason)
-    return cause.problem if cause and reason.startswith(cause.problem) else reason
-
-
-def _of_drill(name: str, drill: Drill, now: datetime) -> Iterator[str]:
+def _drill_warnings(name: str, drill: Drill, now: datetime) -> Iterator[str]:
     """A warning if the newest drill failed or is too old; `name` is the host that did it."""
+    age = _age_text(drill.time, now)
     if drill.ended == "failed":
         backup = f" of backup {drill.id[:SHORT_ID_LENGTH]}" if drill.id else ""
-        yield f"{name}: the last drill{backup} failed {_ago(drill.time, now)} ago: {drill.reason or 'no reason'}"
+        yield f"{name}: the last drill{backup} failed {age} ago: {drill.reason or 'no reason'}"
     elif now - drill.time > DRILL_LATE:
         yield (
-            f"the last drill was {_ago(drill.time, now)} ago, but one is due every week. Run 'journalctl -u "
-            "etcd-drill' on the hosts: it prints the reason"
+            f"the last drill was {age} ago, but one is due every week. "
+            "Run 'journalctl -u etcd-drill' on the hosts: it prints the reason"
         )
 
 
-def _of_no_drill(known: Mapping[str, HostBackups], now: datetime) -> Iterator[str]:
+def _no_drill_warnings(reports: Reports, now: datetime) -> Iterator[str]:
     """A warning if the hosts have had time for their first drill."""
-    since = min((host.since for host in known.values() if host.since), default=now)
+    since = min((report.since for report in reports.values() if report.since), default=now)
     if now - since > FIRST_DRILL_LATE:
         yield (
-            f"no host reports a drill, although backups were configured {_ago(since, now)} ago. The command 'drill' "
-            "tests the newest backup now. 'journalctl -u etcd-drill' on the hosts prints why the timer ran no drill"
+            "no host reports a drill, "
+            f"although backups were configured {_age_text(since, now)} ago. "
+            "The command 'drill' tests the newest backup now. "
+            "'journalctl -u etcd-drill' on the hosts prints why the timer ran no drill"
         )
 
 
@@ -224,5 +273,5 @@ def _age(time: datetime, now: datetime) -> float:
     return max(0, (now - time).total_seconds())
 
 
-def _ago(time: datetime, now: datetime) -> str:
+def _age_text(time: datetime, now: datetime) -> str:
     return duration_text(_age(time, now))

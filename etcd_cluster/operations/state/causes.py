@@ -1,4 +1,7 @@
-"""Why etcd does not run on a host, and what to do. A cause is named only if a fact or an error shows it. Pure."""
+"""Why etcd does not run on a host, and what to do. Pure.
+
+A cause is named only if a fact or an error shows it.
+"""
 
 import re
 
@@ -20,11 +23,12 @@ from etcd_cluster.operations.state.inventory import INSTALL_AGAIN, describe_miss
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.units import size_text
 
-# Errors of the write-ahead log, the raft log and the database (etcd: storage/wal, raft; bbolt: errors). Other errors
-# also name these files, for example if the disk is full or the owner is wrong.
+# Errors of the write-ahead log, the raft log and the database (etcd: storage/wal, raft; bbolt:
+# errors). Other errors also name these files, for example if the disk is full or the owner wrong.
 DAMAGE = re.compile(
     r"^(?:error|fatal|panic): .*?("
-    r"walpb: crc mismatch|\[wal\] max entry size|wal: (?:conflicting|slice bounds|snapshot|file (?:not found|sequence))"
+    r"walpb: crc mismatch|\[wal\] max entry size"
+    r"|wal: (?:conflicting|slice bounds|snapshot|file (?:not found|sequence))"
     r"|failed to (?:read|repair) WAL|Was the raft log corrupted|failed to recover v3 backend"
     r"|invalid database|checksum error|file size too small|assertion failed: Page|freepages: failed"
     r"|proto: (?:wrong wireType|illegal|\w+: (?:illegal|wiretype))"
@@ -41,10 +45,10 @@ KERNEL_LOG = "'journalctl --dmesg' on the host shows the errors of the disk."
 
 
 class Cause(Record):
-    """Why a member is not healthy, and the fix. No fix: the member waits for others, or the plan repairs it."""
+    """Why a member is not healthy, and the fix."""
 
     words: str
-    fix: Fix = ()
+    fix: Fix = ()  # none: the member waits for others, or the plan repairs it
 
 
 def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
@@ -52,16 +56,14 @@ def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     if host.status:
         return None
     if host.defragmenting:
-        return Cause(
-            words="etcd defragments its database",
-            fix=(way(Wait(until="the defragmentation ends")),),
-        )
+        wait = Wait(until="the defragmentation ends")
+        return Cause(words="etcd defragments its database", fix=(way(wait),))
     return (
         mount_cause(host)
         or damage_cause(host, seen)
-        or _masked(host)
+        or _mask_cause(host)
         or failure_cause(host)
-        or _lost_files(host)
+        or _lost_files_cause(host)
     )
 
 
@@ -69,118 +71,133 @@ def mount_cause(host: ObservedHost) -> Cause | None:
     """The cause if the file system with the data is not mounted."""
     if not host.unmounted:
         return None
+    mount = Mount(member=host.name, path=host.unmounted)
+    mount_empty = Mount(member=host.name, path=host.unmounted, empty=True)
     return Cause(
         words=f"etcd cannot start, because {host.unmounted} is not mounted",
-        fix=(
-            way(Mount(member=host.name, path=host.unmounted), UP),
-            way(
-                Mount(member=host.name, path=host.unmounted, empty=True),
-                UP,
-                when="the disk is lost",
-            ),
-        ),
+        fix=(way(mount, UP), way(mount_empty, UP, when="the disk is lost")),
     )
 
 
 def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
-    """The cause if etcd cannot start with its data. Without quorum, only a restore helps: that is no fix of one member.
+    """The cause if etcd cannot start with its data."""
+    # While etcd starts for the first time, the journal may still end with errors of former data.
+    has_ended = host.unit.restarts or host.unit.has_failed
+    if host.status or not has_ended:
+        return None
+    error = _last_damage_error(host)
+    if not error:
+        return None
+    problem = f"etcd cannot start, because the data of {host.name} are damaged ({error})"
+    if not seen.has_quorum:  # only a restore helps, and that is no fix of one member
+        return Cause(words=problem)
+    note = f"Then {host.name} gets the data from the other members."
+    return _cause_with_fix(problem, rebuild_action(host.name), note=note)
 
-    While etcd starts for the first time, the journal may still end with the errors of former data.
-    """
-    if host.status or not (host.unit.restarts or host.unit.has_failed):
+
+def _mask_cause(host: ObservedHost) -> Cause | None:
+    if host.unit.load != "masked":
         return None
-    errors = [found for line in _last_attempt(host).splitlines() if (found := DAMAGE.match(line))]
-    if not errors:
-        return None
-    from_others = way(
-        rebuild_action(host.name),
-        UP,
-        note=f"Then {host.name} gets the data from the other members.",
-    )
-    return Cause(
-        words=f"etcd cannot start, because the data of {host.name} are damaged ({errors[-1][1]})",
-        fix=(from_others,) if seen.entries is not None else (),
-    )
+    unmask = OnHost(members=(host.name,), command="systemctl unmask etcd.service")
+    fix = (way(unmask, UP, when="nobody needs it masked"),)
+    return Cause(words="etcd.service is masked", fix=fix)
 
 
 def failure_cause(host: ObservedHost) -> Cause | None:
-    """The cause if the last attempt of etcd failed because of its host. After the fix, it can start."""
+    """The cause if the last attempt of etcd failed because of its host.
+
+    After the fix, etcd can start.
+    """
     if host.status or not host.unit.has_failed:
         return None
-    if host.has_wrong_owner and host.data:  # without data, no run starts this member
-        return _then_up(
-            "etcd cannot start, because the user etcd is missing or does not own its files"
-        )
     error = last_error(host)
-    unreadable = host.data and not host.unmounted and EMPTY_LOG in _last_attempt(host)
-    if unreadable or re.search(f"{DATA}/.*: permission denied", error):
+    return (
+        _owner_cause(host, error)
+        or _memory_cause(host, error)
+        or _disk_cause(host, error)
+        or _network_cause(host, error)
+    )
+
+
+def _owner_cause(host: ObservedHost, error: str) -> Cause | None:
+    if host.has_wrong_owner and host.data:  # without data, no run starts this member
+        problem = "etcd cannot start, because the user etcd is missing or does not own its files"
+        return _cause_with_fix(problem)
+    is_log_unreadable = host.data and not host.unmounted and EMPTY_LOG in _last_attempt(host)
+    if is_log_unreadable or re.search(f"{DATA}/.*: permission denied", error):
         chown = OnHost(members=(host.name,), command=f"chown -R etcd: {DATA}/member")
-        return _then_up("etcd cannot open its data", chown)
-    if host.unit.result == "oom-kill" or "out of memory" in error:
-        more = _by_hand(host, "add_memory", "add memory, or stop other programs")
-        return _then_up("etcd ends, because the host has too little memory", more)
-    return _of_disk(host, error) or _of_network(host, error)
-
-
-def _of_disk(host: ObservedHost, error: str) -> Cause | None:
-    if "no space left on device" in error:
-        words = f"etcd ends, because the disk of {DATA} is full ({size_text(host.disk_free)} free)"
-        return _then_up(words, FreeSpace(member=host.name, path=DATA))
-    if "read-only file system" in error:
-        mount = _by_hand(host, "mount_for_writing", "mount it for writing")
-        return _then_up(f"etcd ends, because {DATA} is read-only", mount, note=KERNEL_LOG)
-    if "input/output error" in error:
-        repair = _by_hand(host, "repair_disk", "repair or replace the disk")
-        return _then_up("etcd ends, because a disk reports errors", repair, note=KERNEL_LOG)
+        return _cause_with_fix("etcd cannot open its data", chown)
     return None
 
 
-def _of_network(host: ObservedHost, error: str) -> Cause | None:
-    if found := re.search(r"listen tcp \S*:(\d+): bind: address already in use", error):
+def _memory_cause(host: ObservedHost, error: str) -> Cause | None:
+    if host.unit.result == "oom-kill" or "out of memory" in error:
+        add_memory = _by_hand(host, "add_memory", "add memory, or stop other programs")
+        return _cause_with_fix("etcd ends, because the host has too little memory", add_memory)
+    return None
+
+
+def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
+    if "no space left on device" in error:
+        free = size_text(host.disk_free)
+        problem = f"etcd ends, because the disk of {DATA} is full ({free} free)"
+        return _cause_with_fix(problem, FreeSpace(member=host.name, path=DATA))
+    if "read-only file system" in error:
+        mount = _by_hand(host, "mount_for_writing", "mount it for writing")
+        return _cause_with_fix(f"etcd ends, because {DATA} is read-only", mount, note=KERNEL_LOG)
+    if "input/output error" in error:
+        repair = _by_hand(host, "repair_disk", "repair or replace the disk")
+        return _cause_with_fix("etcd ends, because a disk reports errors", repair, note=KERNEL_LOG)
+    return None
+
+
+def _network_cause(host: ObservedHost, error: str) -> Cause | None:
+    if port := re.search(r"listen tcp \S*:(\d+): bind: address already in use", error):
+        problem = f"etcd cannot start, because another program uses the port {port[1]}"
         stop = _by_hand(host, "free_port", "stop the program that 'ss -ltnp' shows on the host")
-        return _then_up(
-            f"etcd cannot start, because another program uses the port {found[1]}", stop
-        )
-    if found := re.search(r"listen tcp (\S+):\d+: bind: cannot assign requested address", error):
-        add = _by_hand(host, "add_address", "add the address")
-        return _then_up(
-            f"etcd cannot start, because the host does not have the address {found[1]}", add
-        )
+        return _cause_with_fix(problem, stop)
+    if address := re.search(r"listen tcp (\S+):\d+: bind: cannot assign requested address", error):
+        problem = f"etcd cannot start, because the host does not have the address {address[1]}"
+        return _cause_with_fix(problem, _by_hand(host, "add_address", "add the address"))
+    return None
+
+
+def _lost_files_cause(host: ObservedHost) -> Cause | None:
+    if host.missing and host.data:
+        return Cause(words=f"its host lacks {describe_missing(host.missing)}", fix=INSTALL_AGAIN)
+    if host.current is None and host.identity and host.data and not host.restore:
+        problem = f"its host lacks etcd.service, or a part of its revision in {paths.ROOT}"
+        return Cause(words=problem)
     return None
 
 
 def unknown_cause(host: ObservedHost, seen: Observation) -> Cause:
     """What is known if etcd does not answer, and no cause is found."""
-    why = host.complaint or last_error(host)
-    return Cause(
-        words=f"etcd does not answer clients ({host.unit}{'; ' + why if why else ''})",
-        fix=_try(host, seen),
-    )
+    error = host.complaint or last_error(host)
+    detail = f"; {error}" if error else ""
+    problem = f"etcd does not answer clients ({host.unit}{detail})"
+    return Cause(words=problem, fix=_unknown_cause_fix(host, seen))
 
 
-def _try(host: ObservedHost, seen: Observation) -> Fix:
-    quorum = seen.entries is not None
-    if host.restore and host.restore.begun:
+def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
+    if host.has_begun_restore:
         return ()
     if not host.data:
-        return (way(UP),) if quorum and host.identity else ()
+        return (way(UP),) if seen.has_quorum and host.identity else ()
     if host.unit.has_failed and host.current == host.last_good:
-        remove = _by_hand(
-            host, "read_journal", "remove the cause that 'journalctl -u etcd' shows on the host"
-        )
-        again = (
-            [way(rebuild_action(host.name), UP, when="only the data of this member are the cause")]
-            if quorum
-            else []
-        )
-        return (way(remove, UP), *again)
-    if host.identity and not host.unit.started:
+        instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
+        read_journal = way(_by_hand(host, "read_journal", instruction), UP)
+        if not seen.has_quorum:
+            return (read_journal,)
+        condition = "only the data of this member are the cause"
+        return (read_journal, way(rebuild_action(host.name), UP, when=condition))
+    if host.identity and not host.unit.is_started:
         return (way(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),)
     return ()
 
 
 def last_error(host: ObservedHost) -> str:
-    """The line of the journal with which etcd ended; empty if it has not failed, or if there is no such line."""
+    """The line of the journal with which etcd ended; empty if it has not failed, or has none."""
     if not host.unit.has_failed:
         return ""
     attempt = _last_attempt(host)
@@ -188,33 +205,22 @@ def last_error(host: ObservedHost) -> str:
     return lines[-1] if lines else ""
 
 
-def _masked(host: ObservedHost) -> Cause | None:
-    if host.unit.load != "masked":
-        return None
-    unmask = OnHost(members=(host.name,), command="systemctl unmask etcd.service")
-    return Cause(
-        words="etcd.service is masked", fix=(way(unmask, UP, when="nobody needs it masked"),)
-    )
+def _last_damage_error(host: ObservedHost) -> str:
+    for line in reversed(_last_attempt(host).splitlines()):
+        if damage := DAMAGE.match(line):
+            return damage[1]
+    return ""
 
 
-def _lost_files(host: ObservedHost) -> Cause | None:
-    if host.missing and host.data:
-        return Cause(words=f"its host lacks {describe_missing(host.missing)}", fix=INSTALL_AGAIN)
-    if host.current is None and host.identity and host.data and not host.restore:
-        return Cause(
-            words=f"its host lacks etcd.service, or a part of its revision in {paths.ROOT}"
-        )
-    return None
+def _last_attempt(host: ObservedHost) -> str:
+    """The journal without earlier attempts: they may have failed for another reason."""
+    return START.split(host.journal)[-1]
 
 
 def _by_hand(host: ObservedHost, task: str, words: str) -> ByHand:
     return ByHand(task=task, words=words, members=(host.name,))
 
 
-def _then_up(words: str, *actions: Action, note: str = "") -> Cause:
-    return Cause(words=words, fix=(way(*actions, UP, note=note),))
-
-
-def _last_attempt(host: ObservedHost) -> str:
-    """The end of the journal, without earlier attempts: they may have failed for another reason."""
-    return START.split(host.journal)[-1]
+def _cause_with_fix(problem: str, *actions: Action, note: str = "") -> Cause:
+    """The cause with one way: these actions, and then `pulumi up`."""
+    return Cause(words=problem, fix=(way(*actions, UP, note=note),))

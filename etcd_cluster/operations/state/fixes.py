@@ -1,8 +1,10 @@
-"""Advice as data: what a person does to get out of a state. All texts of advice are rendered from it. Pure.
+"""Advice as data: what a person does to get out of a state. Pure.
 
-A fix has ways, the best one first. Take the first way that is possible, and do all its actions in their order.
+All texts of advice are rendered from it. A fix has ways, the best one first.
+Take the first way that is possible, and do all its actions in their order.
 """
 
+from collections.abc import Iterable
 from typing import Annotated, Literal
 
 from pydantic import Field
@@ -12,12 +14,13 @@ from etcd_cluster.operations.sentences import join_sentences
 from etcd_cluster.operations.state.desired import Record
 
 
-def _listed(names: tuple[str, ...]) -> str:
+def _names_text(names: Iterable[str]) -> str:
     return ", ".join(names)
 
 
-def _hosts(members: tuple[str, ...]) -> str:
-    return f"the {'host' if len(members) == 1 else 'hosts'} of {_listed(members)}"
+def _hosts_text(members: tuple[str, ...]) -> str:
+    hosts = "host" if len(members) == 1 else "hosts"
+    return f"the {hosts} of {_names_text(members)}"
 
 
 class Again(Record):
@@ -29,10 +32,15 @@ class Again(Record):
 
     def __str__(self) -> str:
         """The action in words."""
+        text = "run the command again"
         removed = [option for option in self.remove if option not in self.add]
-        without = f" without {' '.join(removed)}" if removed else ""
-        added = f"{' and' if without else ''} with {' '.join(self.add)}" if self.add else ""
-        return f"run the command again{without}{added}"
+        if removed:
+            text += f" without {' '.join(removed)}"
+        if removed and self.add:
+            text += " and"
+        if self.add:
+            text += f" with {' '.join(self.add)}"
+        return text
 
 
 class Pulumi(Record):
@@ -67,7 +75,7 @@ class OnHost(Record):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"run '{self.command}' on {_listed(self.members)}"
+        return f"run '{self.command}' on {_names_text(self.members)}"
 
 
 class MoveAway(Record):
@@ -80,8 +88,8 @@ class MoveAway(Record):
     def __str__(self) -> str:
         """The action in words."""
         *first, last = self.paths
-        paths = f"{_listed(tuple(first))} and {last}" if first else last
-        return f"move {paths} away on {_listed(self.members)}"
+        paths = f"{_names_text(first)} and {last}" if first else last
+        return f"move {paths} away on {_names_text(self.members)}"
 
 
 class CopyFile(Record):
@@ -105,7 +113,7 @@ class BringBack(Record):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"make {_hosts(self.members)} reachable"
+        return f"make {_hosts_text(self.members)} reachable"
 
 
 class SwitchOff(Record):
@@ -116,7 +124,7 @@ class SwitchOff(Record):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"keep {_hosts(self.members)} switched off until a reinstallation"
+        return f"keep {_hosts_text(self.members)} switched off until a reinstallation"
 
 
 class Repair(Record):
@@ -127,7 +135,7 @@ class Repair(Record):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"repair {_listed(self.members)}"
+        return f"repair {_names_text(self.members)}"
 
 
 class Mount(Record):
@@ -140,11 +148,9 @@ class Mount(Record):
 
     def __str__(self) -> str:
         """The action in words."""
-        return (
-            f"mount an empty file system at {self.path}"
-            if self.empty
-            else f"attach the disk and mount {self.path}"
-        )
+        if self.empty:
+            return f"mount an empty file system at {self.path}"
+        return f"attach the disk and mount {self.path}"
 
 
 class FreeSpace(Record):
@@ -194,19 +200,17 @@ class RemoveKey(Record):
 
 
 class RevertKeys(Record):
-    """Give these keys of the configuration the values that they had before the change. No keys: all of them."""
+    """Give these keys of the configuration their values from before the change."""
 
     action: Literal["revert_keys"] = "revert_keys"
-    keys: tuple[str, ...] = ()
+    keys: tuple[str, ...] = ()  # none: all keys
 
     def __str__(self) -> str:
         """The action in words."""
+        if not self.keys:
+            return "restore the former configuration"
         keys = " and ".join(f"`{key}`" for key in self.keys)
-        return (
-            f"restore the former {keys} in the configuration"
-            if keys
-            else "restore the former configuration"
-        )
+        return f"restore the former {keys} in the configuration"
 
 
 class RemoveMembers(Record):
@@ -217,7 +221,7 @@ class RemoveMembers(Record):
 
     def __str__(self) -> str:
         """The action in words."""
-        return f"remove {_listed(self.members)} from the configuration"
+        return f"remove {_names_text(self.members)} from the configuration"
 
 
 class ReplaceHosts(Record):
@@ -229,7 +233,9 @@ class ReplaceHosts(Record):
     def __str__(self) -> str:
         """The action in words."""
         each = "" if len(self.members) == 1 else "each of "
-        return f"write `address` and `host_key` of another host for {each}{_listed(self.members)}"
+        return (
+            f"write `address` and `host_key` of another host for {each}{_names_text(self.members)}"
+        )
 
 
 class ChangeRelease(Record):
@@ -266,11 +272,11 @@ class Wait(Record):
 
 
 class ByHand(Record):
-    """What needs the judgement of a person. `task` is a fixed name for programs, `words` an imperative."""
+    """What needs the judgement of a person."""
 
     action: Literal["by_hand"] = "by_hand"
-    task: str
-    words: str
+    task: str  # a fixed name for programs
+    words: str  # an imperative
     members: tuple[str, ...] = ()
 
     def __str__(self) -> str:
@@ -316,11 +322,13 @@ class Way(Record):
 
     def __str__(self) -> str:
         """The condition, the actions in their order, and the note."""
-        *first, last = (str(action) for action in self.actions)
+        *first, last = map(str, self.actions)
         actions = f"{', '.join(first)}, then {last}" if first else last
-        actions = actions.replace("\n, ", "\n")
+        actions = actions.replace("\n, ", "\n")  # no comma after a command on a line of its own
         sentence = f"If {self.when}, {actions}" if self.when else actions[0].upper() + actions[1:]
-        return join_sentences(sentence if sentence.endswith("\n") else f"{sentence}.", self.note)
+        if not sentence.endswith("\n"):
+            sentence += "."
+        return join_sentences(sentence, self.note)
 
 
 Fix = tuple[Way, ...]

@@ -295,6 +295,11 @@ class Observation(Record):
         """The status of each member that answers clients, by its name."""
         return {host.name: host.status for host in self.hosts if host.status}
 
+    @property
+    def committed_index(self) -> int:
+        """The newest entry of the raft log that a member reports as committed."""
+        return max((status.index for status in self.statuses.values()), default=0)
+
     @cached_property
     def identities(self) -> dict[str, Identity]:
         """The identity of each recorded member, by its name."""

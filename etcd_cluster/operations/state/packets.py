@@ -1,4 +1,4 @@
-"""Large packets that are lost between hosts, because the network has a lower MTU than the hosts. Pure."""
+"""Large packets that are lost, because the network has a lower MTU than the hosts. Pure."""
 
 from collections.abc import Collection, Mapping
 
@@ -7,7 +7,7 @@ from etcd_cluster.operations.state.fixes import ByHand
 
 
 class PacketLoss(Record):
-    """Small packets from the host of one member arrive at that of another, but large ones do not."""
+    """Small packets from the host of one member arrive at that of another, large ones do not."""
 
     source: str
     target: str
@@ -15,27 +15,34 @@ class PacketLoss(Record):
 
 
 def parse_losses(source: str, targets: Mapping[str, str], printed: str) -> list[PacketLoss]:
-    """Parses the output of `lost_packets` in packets.sh. `targets` has the members by "ADDRESS/PORT"."""
-    lines = [line.partition(" ") for line in sorted(printed.splitlines())]
-    return [
-        PacketLoss(source=source, target=targets[goal], mtu=int(mtu))
-        for goal, _, mtu in lines
-        if goal in targets
-    ]
+    """Parses the output of `lost_packets` in packets.sh.
+
+    `targets` has the members by "ADDRESS/PORT".
+    """
+    losses = []
+    for line in sorted(printed.splitlines()):
+        endpoint, _, mtu = line.partition(" ")
+        if endpoint in targets:
+            losses.append(PacketLoss(source=source, target=targets[endpoint], mtu=int(mtu)))
+    return losses
 
 
 def describe_losses(losses: Collection[PacketLoss]) -> str:
     """The problem in one sentence."""
-    ways = ", ".join(f"from {loss.source} to {loss.target}" for loss in losses)
+    routes = ", ".join(f"from {loss.source} to {loss.target}" for loss in losses)
     mtu = max(loss.mtu for loss in losses)
-    return f"small packets arrive, but large ones are lost {ways}: the network does not carry the MTU of {mtu} bytes"
+    return (
+        f"small packets arrive, but large ones are lost {routes}: "
+        f"the network does not carry the MTU of {mtu} bytes"
+    )
 
 
 def lower_mtu_action(losses: Collection[PacketLoss]) -> ByHand:
     """The fix."""
-    names = tuple(sorted({name for loss in losses for name in (loss.source, loss.target)}))
-    words = (
-        f"set the MTU of the network interface on {', '.join(names)} to the size that the network carries "
+    names = sorted({name for loss in losses for name in (loss.source, loss.target)})
+    instruction = (
+        f"set the MTU of the network interface on {', '.join(names)} "
+        "to the size that the network carries "
         "('ping -M do -s SIZE ADDRESS' tests SIZE + 28 bytes), or raise the MTU of the network"
     )
-    return ByHand(task="lower_mtu", words=words, members=names)
+    return ByHand(task="lower_mtu", words=instruction, members=tuple(names))

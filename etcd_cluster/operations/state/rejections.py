@@ -1,4 +1,4 @@
-"""Connections that a member has rejected because of a certificate, as its journal reports them. Pure."""
+"""Connections that a member has rejected because of a certificate, from its journal. Pure."""
 
 import json
 from contextlib import suppress
@@ -35,7 +35,10 @@ class Rejection:
 
     @property
     def is_anonymous(self) -> bool:
-        """Whether the client sent no certificate. Probes have none; Go clients leave out one of another authority."""
+        """Whether the client sent no certificate.
+
+        Probes have none. Go clients leave out one of another authority.
+        """
         return NO_CERTIFICATE in self.error
 
     @property
@@ -47,23 +50,27 @@ class Rejection:
     def reason(self) -> str:
         """The error for people. It is the same for each attempt of a client."""
         if self.is_distrust:
-            return f"the client rejects the certificate of the member ({self.error.partition(DISTRUST)[2]})"
+            alert = self.error.partition(DISTRUST)[2]
+            return f"the client rejects the certificate of the member ({alert})"
         if self.is_anonymous:
             return "the client sends no certificate that the member accepts"
-        return self.error.partition("x509: ")[2].partition(": current time ")[0]
+        x509_error = self.error.partition("x509: ")[2]
+        return x509_error.partition(": current time ")[0]
 
 
 def parse_rejections(journal: str) -> set[Rejection]:
     """Parses the output of rejected.sh."""
-    found = set()
+    rejections = set()
     for line in journal.splitlines():
         with suppress(ValueError, KeyError, TypeError):
             entry = json.loads(line)
-            found.add(Rejection(source=entry["remote-addr"], error=entry["error"]))
-    return found
+            rejections.add(Rejection(source=entry["remote-addr"], error=entry["error"]))
+    return rejections
 
 
 def client_name(source: str, member: str) -> str:
-    """The client that connects to this member from this address and port. Each host has its own 127.0.0.1."""
+    """The client that connects to this member from this address and port."""
     address = source.rpartition(":")[0]
-    return f"{address} on the host of {member}" if address == LOOPBACK else address
+    if address == LOOPBACK:  # each host has its own
+        return f"{address} on the host of {member}"
+    return address

@@ -7,8 +7,8 @@ from pydantic import Field
 
 from etcd_cluster.operations.state.desired import Record, Revision
 
-# Whether the restore can be given up on a host, and how far that is. Empty: an earlier version of this program began
-# the restore, and did not keep the former identity.
+# Whether the restore can be given up on a host, and how far that is.
+# Empty: an earlier version of this program began the restore, and did not keep the former identity.
 Undo = Literal["", "possible", "impossible", "begun", "returned"]
 
 
@@ -23,11 +23,10 @@ class LastGood(Record):
 class Origin(Record):
     """Where the data of a restored cluster come from."""
 
-    former: tuple[
-        str, ...
-    ]  # the IDs of the clusters before it: a stack that knows one of them accepts this one
+    # The IDs of the clusters before it: a stack that knows one of them accepts this one.
+    former: tuple[str, ...]
     sha256: str  # of the snapshot
-    # Members that --lost named. The restore told the user to remove their addresses from the API servers.
+    # Members that --lost named. The user was asked to remove their addresses from the API servers.
     lost: tuple[str, ...] = Field(default=(), exclude_if=lambda names: not names)
 
 
@@ -43,14 +42,10 @@ class RestoreRecord(Record):
     cluster_id: str  # of the restored cluster, and of this member in it
     member_id: str
     minor: str = ""  # the version of etcd that the snapshot needs; empty for 3.5
-    auth_switch: int = (
-        0  # the byte of the snapshot that turns authentication off; 0: nothing is turned off
-    )
+    auth_switch: int = 0  # the byte of the snapshot that turns authentication off; 0: none
     begun: bool = False  # etcd was stopped for it. From then on, it has to be finished or given up
     undo: Undo = ""
-    former_data_lost: bool = (
-        False  # the host had data when the restore began, and somebody has deleted them
-    )
+    former_data_lost: bool = False  # somebody deleted the data that the host had when it began
     beside: bool = True  # the restored data are still beside those of the member
 
     @classmethod
@@ -63,10 +58,14 @@ class RestoreRecord(Record):
         undo: str = "",
         former_data_lost: bool = False,
     ) -> Self | None:
-        """The record of the host: the text of the file for a prepared restore, and of that for one that has begun."""
+        """The record of the host; None if it has none.
+
+        `prepared` and `begun` are the texts of the files for a restore in these two stages.
+        """
         if not prepared and not begun:
             return None
-        progress = (
-            {"begun": True, "undo": undo, "former_data_lost": former_data_lost} if begun else {}
-        )
-        return cls.model_validate(json.loads(begun or prepared) | progress | {"beside": beside})
+        fields = json.loads(begun or prepared)
+        if begun:
+            fields.update(begun=True, undo=undo, former_data_lost=former_data_lost)
+        fields.update(beside=beside)
+        return cls.model_validate(fields)

@@ -1,7 +1,10 @@
-"""Why a backup store cannot be used, and what to do. A cause is named only if the last error of restic shows it. Pure.
+"""Why a backup store cannot be used, and what to do. Pure.
 
-Hosts need the causes without this program: for the journal of their timers, and for the output of `install`. So they
-get `table()` as a file, in which `cause_of` of etcd/backup/lib looks for the first pattern that matches.
+A cause is named only if the last error of restic shows it.
+
+Hosts need the causes without this program: for the journal of their timers, and for the output
+of `install`. So they get `causes_table()` as a file, in which `cause_of` of etcd/backup/lib looks
+for the first pattern that matches.
 """
 
 from dataclasses import dataclass
@@ -17,7 +20,8 @@ class StoreCause:
     """One way in which a store fails."""
 
     name: str
-    pattern: str  # of the error of restic 0.14 to 0.18, or of ssh. An extended regular expression of POSIX
+    # Of the error of restic 0.14 to 0.18, or of ssh. An extended regular expression of POSIX.
+    pattern: str
     problem: str
     fix: Fix
 
@@ -27,29 +31,25 @@ class StoreCause:
         return " ".join(map(str, self.fix)).removesuffix(".")
 
 
-def _do(task: str, words: str, when: str = "", note: str = "") -> Way:
+def _by_hand(task: str, words: str, when: str = "", note: str = "") -> Way:
     return way(ByHand(task=task, words=words), when=when, note=note)
 
 
-def _set(key: str, value: str, when: str = "", note: str = "") -> Way:
-    return way(
-        ByHand(task=f"correct_backup_{key}", words=f"set backup.{key} to {value}"),
-        UP,
-        when=when,
-        note=note,
-    )
+def _set_key(key: str, value: str, when: str = "", note: str = "") -> Way:
+    correct = ByHand(task=f"correct_backup_{key}", words=f"set backup.{key} to {value}")
+    return way(correct, UP, when=when, note=note)
 
 
-def _clock(when: str = "") -> Way:
-    return _do("correct_clock", "correct the clock of the host, or that of the store", when)
+def _correct_clock(when: str = "") -> Way:
+    return _by_hand("correct_clock", "correct the clock of the host, or that of the store", when)
 
 
 NEW_PATH = "a new path"
-MOUNT = _do("mount_store", "mount the directory of the store on the host")
-WRONG_PLACE = _set("store", "the right address", "the address is wrong")
-PUT_BACK = _do("put_back_store_files", "put the files back", "you have a copy of the store")
-NO_COPY = _set("store", NEW_PATH, "you have no copy")
-UNLOCK = _do(
+MOUNT = _by_hand("mount_store", "mount the directory of the store on the host")
+WRONG_PLACE = _set_key("store", "the right address", "the address is wrong")
+PUT_BACK = _by_hand("put_back_store_files", "put the files back", "you have a copy of the store")
+NO_COPY = _set_key("store", NEW_PATH, "you have no copy")
+UNLOCK = _by_hand(
     "unlock_store",
     f"run '{BIN}/unlock' on the host of a member",
     "no restic uses the store on any machine",
@@ -60,13 +60,13 @@ CAUSES = (
         "wrong password",
         "the password of this stack does not open the repository in the backup store",
         (
-            _set(
+            _set_key(
                 "password",
                 "the password on their recovery page",
                 "it has the backups of a former stack",
             ),
-            _set("store", NEW_PATH, "you do not need them"),
-            _do(
+            _set_key("store", NEW_PATH, "you do not need them"),
+            _by_hand(
                 "put_back_store_files",
                 "put them back from a copy of the store",
                 "the files in keys/ are lost",
@@ -77,29 +77,29 @@ CAUSES = (
         "unmounted",
         "is not on a mounted file system",
         "the backup store is not mounted",
-        (MOUNT, _set("store", "another place", "there is nothing to mount")),
+        (MOUNT, _set_key("store", "another place", "there is nothing to mount")),
     ),
     StoreCause(
         "no_bucket",
         "specified bucket does not exist",
         "the bucket of the backup store does not exist",
         (
-            _set("store", "the right bucket", "its name is wrong"),
-            _set("store", NEW_PATH, "somebody deleted it"),
+            _set_key("store", "the right bucket", "its name is wrong"),
+            _set_key("store", NEW_PATH, "somebody deleted it"),
         ),
     ),
     StoreCause(
         "no_repository",
         "config.*(no such file or directory|[Ff]ile does not exist|specified key does not exist)",
         "the backup store has no repository",
-        # With the same path, `pulumi up` would not create a repository: for it, nothing has changed.
+        # With the same path, `pulumi up` sees no change, and creates no repository.
         (
-            _do(
+            _by_hand(
                 "mount_store",
                 "mount it",
                 "the disk with the repository is not mounted on the store",
             ),
-            _set("store", NEW_PATH, "somebody deleted the repository"),
+            _set_key("store", NEW_PATH, "somebody deleted the repository"),
         ),
     ),
     StoreCause(
@@ -115,105 +115,111 @@ CAUSES = (
         "damaged",
         "verification failed$|invalid data returned",
         "the backup store has a damaged file",
-        (_do("repair_store", f"run '{BIN}/repair' on the host of a member"),),
+        (_by_hand("repair_store", f"run '{BIN}/repair' on the host of a member"),),
     ),
     StoreCause(
         "host_key",
         "Host key verification failed",
         "the backup store has another SSH host key than backup.host_key",
-        (_set("host_key", "the key that the console of the store shows"),),
+        (_set_key("host_key", "the key that the console of the store shows"),),
     ),
     StoreCause(
         "no_sftp",
         "subsystem request failed",
         "the SSH server of the backup store offers no SFTP",
-        (_do("enable_sftp", "turn on 'Subsystem sftp' in sshd_config of the store"),),
+        (_by_hand("enable_sftp", "turn on 'Subsystem sftp' in sshd_config of the store"),),
     ),
     StoreCause(
         "proxy_login",
         "Proxy Authentication Required",
         "the backup store cannot be reached, because backup.proxy wants a login from this host",
-        (_do("open_proxy", "let the proxy accept the addresses of the hosts without a login"),),
+        (
+            _by_hand(
+                "open_proxy", "let the proxy accept the addresses of the hosts without a login"
+            ),
+        ),
     ),
     StoreCause(
         "proxy",
         "proxyconnect",
         "the backup store cannot be reached through backup.proxy",
         (
-            _do("bring_back_proxy", "make the proxy reachable"),
-            _set("proxy", "the right URL", "its URL is wrong"),
+            _by_hand("bring_back_proxy", "make the proxy reachable"),
+            _set_key("proxy", "the right URL", "its URL is wrong"),
         ),
     ),
     StoreCause(
         "region",
         "region.*is wrong",
         "the backup store is in another region",
-        (_set("region", "the region of the bucket"),),
+        (_set_key("region", "the region of the bucket"),),
     ),
     StoreCause(
         "clock",
         "difference between the request time and the (current|server)",
         "the backup store refuses requests, because its clock and that of the host differ",
-        (_clock(),),
+        (_correct_clock(),),
     ),
     StoreCause(
         "login",
         r"Permission denied \(|Access Key| signature ",
         "the backup store refuses backup.credentials",
-        (_set("credentials", "a login that the store accepts"),),
+        (_set_key("credentials", "a login that the store accepts"),),
     ),
     StoreCause(
-        "denied",  # An answer to HEAD has no text. So restic reports every status 403 as this, also a wrong clock
+        "denied",
+        # An answer to HEAD has no text. So restic reports every 403 as this, also a wrong clock.
         "Access Denied",
         "the backup store denies access",
         (
-            _set("credentials", "a login that can read, write and delete in the bucket"),
-            _clock("the login has these rights"),
+            _set_key("credentials", "a login that can read, write and delete in the bucket"),
+            _correct_clock("the login has these rights"),
         ),
     ),
     StoreCause(
         "unknown_authority",
         "x509: certificate signed by unknown authority",
         "the host does not trust the certificate of the backup store",
-        (_set("ca", "the certificate of the authority that has signed it"),),
+        (_set_key("ca", "the certificate of the authority that has signed it"),),
     ),
     StoreCause(
         "certificate_dates",
         "x509: certificate has expired or is not yet valid",
         "the certificate of the backup store is not valid at the time of the host",
         (
-            _do(
+            _by_hand(
                 "renew_store_certificate",
                 "renew the certificate of the store",
                 "the current time is right",
             ),
-            _do("correct_clock", "correct the clock of the host", "it is wrong"),
+            _by_hand("correct_clock", "correct the clock of the host", "it is wrong"),
         ),
     ),
     StoreCause(
         "certificate_name",
-        "x509: (certificate is valid for|certificate is not valid for any names|cannot validate certificate for)",
+        "x509: (certificate is valid for|certificate is not valid for any names"
+        "|cannot validate certificate for)",
         "the certificate of the backup store is not for the name in backup.store",
-        (_set("store", "a name that the certificate has"),),
+        (_set_key("store", "a name that the certificate has"),),
     ),
     StoreCause(
         "no_tls",
         "does not look like a TLS handshake|HTTP response to HTTPS client",
         "the backup store does not use TLS at this port",
-        (_set("store", "the port at which the store uses TLS"),),
+        (_set_key("store", "the port at which the store uses TLS"),),
     ),
     StoreCause(
         "name",
         "dial tcp: lookup |Could not resolve hostname",
         "the host cannot resolve the name of the backup store",
-        (_do("repair_dns", "repair the name resolution of the host"), WRONG_PLACE),
+        (_by_hand("repair_dns", "repair the name resolution of the host"), WRONG_PLACE),
     ),
     StoreCause(
         "refused",
         "[Cc]onnection refused",
         "the backup store refuses the connection",
         (
-            _do(
+            _by_hand(
                 "bring_back_store", "start the server of the store, and open its port for the hosts"
             ),
             WRONG_PLACE,
@@ -221,29 +227,34 @@ CAUSES = (
     ),
     StoreCause(
         "unreachable",
-        "[Nn]o route to host|[Nn]etwork is unreachable|[Hh]ost is down|timed out|timeout$|^no answer within",
+        "[Nn]o route to host|[Nn]etwork is unreachable|[Hh]ost is down"
+        "|timed out|timeout$|^no answer within",
         "the backup store does not answer",
-        (_do("bring_back_store", "make the store reachable from the hosts"), WRONG_PLACE),
+        (_by_hand("bring_back_store", "make the store reachable from the hosts"), WRONG_PLACE),
     ),
     StoreCause(
         "stale_mount",
         "stale (NFS )?file handle|transport endpoint is not connected",
         "the mount of the backup store has lost its server",
-        (_do("mount_store", "unmount the directory of the store on the host, and mount it again"),),
+        (
+            _by_hand(
+                "mount_store", "unmount the directory of the store on the host, and mount it again"
+            ),
+        ),
     ),
     StoreCause(
         "host_full",
         "(restic-temp-pack|/backup/cache).*no space left on device",
         "restic has no space for its own files on the host",
-        (_do("free_host", "free up space in the file system of this path"),),
+        (_by_hand("free_host", "free up space in the file system of this path"),),
     ),
     StoreCause(
         "full",
         "no space left on device|[Qq]uota exceeded|minimum free (drive|disk) threshold",
         "the backup store is full",
         (
-            _do("free_store", "give the store more space"),
-            _set(
+            _by_hand("free_store", "give the store more space"),
+            _set_key(
                 "keep",
                 "fewer backups",
                 "that is not possible",
@@ -256,7 +267,7 @@ CAUSES = (
         "SSH_FX_FAILURE",
         "the SFTP server of the backup store reports an error, but no reason",
         (
-            _do(
+            _by_hand(
                 "check_store_disk",
                 "make sure that the file system of the store has free space and can be written",
             ),
@@ -266,14 +277,14 @@ CAUSES = (
         "read_only",
         "read-only file system",
         "the backup store is read-only",
-        (_do("mount_store", "check the disk of the store, and mount it for writing"),),
+        (_by_hand("mount_store", "check the disk of the store, and mount it for writing"),),
     ),
     StoreCause(
         "permission",
         "permission denied",
         "the files of the backup store do not allow access",
         (
-            _do(
+            _by_hand(
                 "open_store",
                 "let the user of the store read and write its directory",
                 note="For a mounted directory, this user is root of each host.",
@@ -285,7 +296,7 @@ CAUSES = (
         "input/output error",
         "a disk or a mount reports errors to restic",
         (
-            _do(
+            _by_hand(
                 "check_store_disk",
                 "check the disk of this path with 'journalctl --dmesg', and repair it",
             ),
@@ -302,16 +313,19 @@ CAUSES = (
 
 def causes_table() -> str:
     """A line for each cause, with name, pattern, problem and advice between tabs."""
-    rows = ((one.name, one.pattern, one.problem, one.advice) for one in CAUSES)
-    return "".join("\t".join(row) + "\n" for row in rows)
+    return "".join(
+        f"{cause.name}\t{cause.pattern}\t{cause.problem}\t{cause.advice}\n" for cause in CAUSES
+    )
 
 
 def cause_named_in(report: str) -> StoreCause | None:
     """The cause that a host has named in this text; None if it has only quoted an error."""
-    return next((one for one in CAUSES if f"{one.problem}: " in report), None)
+    return next((cause for cause in CAUSES if f"{cause.problem}: " in report), None)
 
 
 def split_advice(report: str) -> tuple[str, Fix]:
-    """The text of a host without its advice, and this advice as data. An unknown cause has no advice."""
+    """The text of a host without its advice, and this advice as data."""
     cause = cause_named_in(report)
-    return (report.replace(f". {cause.advice}", ""), cause.fix) if cause else (report, ())
+    if cause is None:
+        return report, ()
+    return report.replace(f". {cause.advice}", ""), cause.fix

@@ -1,0 +1,51 @@
+"""Requests that go to the leader of the cluster."""
+
+from collections.abc import Iterable
+
+from etcd_cluster.operations.apply.scripts import etcdctl_seconds
+from etcd_cluster.operations.errors import ChangedError
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh import etcdctl
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+
+
+def leader_among(candidates: Iterable[ObservedHost]) -> str:
+    """The name of the leader. If it is no candidate, that of another member with quorum."""
+    with_quorum = [host for host in candidates if host.status and host.has_quorum]
+    if not with_quorum:
+        raise ChangedError("no member has quorum any more")
+    return next((host.name for host in with_quorum if host.is_leader), with_quorum[0].name)
+
+
+async def move_leader(
+    leader: str, successor: str, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Makes `successor` the leader."""
+    status = seen[successor].status
+    if status is None:
+        raise ChangedError(f"{successor} does not answer any more, so {leader} is still the leader")
+    endpoint = desired.member(leader).loopback_client_url
+    await etcdctl.move_leader(leader, endpoint, status.member_id, hosts)
+
+
+async def disarm_alarms(seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    """Disarms all alarms of the cluster."""
+    leader = leader_among(seen.hosts)
+    await etcdctl.disarm_alarms(leader, desired.member(leader).loopback_client_url, hosts)
+
+
+async def keep_snapshot(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    """Keeps a verified snapshot on the leader's host, and prints its path."""
+    leader = leader_among(seen.hosts)
+    variables = {
+        "ENDPOINT": desired.member(leader).loopback_client_url,
+        "NAME": f"{name}.db",
+        "SIZE": str(seen.statuses[leader].db_size),
+        "SECONDS_EACH": etcdctl_seconds(desired),
+    }
+    path = await hosts.run(leader, Script("snapshot", variables, parts=("checksum",)))
+    occasion = name.replace("-", " ")
+    print_progress(f"verified snapshot from {occasion} on the host of {leader}: {path.strip()}")
