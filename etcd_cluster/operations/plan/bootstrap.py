@@ -1,8 +1,9 @@
-"""Plans the bootstrap of a cluster that does not exist yet, or whose bootstrap was interrupted. Pure."""
+"""Plans the bootstrap of a new cluster, or finishes one that was interrupted. Pure."""
 
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import newest_member
+from etcd_cluster.operations.plan.members import members_with_data, names_of, outdated_members
 from etcd_cluster.operations.plan.steps import (
     Bootstrap,
     Plan,
@@ -13,91 +14,88 @@ from etcd_cluster.operations.plan.steps import (
 )
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
-from etcd_cluster.operations.state.health import health_issues, is_outdated
-from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.unreachable import bring_back_way, fix_before_new_cluster
 
 
 def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     """No reachable host has data: bootstraps a new cluster, but only if every host answers."""
-    names = tuple(target.name for target in desired.members)
     if seen.unreachable:
-        return refusals.unreachable_before_bootstrap(
-            seen.unreachable_text, bring_back_way(seen, desired)
-        )
-    strangers = [
-        host.name
-        for host in seen.hosts
-        if host.status or (host.unit.started and host.initial is None)
-    ]
-    if strangers:
-        return refusals.foreign_etcd(strangers)
-    if not _bootstrapped(seen, desired):
-        first = Bootstrap(members=names, reason="no host has data or an identity")
-        return (first, Start(members=names), RecordMembers(members=names))
-    return _start_and_record(seen, names)
-
-
-def _start_and_record(seen: Observation, names: tuple[str, ...]) -> Plan:
-    idle = tuple(host.name for host in seen.hosts if not host.unit.started)
+        bring_back = bring_back_way(seen, desired)
+        return refusals.unreachable_before_bootstrap(seen.unreachable_text, bring_back)
+    if foreign := names_of(host for host in seen.hosts if _has_foreign_etcd(host)):
+        return refusals.foreign_etcd(foreign)
+    names = names_of(desired.members)
+    if _has_bootstrap_settings(seen, desired):
+        return _start_and_record(seen, names)
     return (
-        *([Start(members=idle, reason="not running")] if idle else []),
+        Bootstrap(members=names, reason="no host has data or an identity"),
+        Start(members=names),
         RecordMembers(members=names),
     )
 
 
-def _bootstrapped(seen: Observation, desired: Desired) -> bool:
-    """Whether all hosts have the settings of one bootstrap, with these members and the desired revision."""
-    blocks = {host.initial for host in seen.hosts}
-    [block, *others] = blocks
-    current = all(seen[target.name].current == target.revision.id for target in desired.members)
-    members = initial_cluster(desired.voters)
-    return (
-        current
-        and not others
-        and block is not None
-        and block.state == "new"
-        and block.cluster == members
-    )
-
-
 def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """Some hosts have data, but no member was ever recorded: a bootstrap was interrupted, or failed on a member."""
-    if refusal := _broken_bootstrap(seen, desired):
+    """Some hosts have data, but no member was ever recorded.
+
+    So a bootstrap was interrupted, or has failed on a member.
+    """
+    if refusal := _refuse_broken_bootstrap(seen, desired):
         return refusal
-    names = tuple(target.name for target in desired.members)
-    reached = [target for target in desired.members if target.name in seen.reached]
-    other = tuple(target.name for target in reached if is_outdated(seen[target.name], target))
+    names = names_of(desired.members)
     if not health_issues(seen, desired):
         return (RecordMembers(members=names),)
-    change = (
-        [SwitchRevision(members=other, reason="the bootstrap was interrupted")] if other else []
-    )
-    return (*change, *_start_and_record(seen, names))
+    if outdated := outdated_members(seen, desired):
+        switch = SwitchRevision(members=outdated, reason="the bootstrap was interrupted")
+        return (switch, *_start_and_record(seen, names))
+    return _start_and_record(seen, names)
 
 
-def _broken_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
-    holders = {host.name: host.initial for host in seen.hosts if host.data}
-    foreign = [name for name, initial in holders.items() if initial is None]
-    if foreign:
+def _start_and_record(seen: Observation, names: tuple[str, ...]) -> Plan:
+    record = RecordMembers(members=names)
+    if stopped := names_of(host for host in seen.hosts if not host.unit.is_started):
+        return (Start(members=stopped, reason="not running"), record)
+    return (record,)
+
+
+def _has_foreign_etcd(host: ObservedHost) -> bool:
+    """Whether an etcd that this program did not start runs on this host, which has no data."""
+    return host.status is not None or (host.unit.is_started and host.initial is None)
+
+
+def _has_bootstrap_settings(seen: Observation, desired: Desired) -> bool:
+    """Whether all hosts have the same bootstrap, with these members and the desired revision."""
+    [initial, *others] = {host.initial for host in seen.hosts}
+    if others or initial is None:
+        return False
+    if initial.state != "new" or initial.cluster != initial_cluster(desired.voters):
+        return False
+    return all(seen[target.name].current == target.revision.id for target in desired.members)
+
+
+def _refuse_broken_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
+    holders = members_with_data(seen)
+    foreign = [name for name in holders if seen[name].initial is None]
+    begun = seen[holders[0]].initial
+    if foreign or begun is None:
         return refusals.foreign_data(foreign)
-    [first, *_] = [initial for initial in holders.values() if initial]
-    others = [
-        host.name
-        for host in seen.hosts
-        if host.initial is None or host.initial.token != first.token
-    ]
+    others = names_of(
+        host for host in seen.hosts if host.initial is None or host.initial.token != begun.token
+    )
     if others:
-        return refusals.bootstrap_interrupted(holders, others, _keep_data(seen, desired))
-    members = initial_cluster(desired.voters)
-    if first.cluster != members:
-        return refusals.members_changed_during_bootstrap(holders, first.cluster, members)
+        return refusals.bootstrap_interrupted(holders, others, _ways_to_keep_data(seen, desired))
+    configured = initial_cluster(desired.voters)
+    if begun.cluster != configured:
+        return refusals.members_changed_during_bootstrap(holders, begun.cluster, configured)
     return None
 
 
-def _keep_data(seen: Observation, desired: Desired) -> Fix:
+def _ways_to_keep_data(seen: Observation, desired: Desired) -> Fix:
     """A cluster accepts writes before its members are recorded."""
+    if fix := fix_before_new_cluster(seen, desired):
+        return fix
     source = seen.reached.get(newest_member(seen))
-    holders = [host.name for host in seen.hosts if host.data]
-    move = (refusals.into_new_bootstrap(holders, source, desired.stack),) if source else ()
-    return fix_before_new_cluster(seen, desired) or move
+    if source is None:
+        return ()
+    return (refusals.into_new_bootstrap(members_with_data(seen), source, desired.stack),)

@@ -1,115 +1,107 @@
-"""Starts members that are down and do not have the desired revision, before anything else changes. Pure."""
+"""Starts or repairs members that do not answer, before anything else changes. Pure."""
 
-from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.steps import Plan, Refusal, Start, SwitchRevision
-from etcd_cluster.operations.state import alarms
+from collections.abc import Collection
+
+from etcd_cluster.operations.plan.members import (
+    has_healthy_majority,
+    names_of,
+    outdated_members,
+    reached_members,
+)
+from etcd_cluster.operations.plan.steps import Plan, Start, SwitchRevision
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.health import health_issues, is_outdated
+from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def down_and_outdated(seen: Observation, desired: Desired) -> list[DesiredMember]:
+def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
+    """Whether a member of the cluster is stopped, and has the desired revision and its data."""
+    host = seen[target.name]
+    if host.unit.is_started or is_outdated(host, target):
+        return False
+    return _has_member_data(seen, desired, target.name)
+
+
+def down_and_outdated(seen: Observation, desired: Desired) -> list[str]:
     """The members of the cluster that are down and have another revision than the desired one."""
     return [
-        target
-        for target in desired.members
-        if target.name in seen.reached and _down(seen, desired, target)
+        name
+        for name in outdated_members(seen, desired)
+        if seen[name].status is None and _has_member_data(seen, desired, name)
     ]
 
 
-def plan_start_outdated(seen: Observation, down: list[DesiredMember]) -> Plan:
-    """The step that starts them without a health check, because they cannot become healthy before the others are back.
+def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
+    """The step that starts these members without a health check.
 
-    An interrupted run may have left a member on a revision that was never healthy. This may be why the member is down,
-    so it switches to the desired revision. A stopped member starts with the revision that it has, but only if the
-    cluster has quorum: without quorum nothing is changed.
+    They cannot become healthy before the others are back.
+
+    An interrupted run may have left a member on a revision that was never healthy. This may be why
+    the member is down, so it switches to the desired revision. A stopped member starts with the
+    revision that it has, but only if the cluster has quorum: without quorum nothing is changed.
     """
-    not_recorded = tuple(target.name for target in down if _on_trial(seen[target.name]))
-    if not_recorded:
-        return (SwitchRevision(members=not_recorded, reason="down since an interrupted change"),)
-    stopped = tuple(target.name for target in down if not seen[target.name].unit.started)
-    if stopped and seen.entries is not None:
+    if untested := tuple(name for name in down if _has_untested_revision(seen[name])):
+        return (SwitchRevision(members=untested, reason="down since an interrupted change"),)
+    stopped = tuple(name for name in down if not seen[name].unit.is_started)
+    if stopped and seen.has_quorum:
         return (Start(members=stopped, reason="not running"),)
     return ()
 
 
-def has_member_data(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
-    """Whether the host has the data of the member in the member list."""
-    host, entry = seen[target.name], listed_entry(seen, desired, target.name)
-    member = seen.entries is None or (
-        entry is not None and (host.identity is None or matches_entry(host, entry))
-    )
-    return host.data and member
-
-
-def _down(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
-    host = seen[target.name]
-    return (
-        host.status is None and has_member_data(seen, desired, target) and is_outdated(host, target)
-    )
-
-
-def _on_trial(host: ObservedHost) -> bool:
-    """Whether neither its current nor its running revision is the last good one."""
-    return host.last_good is None or host.last_good not in {host.current, host.running}
-
-
 def plan_owner_repair(seen: Observation, desired: Desired) -> Plan:
-    """The step for members that cannot open their files: a start repairs their owner, which systemd never does.
+    """The step for members that cannot open their files.
 
-    It comes before every step that needs healthy members, because these may need the quorum that it brings back.
+    This program repairs the owner when it starts a member, and systemd never does. The step comes
+    before every step that needs healthy members, because these may need the quorum that it brings.
     """
-    failed = tuple(
-        target.name
-        for target in desired.members
-        if (host := seen.reached.get(target.name))
-        and host.has_wrong_owner
-        and host.unit.has_failed
-        and has_member_data(seen, desired, target)
-    )
-    return (Start(members=failed, reason="the user etcd gets its files back"),) if failed else ()
-
-
-def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if the cause of an alarm lasts. All members are unhealthy then, and none has a fix of its own."""
-    raised = alarms.lasting_alarms(seen, desired)
-    return refusals.lasting_alarms(raised, desired.stack) if raised else None
-
-
-def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
-    """Whether a member of the cluster is stopped, and has the desired revision and its data."""
-    return (
-        not seen[target.name].unit.started
-        and has_member_data(seen, desired, target)
-        and not is_outdated(seen[target.name], target)
-    )
+    failed = []
+    for name in names_of(reached_members(seen, desired)):
+        host = seen[name]
+        if host.has_wrong_owner and host.unit.has_failed and _has_member_data(seen, desired, name):
+            failed.append(name)
+    if not failed:
+        return ()
+    return (Start(members=tuple(failed), reason="the user etcd gets its files back"),)
 
 
 def members_to_renew(seen: Observation, desired: Desired) -> tuple[str, ...]:
     """The running members that do not answer and need only other certificates.
 
-    Members with expired certificates still vote over connections that are open, and a restart would end this. If their
-    certificates were changed one at a time, no member would pass its health check. Without quorum these are all running
-    members with other certificates than desired, because then the expired ones cannot be told from the others.
+    Members with expired certificates still vote over connections that are open, and a restart would
+    end this. If their certificates were changed one at a time, no member would pass its health
+    check. Without quorum these are all running members with other certificates than desired,
+    because then the expired ones cannot be told from the others.
     """
-    there = [
-        target
-        for target in desired.members
-        if target.name in seen.reached and seen[target.name].unit.started
-    ]
-    same = [target for target in there if seen[target.name].restart == target.revision.restart]
-    other = [target.name for target in same if is_outdated(seen[target.name], target)]
-    if seen.entries is None and lacks_quorum(seen, desired):
-        return tuple(other)
-    return tuple(
-        name
-        for name in other
-        if seen[name].status is None and any(port.is_wrong for port in seen[name].served)
-    )
+    outdated = outdated_members(seen, desired)
+    renewable = tuple(name for name in outdated if _can_renew(seen[name], desired.target(name)))
+    if not seen.has_quorum and not has_healthy_majority(seen, desired):
+        return renewable
+    return tuple(name for name in renewable if _is_rejected_by_clients(seen[name]))
 
 
-def lacks_quorum(seen: Observation, desired: Desired) -> bool:
-    """Whether too few members are healthy for a quorum."""
-    size = len(desired.members)
-    return size - len(health_issues(seen, desired)) < size // 2 + 1
+def _has_member_data(seen: Observation, desired: Desired, name: str) -> bool:
+    """Whether the host has the data of the member in the member list."""
+    host = seen[name]
+    if not host.data:
+        return False
+    if not seen.has_quorum:
+        return True  # the member list cannot be read
+    entry = listed_entry(seen, desired, name)
+    if entry is None:
+        return False
+    return host.identity is None or matches_entry(host, entry)
+
+
+def _has_untested_revision(host: ObservedHost) -> bool:
+    """Whether neither its current nor its running revision is the last good one."""
+    return host.last_good is None or host.last_good not in {host.current, host.running}
+
+
+def _can_renew(host: ObservedHost, target: DesiredMember) -> bool:
+    """Whether the member runs, and can switch to the desired revision without a restart."""
+    return host.unit.is_started and host.restart == target.revision.restart
+
+
+def _is_rejected_by_clients(host: ObservedHost) -> bool:
+    return host.status is None and any(certificate.is_wrong for certificate in host.served)

@@ -1,78 +1,84 @@
-"""Steps of a minor version change besides restarts: all members need data of the same version. Pure."""
+"""The steps of a minor version change besides restarts. Pure.
+
+All members need data of the same version.
+"""
 
 from collections.abc import Collection
 
+from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.plan.steps import CancelDowngrade, Downgrade, FinishVersionChange, Plan
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import EndpointStatus, Observation, minor_version
+from etcd_cluster.operations.state.observed import Observation, minor_version
 
 WITHOUT_DATA_VERSION = {"", "3.5"}  # minor versions that do not report the version of their data
 
 
 def downgrade_target(seen: Observation) -> str:
-    """The target of etcd's enabled downgrade, as a minor version; empty if no downgrade is enabled."""
-    return next(
-        (minor_version(status.downgrade) for status in _known(seen) if status.downgrade), ""
-    )
+    """The minor version of etcd's enabled downgrade; empty if no downgrade is enabled."""
+    for status in seen.statuses.values():
+        if status.downgrade:
+            return minor_version(status.downgrade)
+    return ""
 
 
 def steps_before_restarts(seen: Observation, desired: Desired, unhealthy: Collection[str]) -> Plan:
     """The step before any member switches to another release; at most one."""
-    names, wanted = _names(desired), _wanted(desired)
-    target, running = downgrade_target(seen), {status.minor for status in _known(seen)}
+    names = names_of(desired.members)
+    wanted = _desired_minor(desired)
+    running = _running_minors(seen)
     if not running or not wanted:
         return ()
+    target = downgrade_target(seen)
     if target and target != wanted:
-        return (
-            CancelDowngrade(members=names, minor=target, reason=f"the desired version is {wanted}"),
-        )
-    down = all(_later(one, wanted) for one in running)
-    if down and target:
-        return () if _data(seen) <= {wanted} else _lower(names, wanted)
-    # Another minor version can only start on data of the running version. The data of new members reach this version
-    # within seconds, and only this step waits for them. While a member is down, etcd does not migrate any data.
-    fresh = running == {wanted} and all(
-        host.identity and {host.identity.minor} == running for host in seen.hosts
-    )
-    whole = running <= WITHOUT_DATA_VERSION or fresh or _data(seen) <= running
-    if not unhealthy and len(running) == 1 and (target or not whole):
-        return (
-            FinishVersionChange(
-                members=names, minor=running.pop(), reason="a change of the version was interrupted"
-            ),
-        )
-    return _lower(names, wanted) if down else ()
-
-
-def _lower(names: tuple[str, ...], wanted: str) -> Plan:
-    return (Downgrade(members=names, minor=wanted),)
+        reason = f"the desired version is {wanted}"
+        return (CancelDowngrade(members=names, minor=target, reason=reason),)
+    downgrade = Downgrade(members=names, minor=wanted)
+    is_downgrade = all(_minor_numbers(minor) > _minor_numbers(wanted) for minor in running)
+    if is_downgrade and target:
+        return () if _data_minors(seen) <= {wanted} else (downgrade,)
+    # While a member is down, etcd does not migrate any data.
+    can_migrate = not unhealthy and len(running) == 1
+    if can_migrate and (target or not _are_data_migrated(seen, wanted)):
+        [minor] = running
+        reason = "a change of the version was interrupted"
+        return (FinishVersionChange(members=names, minor=minor, reason=reason),)
+    return (downgrade,) if is_downgrade else ()
 
 
 def steps_after_restarts(seen: Observation, desired: Desired) -> Plan:
-    """The step after all members have switched to another minor version; none if the version stays the same."""
-    wanted = _wanted(desired)
-    if wanted in WITHOUT_DATA_VERSION or all(status.minor == wanted for status in _known(seen)):
+    """The step after all members have switched; none if the minor version stays the same."""
+    wanted = _desired_minor(desired)
+    if wanted in WITHOUT_DATA_VERSION or _running_minors(seen) <= {wanted}:
         return ()
-    return (FinishVersionChange(members=_names(desired), minor=wanted),)
+    return (FinishVersionChange(members=names_of(desired.members), minor=wanted),)
 
 
-def _known(seen: Observation) -> list[EndpointStatus]:
-    return [host.status for host in seen.hosts if host.status]
+def _are_data_migrated(seen: Observation, wanted: str) -> bool:
+    """Whether the data have the running minor version, or no step has to wait for that.
+
+    Another minor version can only start on data of the running version. The data of new members
+    reach this version within seconds, so only a change of the version waits for them.
+    """
+    running = _running_minors(seen)
+    if running <= WITHOUT_DATA_VERSION or _data_minors(seen) <= running:
+        return True
+    began_with_wanted = all(host.identity and host.identity.minor == wanted for host in seen.hosts)
+    return running == {wanted} and began_with_wanted
 
 
-def _data(seen: Observation) -> set[str]:
-    return {minor_version(status.storage) for status in _known(seen)}
+def _running_minors(seen: Observation) -> set[str]:
+    return {status.minor for status in seen.statuses.values()}
 
 
-def _names(desired: Desired) -> tuple[str, ...]:
-    return tuple(target.name for target in desired.members)
+def _data_minors(seen: Observation) -> set[str]:
+    return {minor_version(status.storage) for status in seen.statuses.values()}
 
 
-def _wanted(desired: Desired) -> str:
+def _desired_minor(desired: Desired) -> str:
     """The desired minor version of all members; empty if it is not known yet."""
-    version = minor_version(desired.members[0].revision.version)
-    return version if version.replace(".", "").isdigit() else ""
+    minor = minor_version(desired.members[0].revision.version)
+    return minor if minor.replace(".", "").isdigit() else ""
 
 
-def _later(one: str, other: str) -> bool:
-    return tuple(map(int, one.split("."))) > tuple(map(int, other.split(".")))
+def _minor_numbers(minor: str) -> tuple[int, ...]:
+    return tuple(map(int, minor.split(".")))

@@ -1,4 +1,7 @@
-"""Judges the phase `check`, in which one member after the other runs without the former authority. Pure."""
+"""Judges the phase `check` of a rotation. Pure.
+
+In this phase, one member after the other runs without the former authority.
+"""
 
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
@@ -15,29 +18,27 @@ class Trial:
     member: str
     expected: set[str]  # clients that were connected to it before
     known: set[RefusedClient]  # what members have refused before, with both authorities
-    has_journal: bool = (
-        True  # its journal has shown each connection that this program made it reject
-    )
+    # Its journal has shown each connection that this program made it reject.
+    has_journal: bool = True
     accepted: set[str] = field(default_factory=set)
     rejections: set[Rejection] = field(default_factory=set)
-    with_certificate: set[str] = field(
-        default_factory=set
-    )  # refused, but accepted with the chain to the former one
+    # Clients that it refused, but accepted with the chain to the former authority.
+    with_certificate: set[str] = field(default_factory=set)
 
     def refused(self) -> dict[str, list[Rejection]]:
         """The rejections that the former authority can have caused, by client.
 
-        A client that was refused before does not count. But if its address also had a connection, that address has
-        several clients, and the journal does not show which one is refused now.
+        A client that was refused before does not count. But if its address also had a connection,
+        that address has several clients, and the journal does not show which one is refused now.
         """
-        found: dict[str, list[Rejection]] = {}
+        by_client: dict[str, list[Rejection]] = {}
         for rejection in sorted(self.rejections, key=lambda one: one.reason):
             client = client_name(rejection.source, self.member)
             may_hide_another = client in self.expected and rejection.is_about_authority
             is_known = (client, rejection.reason) in self.known and not may_hide_another
             if not (rejection.is_own_test or is_known):
-                found.setdefault(client, []).append(rejection)
-        return found
+                by_client.setdefault(client, []).append(rejection)
+        return by_client
 
 
 def refused_clients(member: str, rejections: Iterable[Rejection]) -> set[RefusedClient]:
@@ -53,8 +54,9 @@ def accepted_clients(trials: Iterable[Trial]) -> set[str]:
 def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
     """Whether the member with these clients runs without the former authority too.
 
-    The check passes only after all members, because a client may know only one of them, and share its address with
-    others. After a failure, a member restarts only if that can name further clients.
+    The check passes only after all members, because a client may know only one of them, and share
+    its address with others.
+    After a failure, a member restarts only if that can name further clients.
     """
     if not all(trial.has_journal for trial in trials):
         return False
@@ -63,71 +65,80 @@ def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
 
 
 def obstacles(trials: Sequence[Trial], generation: int) -> list[str]:
-    """Why members must keep the former authority: a line for each client or member, with what to do."""
+    """Why members must keep the former authority: a line for each client or member."""
     lines: dict[str, str] = {}
     for trial in trials:
         for client, rejections in trial.refused().items():
-            lines.setdefault(
-                client,
-                f"{client}, at {trial.member}: {_advice(client, rejections, trial, generation)}",
-            )
+            advice = _advice(client, rejections, trial, generation)
+            lines.setdefault(client, f"{client}, at {trial.member}: {advice}")
     accepted = accepted_clients(trials)
     for trial in trials:
         if not trial.has_journal:
-            lines[trial.member] = _no_journal(trial.member)
+            lines[trial.member] = _no_journal_text(trial.member)
         elif not trial.refused():  # otherwise it ended before all clients could connect
             for client in trial.expected - accepted:
-                lines.setdefault(client, _not_back(client, trial.member))
+                lines.setdefault(client, _not_reconnected_text(client, trial.member))
     return sorted(lines.values())
 
 
 def _advice(client: str, rejections: Sequence[Rejection], trial: Trial, generation: int) -> str:
-    reasons = dict.fromkeys(rejection.reason for rejection in rejections)
     if client in trial.with_certificate and all(rejection.is_distrust for rejection in rejections):
         return (
-            f"it has its new certificate, but does not trust generation {generation} yet. Restart it, because a "
-            "client reads ca.crt only when it starts. If this line comes again, it lacks the new ca.crt"
+            f"it has its new certificate, but does not trust generation {generation} yet. "
+            "Restart it, because a client reads ca.crt only when it starts. "
+            "If this line comes again, it lacks the new ca.crt"
         )
-    advice = f"{'; '.join(reasons)}. Give it its new files, then restart it. If it has them, it lacks only the restart"
+    reasons = dict.fromkeys(rejection.reason for rejection in rejections)
+    advice = (
+        f"{'; '.join(reasons)}. Give it its new files, then restart it. "
+        "If it has them, it lacks only the restart"
+    )
     if all((client, reason) in trial.known for reason in reasons):
-        return f"{advice}. A client at this address was refused before the check too: repair or stop that client"
+        return (
+            f"{advice}. A client at this address was refused before the check too: "
+            "repair or stop that client"
+        )
     return advice
 
 
-def _not_back(client: str, member: str) -> str:
+def _not_reconnected_text(client: str, member: str) -> str:
     return (
-        f"{client}, at {member}: it was connected before the check, and did not connect again, so its files are not "
-        "known. Give it its new files, and restart it. If it connects only now and then, raise limits.quiet"
+        f"{client}, at {member}: it was connected before the check, and did not connect again, "
+        "so its files are not known. Give it its new files, and restart it. "
+        "If it connects only now and then, raise limits.quiet"
     )
 
 
-def _no_journal(member: str) -> str:
+def _no_journal_text(member: str) -> str:
     return (
-        f"{member}: its journal does not show a connection that {member} has rejected for a test, so it would not "
-        "show clients either. Repair journald on its host, until 'journalctl -u etcd' prints new lines of etcd"
+        f"{member}: its journal does not show a connection that {member} has rejected for a test, "
+        "so it would not show clients either. "
+        "Repair journald on its host, until 'journalctl -u etcd' prints new lines of etcd"
     )
 
 
 def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: str) -> str:
-    """The verdict if there are obstacles. `folder` has the files of the clients."""
-    listed = "".join(f"\n  {line}" for line in lines)
+    """The result if there are obstacles. `folder` has the files of the clients."""
+    indented = "".join(f"\n  {line}" for line in lines)
     return (
-        f"the check failed, so all members of {cluster} keep the authorities of generation {generation - 1}:{listed}\n"
-        f"The new files are in {folder}. For API servers, the output kubeadm_external_etcd names their places. Then "
-        "run 'pulumi up', which repeats the check. If these clients may be locked out, or if you have checked their "
-        "files yourself, set certificates.authority.revoke_former to now: the next run then needs no check"
+        f"the check failed, so all members of {cluster} "
+        f"keep the authorities of generation {generation - 1}:{indented}\n"
+        f"The new files are in {folder}. "
+        "For API servers, the output kubeadm_external_etcd names their places. "
+        "Then run 'pulumi up', which repeats the check. "
+        "If these clients may be locked out, or if you have checked their files yourself, "
+        "set certificates.authority.revoke_former to now: the next run then needs no check"
     )
 
 
 def success_text(generation: int, accepted: Collection[str]) -> str:
-    """The verdict if there are no obstacles."""
-    clients = (
-        f"These clients connected: {', '.join(sorted(accepted))}"
-        if accepted
-        else "No client connected"
-    )
+    """The result if there are no obstacles."""
+    clients = "No client connected"
+    if accepted:
+        clients = f"These clients connected: {', '.join(sorted(accepted))}"
     return (
-        f"the check passed: no client needs generation {generation - 1}. Each member ran without it, and refused no "
-        f"client. {clients}. The next 'pulumi up' makes all members trust only generation {generation}. If another "
-        "client is connected by then, it repeats the check instead"
+        f"the check passed: no client needs generation {generation - 1}. "
+        f"Each member ran without it, and refused no client. {clients}. "
+        f"The next 'pulumi up' makes all members trust only generation {generation}. "
+        "If another client is connected by then, it repeats the check instead"
     )

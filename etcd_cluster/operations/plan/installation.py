@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from etcd_cluster.operations.plan.members import members_with_data
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import mount_cause
@@ -14,24 +15,27 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def refuse_missing_files(seen: Observation, names: Iterable[str]) -> Refusal | None:
-    """The refusal if one of these hosts cannot start its member. So no member is removed that cannot join again."""
-    hosts = [
-        seen[name]
-        for name in sorted(names)
-        if name in seen.reached and _needs_installation(seen, seen[name])
-    ]
+    """The refusal if one of these hosts cannot start its member.
+
+    So no member is removed that cannot join again.
+    """
+    reached = [seen[name] for name in sorted(names) if name in seen.reached]
+    hosts = [host for host in reached if _needs_installation(seen, host)]
+    if not hosts:
+        return None
     for host in hosts:
-        if is_installation_hidden(host.unmounted) and (cause := mount_cause(host)):
+        cause = mount_cause(host)
+        if cause and is_installation_hidden(host.unmounted):
             return refusal(f"{host.name}: {cause.words}.", *cause.fix)
     lacking = "; ".join(
         f"the host of {host.name} lacks {describe_missing(host.missing)}" for host in hosts
     )
-    return refusal(f"{lacking}. Only 'pulumi up' installs this.", *INSTALL_AGAIN) if hosts else None
+    return refusal(f"{lacking}. Only 'pulumi up' installs this.", *INSTALL_AGAIN)
 
 
 def _needs_installation(seen: Observation, host: ObservedHost) -> bool:
-    """Without quorum, a reinstalled host cannot join. The data of the others are restored first, without this host."""
-    waits_for_restore = (
-        host.is_bare and seen.entries is None and any(other.data for other in seen.hosts)
-    )
-    return bool(host.missing) and not waits_for_restore
+    if host.is_bare and not seen.has_quorum and members_with_data(seen):
+        # Without quorum, a reinstalled host cannot join.
+        # The data of the others are restored first, without this host.
+        return False
+    return bool(host.missing)

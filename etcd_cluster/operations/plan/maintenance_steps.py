@@ -1,4 +1,7 @@
-"""The steps of `defrag`, `free-space` and `reboot`. Each step can run again after it was interrupted anywhere."""
+"""The steps of `defrag`, `free-space` and `reboot`.
+
+Each step can run again after it was interrupted anywhere.
+"""
 
 from etcd_cluster.operations.plan.steps import Step
 

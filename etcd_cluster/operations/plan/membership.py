@@ -3,63 +3,90 @@
 from etcd_cluster.operations.plan import membership_refusals
 from etcd_cluster.operations.plan.join import plan_join
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.plan.steps import Plan, Refusal, RemoveMember, Step
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.health import health_issues
-from etcd_cluster.operations.state.member_list import leaving_urls, with_other_members
+from etcd_cluster.operations.state.health import health_issues, is_down
+from etcd_cluster.operations.state.member_list import leaving_urls, listed_entry, with_other_members
 from etcd_cluster.operations.state.observed import Observation
 
 
 def plan_membership(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The steps that change the member list, in their order: replace lost members, add new ones, remove others."""
-    if seen.entries is None:
-        lost = [host.name for host in seen.hosts if not host.data]
-        if not lost:
-            return ()
-        return membership_refusals.lost_without_quorum(
-            lost, health_issues(seen, desired), restore_ways(seen, desired)
-        )
+    """The steps that replace lost members, add new ones, and remove others, in this order."""
+    if not seen.has_quorum:
+        return _refuse_lost_data(seen, desired) or ()
     joins = plan_joins(seen, desired, *seen.reached)
-    leaves = _leaves(seen, desired)
-    if isinstance(joins, Refusal) or not joins:
-        return joins or leaves
-    if isinstance(leaves, Refusal):
+    if isinstance(joins, Refusal):
         return joins
-    gone = {step.peer_url for step in joins if isinstance(step, RemoveMember)}
-    return (*joins, *(leave for leave in leaves if leave.peer_url not in gone))
+    removals = _plan_removals(seen, desired)
+    if not joins:
+        return removals
+    if isinstance(removals, Refusal):
+        return joins
+    removed_urls = {step.peer_url for step in joins if isinstance(step, RemoveMember)}
+    return (*joins, *(step for step in removals if step.peer_url not in removed_urls))
 
 
 def plan_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refusal:
-    """The steps with which these members join, one at a time. Members that were added before come first."""
-    listed = {entry.peer_url for entry in seen.entries or ()}
-    halfway = [name for name in sorted(seen.reached) if desired.member(name).peer_url in listed]
-    # Pulumi may still be installing on the host of another member. That member joins with its own command.
-    halfway = [name for name in halfway if name in names or not seen[name].missing]
-    found: list[Step] = []
-    refusal: Refusal | None = None
-    for name in (*halfway, *sorted(set(names) - set(halfway))):
-        steps = plan_join(seen, desired, name)
-        if isinstance(steps, Refusal):
-            refusal = refusal or steps
+    """The steps with which these members join, one at a time."""
+    steps: list[Step] = []
+    first_refusal: Refusal | None = None
+    for name in _join_order(seen, desired, names):
+        join = plan_join(seen, desired, name)
+        if isinstance(join, Refusal):
+            first_refusal = first_refusal or join
         else:
-            found += [step for step in steps if step not in found]
+            steps += [step for step in join if step not in steps]
     # The steps of one member may remove the reason for the refusal of another member.
-    return tuple(found) or refusal or ()
+    return tuple(steps) or first_refusal or ()
 
 
-def _leaves(seen: Observation, desired: Desired) -> tuple[RemoveMember, ...] | Refusal:
-    """Removes members that are not in the configuration, one at a time, if all members that stay are healthy."""
-    gone = [entry for entry in seen.entries or () if entry.peer_url in leaving_urls(seen, desired)]
-    gone.sort(
-        key=lambda entry: entry.peer_url not in seen.failed
-    )  # failed members first: until then the cluster needs those that work
-    issues = health_issues(seen, with_other_members(seen, desired, ""))
-    named = [entry.name or entry.peer_url for entry in gone]
-    if gone and issues:
-        return membership_refusals.removing_from_a_weak_cluster(named, issues)
+def _join_order(seen: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
+    """Members that were added before come first, also if they are not among `names`."""
+    added = [name for name in sorted(seen.reached) if listed_entry(seen, desired, name)]
+    # Pulumi may still be installing on the host of another member.
+    # That member joins with its own command.
+    ready = [name for name in added if name in names or not seen[name].missing]
+    return [*ready, *sorted(set(names) - set(ready))]
+
+
+def _plan_removals(seen: Observation, desired: Desired) -> tuple[RemoveMember, ...] | Refusal:
+    """Removes members that are not configured, if all members that stay are healthy."""
+    urls = leaving_urls(seen, desired)
+    leaving = [entry for entry in seen.member_list if entry.peer_url in urls]
+    if not leaving:
+        return ()
+    # Failed members leave first: until then, the cluster needs those that work.
+    leaving.sort(key=lambda entry: entry.peer_url not in seen.failed)
+    names = [entry.name or entry.peer_url for entry in leaving]
+    if issues := health_issues(seen, with_other_members(seen, desired, "")):
+        return membership_refusals.removing_from_a_weak_cluster(names, issues)
+    reason = "it is not in the configuration"
     return tuple(
-        RemoveMember(
-            members=(name,), peer_url=entry.peer_url, reason="it is not in the configuration"
-        )
-        for name, entry in zip(named, gone, strict=True)
+        RemoveMember(members=(name,), peer_url=entry.peer_url, reason=reason)
+        for name, entry in zip(names, leaving, strict=True)
     )
+
+
+def _refuse_lost_data(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a host has no data. Without quorum, the cluster cannot replace its member."""
+    lost = names_of(host for host in seen.hosts if not host.data)
+    if not lost:
+        return None
+    issues = health_issues(seen, desired)
+    return membership_refusals.lost_without_quorum(lost, issues, restore_ways(seen, desired))
+
+
+def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the cluster cannot get quorum without members that are not configured.
+
+    Without quorum, only the firewalls show who the members are.
+    They can be outdated, so other causes come first.
+    """
+    if seen.has_quorum or any(map(is_down, seen.hosts)):
+        return None
+    members = {peer for name in seen.identities for peer in seen[name].peers}
+    removed = members.difference(names_of(desired.members))
+    if not removed or 2 * len(removed) < len(members):
+        return None
+    return membership_refusals.only_a_minority_configured(removed, restore_ways(seen, desired))

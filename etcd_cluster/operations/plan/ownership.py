@@ -1,55 +1,114 @@
 """Refuses to change hosts that belong to another cluster. Pure."""
 
+from statistics import mode
+
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import newest_member
+from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import mount_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import issue_of
-from etcd_cluster.operations.state.member_list import unrestored_hosts
-from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.member_list import (
+    former_cluster_ids,
+    has_new_cluster_id,
+    unrestored_hosts,
+)
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.unreachable import fix_before_new_cluster
 
 
 def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if a host belongs to another cluster, or if this cannot be read."""
-    return refuse_foreign(seen, desired) or refuse_former_data(seen) or refuse_unmounted(seen)
+    return refuse_foreign(seen, desired) or _refuse_former_data(seen) or _refuse_unmounted(seen)
 
 
 def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if another stack bootstrapped the cluster of a host."""
-    foreign = seen.foreign(desired.token_prefix, desired.known_cluster, desired.restored_cluster)
+    own_clusters = (desired.known_cluster, desired.restored_cluster)
+    foreign = seen.foreign_hosts(desired.token_prefix, *own_clusters)
     if not foreign:
         return None
     theirs = Observation(hosts=tuple(seen[name] for name in foreign))
     source = theirs.reached.get(newest_member(theirs))
-    move = refusals.into_new_stack(
-        foreign, source, desired.stack, has_backups=theirs.backups is not None
-    )
-    return refusals.foreign_cluster(
-        foreign, fix_before_new_cluster(seen, desired) or (move,), _left_out(theirs, desired)
-    )
+    has_backups = theirs.backups is not None
+    move_data = refusals.into_new_stack(foreign, source, desired.stack, has_backups=has_backups)
+    take_over = fix_before_new_cluster(seen, desired) or (move_data,)
+    return refusals.foreign_cluster(foreign, take_over, _unconfigured_members(theirs, desired))
 
 
-def _left_out(theirs: Observation, desired: Desired) -> tuple[str, ...]:
-    """The members of the other cluster that are not configured. If all its hosts were found, only names differ."""
+def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, ...]:
+    """The members of the other cluster that the configuration leaves out."""
     members = {name for host in theirs.hosts for name in host.peers}
     if len(members) <= len(theirs.hosts):
-        return ()
-    return tuple(sorted(members - {target.name for target in desired.members}))
+        return ()  # all its hosts were found, so only names differ
+    return tuple(sorted(members.difference(names_of(desired.members))))
 
 
-def refuse_former_data(seen: Observation) -> Refusal | None:
+def _refuse_former_data(seen: Observation) -> Refusal | None:
     """The refusal if a host that was lost during a restore has returned with its former data."""
-    left = unrestored_hosts(seen)
-    return refusals.data_from_before_restore(left) if left else None
+    if returned := unrestored_hosts(seen):
+        return refusals.data_from_before_restore(returned)
+    return None
 
 
-def refuse_unmounted(seen: Observation) -> Refusal | None:
-    """The refusal if the identity of a member can be on a disk that is not mounted. Its host only looks empty."""
-    hidden = [
-        issue_of(host, found)
-        for host in seen.hosts
-        if not host.identity and (found := mount_cause(host))
-    ]
-    return refusals.needs_repair(hidden) if hidden else None
+def _refuse_unmounted(seen: Observation) -> Refusal | None:
+    """The refusal if a host only looks empty: its identity can be on a disk that is not mounted."""
+    issues = []
+    for host in seen.hosts:
+        if host.identity:
+            continue
+        if cause := mount_cause(host):
+            issues.append(issue_of(host, cause))
+    return refusals.needs_repair(issues) if issues else None
+
+
+def refuse_wrong_identity(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if hosts have files of different clusters: no member starts with such files.
+
+    At least one host must have an identity.
+    """
+    return _refuse_other_cluster_id(seen, desired) or _refuse_other_token(seen)
+
+
+def _refuse_other_cluster_id(seen: Observation, desired: Desired) -> Refusal | None:
+    [cluster_id, *other_ids] = seen.cluster_ids
+    if other_ids:
+        return _refuse_two_clusters(seen, desired)
+    if cluster_id == desired.restored_cluster:
+        return None
+    recorded_ids = {identity.cluster_id for identity in seen.identities.values()}
+    if len(recorded_ids) > 1:
+        return _refuse_two_clusters(seen, desired)
+    accepted_ids = {cluster_id, "", *former_cluster_ids(seen)}
+    if expected_ids := {*recorded_ids, desired.known_cluster} - accepted_ids:
+        return refusals.other_cluster(cluster_id, refusals.comma_list(expected_ids))
+    return None
+
+
+def _refuse_other_token(seen: Observation) -> Refusal | None:
+    [first, *_] = seen.identities.values()
+    others = names_of(
+        host for host in seen.hosts if host.has_member_files and host.token != first.token
+    )
+    return refusals.other_bootstrap(others) if others else None
+
+
+def _refuse_two_clusters(seen: Observation, desired: Desired) -> Refusal:
+    clusters = {host.name: _cluster_text(host) for host in seen.hosts if _cluster_text(host)}
+    own_cluster = desired.known_cluster
+    if own_cluster not in clusters.values():
+        own_cluster = mode(clusters.values())
+    memberships = [f"{name} to {cluster}" for name, cluster in clusters.items()]
+    others = [name for name, cluster in clusters.items() if cluster != own_cluster]
+    return refusals.two_clusters(memberships, others)
+
+
+def _cluster_text(host: ObservedHost) -> str:
+    """The ID of the host's cluster, and the one that etcd reports if they differ."""
+    source = host.identity or host.status
+    if source is None:
+        return ""
+    if host.status and has_new_cluster_id(host):
+        return f"{source.cluster_id} (etcd reports {host.status.cluster_id})"
+    return source.cluster_id

@@ -2,19 +2,19 @@
 
 from collections.abc import Sequence
 
-from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.plan.members import quorum_of
+from etcd_cluster.operations.state.desired import Desired
 
 
-def split_restarts(
-    desired: Desired, restarts: Sequence[DesiredMember]
-) -> tuple[list[DesiredMember], list[DesiredMember]]:
-    """Splits `restarts` into members that restart now and members that wait for `pause_after`. Keeps their order.
+def paused_members(desired: Desired, restarts: Sequence[str]) -> set[str]:
+    """The members that wait for `pause_after`. `restarts` has all that must restart, in order.
 
-    If a majority runs the desired revision, no member waits. So a pause never delays a return to the former revision.
+    If a majority runs the desired revision, no member waits.
+    So a pause never delays a return to the former revision.
     """
     size = len(desired.members)
     changed = size - len(restarts)
-    if not desired.pause_after or changed > size // 2:
-        return list(restarts), []
-    room = max(0, desired.pause_after - changed)
-    return list(restarts[:room]), list(restarts[room:])
+    if not desired.pause_after or changed >= quorum_of(size):
+        return set()
+    allowed = max(0, desired.pause_after - changed)
+    return set(restarts[allowed:])

@@ -1,14 +1,16 @@
 """Describes a running cluster before a change: its state, and the plan or the refusal. Pure."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 
 from etcd_cluster.operations.plan.blocked import refuse_replacements
-from etcd_cluster.operations.plan.lost_quorum import issues_blocking_quorum, ways_while_unreachable
+from etcd_cluster.operations.plan.members import names_of, with_only
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.restore.planner import refuse_during_restore
+from etcd_cluster.operations.plan.refusals import comma_list
+from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
 from etcd_cluster.operations.plan.summary import describe_cluster, describe_steps, ways_to_unpause
+from etcd_cluster.operations.plan.unreachable import issues_blocking_quorum, ways_while_unreachable
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.causes import known_cause
 from etcd_cluster.operations.state.desired import Desired, Record
@@ -26,9 +28,8 @@ class Preview(Record):
     steps: str = ""  # in their order, or "nothing to change"
     refusal: str = ""
     blind: str = ""  # the unreachable hosts, because of which there is no plan
-    advice: str = (
-        ""  # the fix as text, if `refusal` does not have it, and `pulumi up` alone is not enough
-    )
+    # The fix as text, if `refusal` does not have it, and `pulumi up` alone is not enough.
+    advice: str = ""
     fix: Fix = ()  # what to do now; none if the cluster matches the configuration
 
 
@@ -38,131 +39,141 @@ def preview(
     recreated: Collection[str] = (),
     joining: Collection[str] = (),
 ) -> Preview:
-    """The preview. Pulumi creates the machines of the `recreated` members, so these machines need not answer.
+    """The state of the cluster, and what `pulumi up` does with it.
 
+    Pulumi creates the machines of the `recreated` members, so these machines need not answer.
     The `joining` members join. If they are members already, they leave first.
     """
-    absent = {target.name for target in desired.members if target.name not in seen.reached}
-    alive = any(host.has_member_files for host in seen.hosts)
     state = describe_cluster(seen, desired)
-    if unreachable := sorted(absent - set(recreated)):
-        fix = (
-            ways_while_unreachable(seen, desired, unreachable)
-            if alive
-            else unreachable_fix(seen, desired, unreachable)
-        )
-        if seen.hosts and not alive and not desired.known_cluster:
+    if unreachable := sorted(set(names_of(desired.members)) - {*seen.reached, *recreated}):
+        return _preview_unreachable(seen, desired, state, unreachable)
+    if recreated and not seen.has_member_files:
+        if desired.known_cluster:
+            blind = seen.unreachable_text or "their machines are recreated"
+            return Preview(state=state, blind=blind)
+        text = f"bootstrap the cluster when the machines of {comma_list(recreated)} are created"
+        return Preview(state=state, steps=text)
+
+    planned = (
+        refuse_foreign(seen, desired)
+        or refuse_replacements(seen, desired, recreated, joining)
+        or _plan_after_replacements(seen, desired, joining)
+    )
+    if isinstance(planned, Refusal):
+        return Preview(state=state, refusal=planned.words, fix=planned.fix)
+    steps = _without_steps_of_pulumi(planned, seen, desired, recreated, joining)
+    replacements = _describe_replacements(seen, desired, recreated, joining)
+    text = describe_steps((*replacements, *steps), len(desired.members))
+    if issues := _issues_for_a_person(seen, desired, {*recreated, *joining}):
+        advice = _describe_fixes(issues).rstrip()
+        return Preview(state=state, steps=text, advice=advice, fix=(way(repair_action(issues)),))
+    return Preview(state=state, steps=text, fix=_ways_to_continue(steps, desired))
+
+
+def _preview_unreachable(
+    seen: Observation, desired: Desired, state: str, unreachable: Sequence[str]
+) -> Preview:
+    issues = issues_blocking_quorum(seen, desired)
+    if refusal := refuse_during_restore(seen, desired):
+        fix = refusal.fix  # `pulumi up` replaces no host before the restore has ended
+    elif seen.has_member_files:
+        fix = ways_while_unreachable(seen, desired, unreachable, issues)
+    else:
+        fix = unreachable_fix(seen, desired, unreachable)
+        if seen.hosts and not desired.known_cluster:
             fix += replace_lost_fix(desired, unreachable)
-        if restoring := refuse_during_restore(
-            seen, desired
-        ):  # `pulumi up` replaces no host before the restore has ended
-            fix = restoring.fix
-        blind = "; ".join(
-            f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable
-        )
-        return Preview(
-            state=state,
-            blind=blind,
-            advice=problem_with_fix(_fixes(issues_blocking_quorum(seen, desired)), fix),
-            fix=fix,
-        )
-    if recreated and not alive and desired.known_cluster:
-        return Preview(state=state, blind=seen.unreachable_text or "their machines are recreated")
-    if recreated and not alive:
-        return Preview(
-            state=state,
-            steps=f"bootstrap the cluster when the machines of {', '.join(sorted(recreated))} are created",
-        )
-    there = desired.model_copy(
-        update={"members": tuple(w for w in desired.members if w.name not in absent)}
-    )
-    refusal = refuse_foreign(seen, desired) or refuse_replacements(
-        seen, desired, recreated, joining
-    )
-    steps = refusal or _plan_after(_without_causes(seen, joining), there, joining)
-    if isinstance(steps, Refusal):
-        return Preview(state=state, refusal=steps.words, fix=steps.fix)
-    # Replacing the machine of a member does what the plan would do for this member.
-    moved = _moved(seen, desired, joining)
-    steps = tuple(step for step in steps if not _concerns(step, desired, recreated, moved))
-    words = describe_steps(
-        (*_made(seen, desired, recreated, joining), *steps), len(desired.members)
-    )
-    if issues := _need_a_person(seen, desired, {*recreated, *joining}):
-        return Preview(
-            state=state,
-            steps=words,
-            advice=_fixes(issues).rstrip(),
-            fix=(way(repair_action(issues)),),
-        )
-    return Preview(state=state, steps=words, fix=_go_on(steps, desired))
+    reasons = [f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable]
+    advice = problem_with_fix(_describe_fixes(issues), fix)
+    return Preview(state=state, blind="; ".join(reasons), advice=advice, fix=fix)
 
 
-def _need_a_person(
-    seen: Observation, desired: Desired, renewed: Collection[str]
+def _plan_after_replacements(
+    seen: Observation, desired: Desired, joining: Collection[str]
+) -> Plan | Refusal:
+    """The plan for the members whose hosts answer."""
+    reached = with_only(desired, seen.reached)
+    # A member that joins again gets new data first, so its former errors do not count.
+    rejoining = [
+        host.model_copy(update={"journal": ""}) for host in seen.hosts if host.name in joining
+    ]
+    expected = Observation(hosts=seen.with_hosts(*rejoining).hosts, failed=seen.failed)
+    planned = plan(expected, reached)
+    if not isinstance(planned, Refusal) or not seen.has_quorum:
+        return planned
+    # A member that is down and joins again is no reason for a refusal: Pulumi replaces it before.
+    down = [host for host in rejoining if host.data and host.status is None]
+    if not down:
+        return planned
+    emptied = [host.model_copy(update={"data": False}) for host in down]
+    return plan(expected.with_hosts(*emptied), reached)
+
+
+def _without_steps_of_pulumi(
+    steps: Plan,
+    seen: Observation,
+    desired: Desired,
+    recreated: Collection[str],
+    joining: Collection[str],
+) -> Plan:
+    """Replacing the machine of a member does what the plan would do for this member."""
+    replaced_urls = {desired.member(name).peer_url for name in recreated}
+    replaced_urls.update(_moving_members(seen, desired, joining))
+
+    def is_done_by_pulumi(step: Step) -> bool:
+        if isinstance(step, RemoveMember):
+            return step.peer_url in replaced_urls
+        return isinstance(step, Roll) and step.members[0] in recreated
+
+    return tuple(step for step in steps if not is_done_by_pulumi(step))
+
+
+def _describe_replacements(
+    seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
+) -> list[str]:
+    """What Pulumi does before the plan starts, one member at a time."""
+    moving = sorted(_moving_members(seen, desired, joining).values())
+    texts = [f"{name} leaves its former host" for name in moving]
+    for name in sorted({*recreated, *joining}):
+        entry = listed_entry(seen, desired, name)
+        if name not in joining:
+            texts.append(f"{name} stops, and starts again when its machine is created")
+        elif name in recreated and entry:
+            texts.append(f"{name} is replaced when its machine is created")
+        elif name in recreated:
+            texts.append(f"{name} joins when its machine is created")
+        elif entry and name in seen.reached and matches_entry(seen[name], entry):
+            texts.append(f"{name} leaves, and joins again without data")
+    return texts
+
+
+def _moving_members(
+    seen: Observation, desired: Desired, joining: Collection[str]
+) -> dict[str, str]:
+    """The members that move to another host and keep their name, by their former peer URL."""
+    return {
+        entry.peer_url: entry.name
+        for entry in seen.member_list
+        if entry.name in joining and entry.peer_url != desired.member(entry.name).peer_url
+    }
+
+
+def _issues_for_a_person(
+    seen: Observation, desired: Desired, replaced: Collection[str]
 ) -> list[HealthIssue]:
-    """The members that no step can start: their hosts have a known fault, or etcd ends again and again."""
-    faulty = {
-        host.name for host in seen.hosts if known_cause(host, seen) or host.unit.has_failed
-    } - set(renewed)
+    """The issues that no step ends: the host has a known fault, or etcd ends again and again."""
+    faulty = {host.name for host in seen.hosts if known_cause(host, seen) or host.unit.has_failed}
+    faulty.difference_update(replaced)
     return [issue for issue in health_issues(seen, desired) if issue.member in faulty and issue.fix]
 
 
-def _fixes(issues: Iterable[HealthIssue]) -> str:
+def _describe_fixes(issues: Iterable[HealthIssue]) -> str:
     """A line for each way. The state has the problems."""
-    return "".join(f"{issue.member}: {one}\n" for issue in issues for one in issue.fix)
+    return "".join(f"{issue.member}: {way_out}\n" for issue in issues for way_out in issue.fix)
 
 
-def _go_on(steps: Plan, desired: Desired) -> Fix:
-    if steps and isinstance(steps[0], Pause):
+def _ways_to_continue(steps: Plan, desired: Desired) -> Fix:
+    if not steps:
+        return ()
+    if isinstance(steps[0], Pause):
         return ways_to_unpause(desired)
-    return (way(UP),) if steps else ()
-
-
-def _plan_after(seen: Observation, desired: Desired, joining: Collection[str]) -> Plan | Refusal:
-    """The plan. A member that is down and joins again is no reason for a refusal: Pulumi replaces it before."""
-    steps = plan(seen, desired)
-    down = [
-        host for host in seen.hosts if host.name in joining and host.data and host.status is None
-    ]
-    if not down or seen.entries is None or not isinstance(steps, Refusal):
-        return steps
-    return plan(seen.since(*(host.model_copy(update={"data": False}) for host in down)), desired)
-
-
-def _without_causes(seen: Observation, joining: Collection[str]) -> Observation:
-    """What the plan sees. A member that joins again gets new data first, so its former errors do not count."""
-    renewed = [
-        host.model_copy(update={"journal": ""}) for host in seen.hosts if host.name in joining
-    ]
-    return Observation(hosts=seen.since(*renewed).hosts, failed=seen.failed)
-
-
-def _made(
-    seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
-) -> tuple[str, ...]:
-    """What Pulumi does before the plan starts, one member at a time."""
-    found = [
-        f"{name} leaves its former host" for name in sorted(_moved(seen, desired, joining).values())
-    ]
-    for name in sorted({*recreated, *joining}):
-        entry = listed_entry(seen, desired, name)
-        if name in recreated:
-            again = "is replaced when" if name in joining else "stops, and starts again when"
-            newcomer = name in joining and not entry
-            found.append(f"{name} {'joins when' if newcomer else again} its machine is created")
-        elif entry and name in seen.reached and matches_entry(seen[name], entry):
-            found.append(f"{name} leaves, and joins again without data")
-    return tuple(found)
-
-
-def _moved(seen: Observation, desired: Desired, joining: Collection[str]) -> dict[str, str]:
-    """The members that move to another host and keep their name, by their former peer URL."""
-    there = {entry.peer_url: entry.name for entry in seen.entries or () if entry.name in joining}
-    return {url: name for url, name in there.items() if url != desired.member(name).peer_url}
-
-
-def _concerns(step: Step, desired: Desired, names: Collection[str], left: Collection[str]) -> bool:
-    if isinstance(step, RemoveMember):
-        return step.peer_url in {*left, *(desired.member(name).peer_url for name in names)}
-    return isinstance(step, Roll) and step.members[0] in names
+    return (way(UP),)

@@ -29,16 +29,16 @@ from etcd_cluster.operations.state.observed import ObservedHost
 DATA = "/opt/etcd/data/member"
 IDENTITY = "/opt/etcd/identity.json"
 INITIAL = "/opt/etcd/initial.yml"
-HOST_SNAPSHOT, LOCAL_SNAPSHOT = (
-    "/root/etcd.db",
-    "./etcd.db",
-)  # a snapshot on a host, and on this machine
+HOST_SNAPSHOT = "/root/etcd.db"
+LOCAL_SNAPSHOT = "./etcd.db"  # its copy on this machine
 
 RECOVERY_PAGE = manual_page("recovery")
 
 FOREIGN = "belongs to a cluster that another stack bootstrapped, so this host is not changed"
+DESTROY = Pulumi(arguments=("destroy",))
 FORMER_MEMBERS = RevertKeys(keys=("members",))
-# It comes before the cluster stops: with another password, the next run cannot use the store, and starts no member.
+# It comes before the cluster stops: with another password, the next run cannot use the store,
+# and starts no member.
 KEEP_PASSWORD = ByHand(
     task="set_backup_password",
     words="set backup.password to the password on the recovery page of that stack",
@@ -68,24 +68,23 @@ def after_repair(
     )
 
 
+def _disable_etcd(names: Iterable[str]) -> OnHost:
+    return OnHost(members=tuple(sorted(names)), command="systemctl disable --now etcd")
+
+
 def _set_aside(names: Iterable[str], *paths: str) -> tuple[Action, ...]:
     members = tuple(sorted(names))
-    return OnHost(members=members, command="systemctl disable --now etcd"), MoveAway(
-        members=members, paths=paths
-    )
+    return _disable_etcd(members), MoveAway(members=members, paths=paths)
 
 
-def _correct_addresses(when: str) -> Way:
-    return way(
-        ByHand(task="correct_addresses", words="correct the addresses in the configuration"),
-        UP,
-        when=when,
-    )
+def _correct_addresses_way() -> Way:
+    correct = ByHand(task="correct_addresses", words="correct the addresses in the configuration")
+    return way(correct, UP, when="these are the wrong hosts")
 
 
-def nothing_to_plan_from(unseen: Iterable[str]) -> Refusal:
+def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
     """The configuration has no members, or some of their hosts were not checked."""
-    if names := comma_list(unseen):
+    if names := comma_list(unchecked):
         return refusal(
             f"no plan, because the hosts of these members were not checked: {names}.", way(AGAIN)
         )
@@ -96,24 +95,21 @@ def nothing_to_plan_from(unseen: Iterable[str]) -> Refusal:
 def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refusal:
     """The stack had a cluster, and no configured member has data or an identity of it."""
     return refusal(
-        f"none of the configured members ({comma_list(names)}) belongs to this stack's cluster, {known_cluster}. "
+        f"none of the configured members ({comma_list(names)}) "
+        f"belongs to this stack's cluster, {known_cluster}. "
         "No new, empty cluster is bootstrapped instead.",
         way(FORMER_MEMBERS, UP, when="a former member still has its data"),
         *restore,
-        way(
-            Pulumi(arguments=("destroy",)),
-            UP,
-            when="you need a new, empty cluster",
-            loses_data=True,
-        ),
+        way(DESTROY, UP, when="you need a new, empty cluster", loses_data=True),
     )
 
 
 def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
-    """The hosts have a cluster that this stack did not bootstrap. A cluster that was restored has another ID too."""
+    """The hosts have a cluster that this stack did not bootstrap, or one that was restored."""
     return refusal(
-        f"the cluster of this stack is {known_cluster}, but the hosts belong to another cluster, {cluster_id}.",
-        _correct_addresses("these are the wrong hosts"),
+        f"the cluster of this stack is {known_cluster}, "
+        f"but the hosts belong to another cluster, {cluster_id}.",
+        _correct_addresses_way(),
         way(
             SetKey(key="restored_cluster", value=cluster_id),
             UP,
@@ -122,87 +118,100 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
     )
 
 
-def unreachable_before_bootstrap(unreachable_text: str, back: Way) -> Refusal:
+def unreachable_before_bootstrap(unreachable_text: str, bring_back: Way) -> Refusal:
     """An unreachable host may hold the data of a cluster."""
     return refusal(
         f"these hosts are unreachable: {unreachable_text}. "
-        "A new cluster is bootstrapped only when every host answers, because an unreachable host may hold data.",
-        back,
+        "A new cluster is bootstrapped only when every host answers, "
+        "because an unreachable host may hold data.",
+        bring_back,
     )
 
 
 def foreign_etcd(names: Iterable[str]) -> Refusal:
     """An etcd runs that this program did not start."""
     members = tuple(sorted(names))
-    stop = OnHost(members=members, command="systemctl disable --now etcd")
     return refusal(
         f"etcd runs on {comma_list(members)}, but this program did not start it.",
-        way(stop, AGAIN, when="you do not need that etcd"),
+        way(_disable_etcd(members), AGAIN, when="you do not need that etcd"),
     )
 
 
 def foreign_cluster(names: Iterable[str], take_over: Fix, left_out: tuple[str, ...]) -> Refusal:
-    """Another stack bootstrapped a cluster on these hosts. Its members `left_out` are not in the configuration."""
+    """Another stack bootstrapped a cluster on these hosts.
+
+    Its members `left_out` are not in the configuration.
+    """
     import_copy = ByHand(task="import_state", words="import the copy with 'pulumi stack import'")
     destroy = ByHand(task="destroy_other_stack", words="destroy its stack")
     return refusal(
-        f"these hosts belong to a cluster that another stack bootstrapped: {comma_list(names)}. They are not changed.",
-        _correct_addresses("these are the wrong hosts"),
+        "these hosts belong to a cluster that another stack bootstrapped: "
+        f"{comma_list(names)}. They are not changed.",
+        _correct_addresses_way(),
         way(destroy, AGAIN, when="the other cluster is not needed any more", loses_data=True),
         way(import_copy, UP, when="the state of that stack is lost and you have a copy"),
-        *(
-            _with_all_members(left_out, take_over)
-            if left_out
-            else _if("you have no copy", take_over)
-        ),
+        *_ways_without_copy(take_over, left_out),
     )
 
 
-def _with_all_members(left_out: tuple[str, ...], take_over: Fix) -> Fix:
+def _ways_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
+    """The ways to take over a cluster whose stack is lost. First, all its members are needed."""
+    if not left_out:
+        return _with_condition("you have no copy", take_over)
     names = comma_list(left_out)
     add = ByHand(
         task="add_former_members", words=f"add {names} to the configuration", members=left_out
     )
-    note = "A member of that cluster that is left out can have newer data, and can go on as a second cluster."
-    without = tuple(
-        one.model_copy(update={"actions": (SwitchOff(members=left_out), *one.actions)})
-        for one in take_over
+    note = (
+        "A member of that cluster that is left out can have newer data, "
+        "and can go on as a second cluster."
     )
-    return way(add, UP, when="you have no copy", note=note), *_if(
-        f"you have no copy and cannot add {names}", without
+    switch_off = SwitchOff(members=left_out)
+    without_them = tuple(
+        way_out.model_copy(update={"actions": (switch_off, *way_out.actions)})
+        for way_out in take_over
+    )
+    return (
+        way(add, UP, when="you have no copy", note=note),
+        *_with_condition(f"you have no copy and cannot add {names}", without_them),
     )
 
 
-def _if(condition: str, fix: Fix) -> Fix:
-    return tuple(
-        one.model_copy(update={"when": " and ".join(filter(None, (condition, one.when)))})
-        for one in fix
-    )
+def _with_condition(condition: str, fix: Fix) -> Fix:
+    ways = []
+    for way_out in fix:
+        when = f"{condition} and {way_out.when}" if way_out.when else condition
+        ways.append(way_out.model_copy(update={"when": when}))
+    return tuple(ways)
 
 
 def into_new_stack(
     names: Iterable[str], source: ObservedHost | None, stack: str, *, has_backups: bool
 ) -> Way:
-    """The way that replaces the cluster of another stack on these hosts. `source` has its newest data."""
-    save, restore = _moved_data(source, stack) if source else ((), ())
+    """The way that replaces the cluster of another stack. `source` has its newest data."""
+    save, restore = _save_and_restore(source, stack) if source else ((), ())
+    if has_backups:
+        save = (KEEP_PASSWORD, *save)
     return way(
-        *([KEEP_PASSWORD] if has_backups else []),
         *save,
         *_set_aside(names, IDENTITY, INITIAL, DATA),
         UP,
         *restore,
-        note="The new cluster has other certificates: give every client its new files from .clients/.",
+        note="The new cluster has other certificates: "
+        "give every client its new files from .clients/.",
         loses_data=True,
     )
 
 
 def into_new_bootstrap(holders: Iterable[str], source: ObservedHost, stack: str) -> Way:
     """The way that begins a new bootstrap, and keeps the data of `source`."""
-    save, restore = _moved_data(source, stack)
+    save, restore = _save_and_restore(source, stack)
     return way(*save, *_set_aside(holders, DATA), UP, *restore, loses_data=True)
 
 
-def _moved_data(source: ObservedHost, stack: str) -> tuple[tuple[Action, ...], tuple[Action, ...]]:
+def _save_and_restore(
+    source: ObservedHost, stack: str
+) -> tuple[tuple[Action, ...], tuple[Action, ...]]:
     """The actions that save the data of this member, and those that restore them."""
     if not source.status:
         copy, restore = from_database(source.name, stack)
@@ -216,7 +225,10 @@ def _moved_data(source: ObservedHost, stack: str) -> tuple[tuple[Action, ...], t
 
 
 def from_database(name: str, stack: str, *options: str) -> tuple[CopyFile, Command]:
-    """The actions that restore the database of a member that cannot save a snapshot. Its last writes can be missing."""
+    """The actions that restore the database of a member that cannot save a snapshot.
+
+    Its last writes can be missing.
+    """
     restore = Command(
         arguments=("restore", "--from", LOCAL_SNAPSHOT, "--no-checksum", *options), stack=stack
     )
@@ -233,27 +245,32 @@ def foreign_data(names: Iterable[str]) -> Refusal:
 
 
 def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str], keep_data: Fix) -> Refusal:
-    """The hosts have settings from different bootstraps, and no member was ever recorded as healthy."""
+    """The hosts have settings from different bootstraps, and no member was ever recorded."""
     return refusal(
-        f"the bootstrap of this cluster was interrupted: there are data from it on {comma_list(holders)}, but no settings "
-        f"from the same bootstrap on {comma_list(others)} (was a host rebuilt in between?). "
+        "the bootstrap of this cluster was interrupted: "
+        f"there are data from it on {comma_list(holders)}, "
+        f"but no settings from the same bootstrap on {comma_list(others)} "
+        "(was a host rebuilt in between?). "
         "No member was recorded as healthy yet.",
-        *_if("clients have written to this cluster", keep_data),
-        _start_over(holders),
+        *_with_condition("clients have written to this cluster", keep_data),
+        _start_over_way(holders),
     )
 
 
-def members_changed_during_bootstrap(holders: Iterable[str], begun: str, wanted: str) -> Refusal:
+def members_changed_during_bootstrap(
+    holders: Iterable[str], begun: str, configured: str
+) -> Refusal:
     """The list of members was edited before the bootstrap was finished."""
     return refusal(
-        f"the bootstrap of this cluster began with the members {begun}, but the configuration now has {wanted}. "
+        f"the bootstrap of this cluster began with the members {begun}, "
+        f"but the configuration now has {configured}. "
         "No member was recorded as healthy yet.",
         way(FORMER_MEMBERS, UP, note="This finishes the bootstrap."),
-        _start_over(holders),
+        _start_over_way(holders),
     )
 
 
-def _start_over(holders: Iterable[str]) -> Way:
+def _start_over_way(holders: Iterable[str]) -> Way:
     return way(
         *_set_aside(holders, DATA),
         AGAIN,
@@ -263,7 +280,7 @@ def _start_over(holders: Iterable[str]) -> Way:
 
 
 def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
-    """The hosts have different cluster IDs. `others` are the members of a cluster that this stack does not know."""
+    """The hosts have different cluster IDs. `others` belong to a cluster that the stack lacks."""
     finish = ByHand(
         task="finish_restore_by_hand", words=f"restore and start all members ({RECOVERY_PAGE})"
     )
@@ -290,7 +307,8 @@ def other_bootstrap(names: Iterable[str]) -> Refusal:
 def data_from_before_restore(names: Iterable[str]) -> Refusal:
     """Hosts that were lost when the others were restored, and that have returned."""
     return refusal(
-        f"the data on {comma_list(names)} are from before the restore of this cluster, so they cannot be used any more.",
+        f"the data on {comma_list(names)} are from before the restore of this cluster, "
+        "so they cannot be used any more.",
         way(*_set_aside(names, DATA, IDENTITY), AGAIN, note=JOINS_EMPTY),
     )
 
@@ -303,17 +321,19 @@ def renamed_members(pairs: Iterable[str]) -> Refusal:
     )
 
 
-def moved_members(places: Mapping[str, str]) -> Refusal:
+def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
     """Members whose peer URL was edited: their address, or the peer port."""
-    urls = "; ".join(f"{name} at {url}" for name, url in sorted(places.items()))
-    keys = (*(f"members.{name}.address" for name in sorted(places)), "ports.peer")
+    urls = "; ".join(f"{name} at {url}" for name, url in sorted(listed_urls.items()))
+    address_keys = [f"members.{name}.address" for name in sorted(listed_urls)]
     return refusal(
         f"the cluster has {urls}, but the configuration has another address or ports.peer.",
         way(
-            RevertKeys(keys=keys),
+            RevertKeys(keys=(*address_keys, "ports.peer")),
             UP,
-            note="To change the address of a member, remove the member from the configuration and run 'pulumi up', "
-            "then add it with the new address and run 'pulumi up' again. The peer port of a cluster cannot change.",
+            note="To change the address of a member, "
+            "remove the member from the configuration and run 'pulumi up', "
+            "then add it with the new address and run 'pulumi up' again. "
+            "The peer port of a cluster cannot change.",
         ),
     )
 
@@ -328,9 +348,9 @@ def unreachable_host(
     )
 
 
-def lasting_alarms(raised: Iterable[str], stack: str) -> Refusal:
+def lasting_alarms(alarms: Iterable[str], stack: str) -> Refusal:
     """NOSPACE or CORRUPT. etcd serves nothing during CORRUPT, so this alarm is repaired first."""
-    reported = "; ".join(raised)
+    reported = "; ".join(alarms)
     if "CORRUPT" in reported:
         replace = ByHand(
             task="rebuild_corrupt_member",
@@ -341,7 +361,8 @@ def lasting_alarms(raised: Iterable[str], stack: str) -> Refusal:
             f"etcd reports an alarm: {reported}. The data of the members differ.", way(replace, UP)
         )
     return refusal(
-        f"etcd reports an alarm: {reported}. The database has reached its quota, and accepts no writes.",
+        f"etcd reports an alarm: {reported}. "
+        "The database has reached its quota, and accepts no writes.",
         way(RaiseKey(key="settings.quota"), UP),
         way(
             Command(arguments=("free-space",), stack=stack),
@@ -350,10 +371,11 @@ def lasting_alarms(raised: Iterable[str], stack: str) -> Refusal:
     )
 
 
-def no_quorum(of: int, issues: tuple[HealthIssue, ...], restore: Fix) -> Refusal:
+def no_quorum(size: int, issues: tuple[HealthIssue, ...], restore: Fix) -> Refusal:
     """Too few healthy members for any change."""
     return after_repair(
-        f"only {of - len(issues)} of {of} members are healthy, which is less than a quorum, so nothing is changed.",
+        f"only {size - len(issues)} of {size} members are healthy, "
+        "which is less than a quorum, so nothing is changed.",
         issues,
         *restore,
     )

@@ -1,27 +1,29 @@
 """Plans the steps for a cluster whose members were recorded as healthy before. Pure, and total."""
 
-from statistics import mode
+from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.plan import downgrade, refusals
+from etcd_cluster.operations.plan.alarms import plan_disarm, refuse_alarms
 from etcd_cluster.operations.plan.down_members import (
     can_start,
     down_and_outdated,
-    lacks_quorum,
     members_to_renew,
     plan_owner_repair,
     plan_start_outdated,
-    refuse_alarms,
 )
 from etcd_cluster.operations.plan.join import refuse_moved, refuse_renamed
-from etcd_cluster.operations.plan.lost_quorum import (
-    refuse_minority,
-    refuse_unreachable,
-    restore_ways,
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.members import (
+    has_healthy_majority,
+    names_of,
+    outdated_members,
+    reached_members,
+    unhealthy_members,
 )
-from etcd_cluster.operations.plan.membership import plan_membership
-from etcd_cluster.operations.plan.pausing import split_restarts
+from etcd_cluster.operations.plan.membership import plan_membership, refuse_minority
+from etcd_cluster.operations.plan.ownership import refuse_wrong_identity
+from etcd_cluster.operations.plan.pausing import paused_members
 from etcd_cluster.operations.plan.steps import (
-    DisarmAlarms,
     MoveLeader,
     Pause,
     Plan,
@@ -33,263 +35,201 @@ from etcd_cluster.operations.plan.steps import (
     Step,
     WaitHealthy,
 )
+from etcd_cluster.operations.plan.unreachable import refuse_unreachable
 from etcd_cluster.operations.plan.upgrade import first_of_minor, refuse_release
-from etcd_cluster.operations.state import alarms
 from etcd_cluster.operations.state.causes import damage_cause, failure_cause
-from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import (
     has_unrecorded_revision,
     health_issues,
-    is_outdated,
     is_restart_needed,
     issue_of,
 )
-from etcd_cluster.operations.state.member_list import former_cluster_ids, has_new_cluster_id
+from etcd_cluster.operations.state.member_list import has_new_cluster_id
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
-MAX_ENTRIES_BEHIND = 1000  # log entries that a new leader may be behind the newest member; it applies them within moments
+# Log entries that a new leader may be behind the newest member. It applies them within moments.
+MAX_ENTRIES_BEHIND = 1000
 
 
 def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The steps from the running cluster to the desired one; none if they are the same."""
-    wrong = (
-        _wrong_identity(seen, desired)
+    refusal = (
+        refuse_wrong_identity(seen, desired)
         or refuse_renamed(seen, desired)
         or refuse_moved(seen, desired)
+        or refuse_release(seen, desired)
     )
-    if refusal := wrong or refuse_release(seen, desired):
+    if refusal:
         return refusal
-    idle = tuple(
-        w.name for w in desired.members if w.name in seen.reached and can_start(seen, desired, w)
-    )
-    if (
-        starts := (Start(members=idle, reason="not running"),)
-        if idle
-        else plan_owner_repair(seen, desired)
-    ):
-        return (*starts, *(_after(seen, desired) if idle else ()))
+
+    reached = reached_members(seen, desired)
+    if stopped := names_of(target for target in reached if can_start(seen, desired, target)):
+        return (Start(members=stopped, reason="not running"), *_plan_revisions(seen, desired))
+    if repair := plan_owner_repair(seen, desired):
+        return repair
+
     down = down_and_outdated(seen, desired)
-    if (expired := members_to_renew(seen, desired)) and not plan_start_outdated(seen, down):
+    start_down = plan_start_outdated(seen, down)
+    expired = members_to_renew(seen, desired)
+    if expired and not start_down:
         return (RenewCertificates(members=expired, reason="clients reject the current ones"),)
-    changes = plan_membership(seen, desired)
-    if changes:
-        alarm = refuse_alarms(seen, desired) if seen.entries else None
-        return (
-            (plan_start_outdated(seen, down) or alarm or changes)
-            if isinstance(changes, Refusal)
-            else changes
-        )
-    # A single member that is down is rolled, with a health check. If several are down, none can become healthy before
-    # the others are back.
-    if (seen.entries is None or len(down) > 1) and (steps := plan_start_outdated(seen, down)):
-        return (*steps, *_after(seen, desired))
+
+    membership = plan_membership(seen, desired)
+    if isinstance(membership, Refusal):
+        alarm = refuse_alarms(seen, desired) if seen.member_list else None
+        return start_down or alarm or membership
+    if membership:
+        return membership
+
+    # A single member that is down is rolled, with a health check.
+    # If several are down, none can become healthy before the others are back.
+    if start_down and (not seen.has_quorum or len(down) > 1):
+        return (*start_down, *_plan_revisions(seen, desired))
+
+    # All members that can start were started. No step repairs what is refused here.
     return (
-        _unfit(seen, desired)
-        or _restored(seen, desired)
-        or _after(seen, desired)
-        or _disarmed(seen, desired)
-    )
-
-
-def _wrong_identity(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if hosts have files of different clusters: no member is started with such files."""
-    [cluster_id, *others] = seen.cluster_ids
-    recorded = {host.identity.cluster_id for host in seen.hosts if host.identity}
-    if others or cluster_id != desired.restored_cluster:
-        if others or len(recorded) > 1:
-            return _two_clusters(seen, desired)
-        if unknown := {*recorded, desired.known_cluster} - {
-            cluster_id,
-            "",
-            *former_cluster_ids(seen),
-        }:
-            return refusals.other_cluster(cluster_id, refusals.comma_list(unknown))
-    [token, *_] = [host.identity.token for host in seen.hosts if host.identity]
-    if strange := [
-        host.name for host in seen.hosts if host.has_member_files and host.token != token
-    ]:
-        return refusals.other_bootstrap(strange)
-    return None
-
-
-def _two_clusters(seen: Observation, desired: Desired) -> Refusal:
-    clusters = {host.name: _cluster(host) for host in seen.hosts if _cluster(host)}
-    ours = (
-        desired.known_cluster
-        if desired.known_cluster in clusters.values()
-        else mode(clusters.values())
-    )
-    others = [name for name, cluster in clusters.items() if cluster != ours]
-    return refusals.two_clusters(
-        (f"{name} to {cluster}" for name, cluster in clusters.items()), others
-    )
-
-
-def _cluster(host: ObservedHost) -> str:
-    source = host.identity or host.status
-    reported = (
-        f" (etcd reports {host.status.cluster_id})"
-        if host.status and has_new_cluster_id(host)
-        else ""
-    )
-    return f"{source.cluster_id}{reported}" if source else ""
-
-
-def _restored(seen: Observation, desired: Desired) -> Plan:
-    """Records the new IDs of members that were restored from a snapshot, before any member changes."""
-    names = tuple(target.name for target in desired.members)
-    restored = any(map(has_new_cluster_id, seen.hosts))
-    return (RecordMembers(members=names, reason="restored from a snapshot"),) if restored else ()
-
-
-def _unfit(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if no step can repair the cluster, after all members that can start were started."""
-    if (
-        refusal := refuse_unreachable(seen, desired)
+        refuse_unreachable(seen, desired)
         or refuse_minority(seen, desired)
         or refuse_alarms(seen, desired)
-    ):
-        return refusal
-    changed = [target.name for target in desired.members if is_outdated(seen[target.name], target)]
-    size = len(desired.members)
-    alone = size == 1 and not (seen.entries is None and any(host.status for host in seen.hosts))
-    if changed and not alone and lacks_quorum(seen, desired):
-        return refusals.no_quorum(size, health_issues(seen, desired), restore_ways(seen, desired))
-    # Another revision may be able to read the data, for example after a downgrade that was not finished.
-    unchanged = [host for host in seen.hosts if host.name not in changed]
-    if damaged := [
-        issue_of(host, found) for host in unchanged if (found := damage_cause(host, seen))
-    ]:
-        return refusals.needs_repair(damaged, restore_ways(seen, desired))
-    return None
-
-
-def _after(seen: Observation, desired: Desired) -> Plan:
-    """All steps after the members were started."""
-    names = tuple(target.name for target in desired.members)
-    unhealthy = {issue.member for issue in health_issues(seen, desired)}
-    reached = [target for target in desired.members if target.name in seen.reached]
-    unwritten = [
-        w.name
-        for w in reached
-        if seen[w.name].identity is None
-        or (i := seen[w.name].initial) is None
-        or i.state != "existing"
-    ]
-    late = [target for target in reached if has_unrecorded_revision(seen[target.name], target)]
-    # An interrupted run left these members unhealthy on a new revision. Only the step Roll can roll them back.
-    cut = [target for target in late if target.name in unhealthy and seen[target.name].last_good]
-    changed, paused = _turns(
-        seen,
-        desired,
-        [target for target in reached if is_outdated(seen[target.name], target)],
-        unhealthy,
+        or _refuse_change_without_quorum(seen, desired)
+        or _refuse_damaged(seen, desired)
+        or _plan_new_ids(seen, desired)
+        or _plan_revisions(seen, desired)
+        or plan_disarm(seen, desired)
     )
-    # The user may have removed the cause since the last attempt. Only a start shows this.
-    failing = [
-        target
-        for target in reached
-        if failure_cause(seen[target.name]) and target not in (*cut, *changed)
+
+
+def _refuse_change_without_quorum(seen: Observation, desired: Desired) -> Refusal | None:
+    if not outdated_members(seen, desired):
+        return None
+    size = len(desired.members)
+    # If the only configured member answers without quorum, the cluster has more members.
+    answers_without_quorum = bool(seen.statuses) and not seen.has_quorum
+    is_alone = size == 1 and not answers_without_quorum
+    if is_alone or has_healthy_majority(seen, desired):
+        return None
+    return refusals.no_quorum(size, health_issues(seen, desired), restore_ways(seen, desired))
+
+
+def _refuse_damaged(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a member cannot read its data with the desired revision."""
+    outdated = outdated_members(seen, desired)
+    issues = []
+    for host in seen.hosts:
+        cause = damage_cause(host, seen)
+        # Another revision may read the data, for example after a downgrade that was not finished.
+        if cause and host.name not in outdated:
+            issues.append(issue_of(host, cause))
+    return refusals.needs_repair(issues, restore_ways(seen, desired)) if issues else None
+
+
+def _plan_new_ids(seen: Observation, desired: Desired) -> Plan:
+    """Records the IDs of members that were restored from a snapshot, before any member changes."""
+    if any(map(has_new_cluster_id, seen.hosts)):
+        return (
+            RecordMembers(members=names_of(desired.members), reason="restored from a snapshot"),
+        )
+    return ()
+
+
+def _plan_revisions(seen: Observation, desired: Desired) -> Plan:
+    """The steps until all started members are healthy and recorded with the desired revision."""
+    all_members = names_of(desired.members)
+    reached = names_of(reached_members(seen, desired))
+    unhealthy = unhealthy_members(seen, desired)
+    outdated = set(outdated_members(seen, desired))
+    paused = _paused_members(seen, desired, outdated, unhealthy)
+    switching = outdated - paused
+    unrecorded = [
+        name for name in reached if has_unrecorded_revision(seen[name], desired.target(name))
     ]
-    failing = [target for target in failing if target.name not in paused]
-    waiting = unhealthy - {target.name for target in (*cut, *changed, *failing)}
+    # An interrupted run left these members unhealthy on a new revision.
+    # Only the step Roll can roll them back.
+    interrupted = {name for name in unrecorded if name in unhealthy and seen[name].last_good}
+    # The user may have removed the cause since the last attempt. Only a start shows this.
+    failing = {name for name in reached if failure_cause(seen[name])} - paused
+    rolled = switching | interrupted | failing
+
     steps: list[Step] = []
-    if waiting:
-        steps.append(
-            WaitHealthy(members=names, reason=f"not healthy yet: {', '.join(sorted(waiting))}")
-        )
+    if starting := unhealthy - rolled:
+        reason = f"not healthy yet: {refusals.comma_list(starting)}"
+        steps.append(WaitHealthy(members=all_members, reason=reason))
     steps += downgrade.steps_before_restarts(seen, desired, unhealthy)
-    order = _in_order(seen, [*cut, *changed, *failing], unhealthy)
     # Members are recorded only if all are healthy, so the unhealthy ones are rolled before that.
-    steps += _roll(seen, [target for target in order if target.name in unhealthy], unhealthy)
-    if unwritten:
-        steps.append(
-            RecordMembers(members=names, reason=f"not recorded yet: {', '.join(unwritten)}")
-        )
-    steps += _roll(seen, [target for target in order if target.name not in unhealthy], unhealthy)
-    if late and not unwritten and late != cut:
-        pending = ", ".join(target.name for target in late if target not in cut)
-        steps.append(
-            RecordMembers(members=names, reason=f"new revision not recorded yet: {pending}")
-        )
+    steps += _roll_steps(seen, desired, rolled & unhealthy, unhealthy)
+    new_members = [name for name in reached if not _is_recorded(seen[name])]
+    if new_members:
+        reason = f"not recorded yet: {', '.join(new_members)}"
+        steps.append(RecordMembers(members=all_members, reason=reason))
+    steps += _roll_steps(seen, desired, rolled - unhealthy, unhealthy)
+    pending = [name for name in unrecorded if name not in interrupted]
+    if pending and not new_members:
+        reason = f"new revision not recorded yet: {', '.join(pending)}"
+        steps.append(RecordMembers(members=all_members, reason=reason))
     if paused:
-        steps.append(Pause(members=tuple(paused)))
-    elif changed:
+        steps.append(Pause(members=tuple(sorted(paused))))
+    elif switching:
         steps += downgrade.steps_after_restarts(seen, desired)
     return tuple(steps)
 
 
-def _disarmed(seen: Observation, desired: Desired) -> Plan:
-    """The last step, after all members run with the desired quota. Until then, etcd accepts no writes."""
-    names = tuple(target.name for target in desired.members)
-    ended = alarms.ended_alarms(seen, desired)
-    return (
-        (DisarmAlarms(members=names, reason=f"the causes have ended: {'; '.join(ended)}"),)
-        if ended
-        else ()
-    )
+def _is_recorded(host: ObservedHost) -> bool:
+    """Whether the step RecordMembers has written both of its files on this host."""
+    is_existing = host.initial is not None and host.initial.state == "existing"
+    return host.identity is not None and is_existing
 
 
-def _in_order(
-    seen: Observation, changed: list[DesiredMember], unhealthy: set[str]
-) -> list[DesiredMember]:
-    """Unhealthy members first, then followers, the leader last."""
-    return sorted(
-        changed,
-        key=lambda target: (target.name not in unhealthy, seen[target.name].is_leader, target.name),
-    )
+def _paused_members(
+    seen: Observation, desired: Desired, outdated: Iterable[str], unhealthy: Collection[str]
+) -> set[str]:
+    order = restart_order(seen, outdated, unhealthy)
+    restarts = [name for name in order if _needs_restart(seen, desired, name)]
+    return paused_members(desired, restarts)
 
 
-def _turns(
-    seen: Observation, desired: Desired, changed: list[DesiredMember], unhealthy: set[str]
-) -> tuple[list[DesiredMember], list[str]]:
-    """The members that switch their revision now, and the names of those that wait for `pause_after`."""
-    again = [
-        target
-        for target in _in_order(seen, changed, unhealthy)
-        if _again(seen[target.name], target)
-    ]
-    paused = split_restarts(desired, again)[1]
-    return [target for target in changed if target not in paused], sorted(
-        target.name for target in paused
-    )
-
-
-def _again(host: ObservedHost, target: DesiredMember) -> bool:
+def _needs_restart(seen: Observation, desired: Desired, name: str) -> bool:
     """Whether the member restarts when it switches to the desired revision."""
-    return is_restart_needed(host, target) or not host.unit.started or host.status is None
+    host = seen[name]
+    if not host.unit.is_started or host.status is None:
+        return True
+    return is_restart_needed(host, desired.target(name))
 
 
-def _roll(seen: Observation, order: list[DesiredMember], unhealthy: set[str]) -> Plan:
-    """Rolls one member at a time. Before the leader restarts, leadership moves to another member."""
+def _roll_steps(
+    seen: Observation, desired: Desired, names: Iterable[str], unhealthy: Collection[str]
+) -> Plan:
+    """Rolls one member at a time. Before the leader restarts, leadership moves."""
+    order = restart_order(seen, names, unhealthy)
     steps: list[Step] = []
-    for target in order:
-        host = seen[target.name]
-        again = _again(host, target)
-        successor = new_leader(seen, target.name, unhealthy)
-        if again and host.is_leader and successor:
-            steps.append(MoveLeader(members=(target.name, successor)))
-        reason = "unhealthy" if target.name in unhealthy else ""
-        first = first_of_minor(seen, target) if target is order[0] else ""
+    for name in order:
+        restarts = _needs_restart(seen, desired, name)
+        if restarts:
+            steps += plan_leader_move(seen, name, unhealthy)
+        reason = "unhealthy" if name in unhealthy else ""
+        new_minor = first_of_minor(seen, desired.target(name)) if name == order[0] else ""
         steps.append(
-            Roll(members=(target.name,), reason=reason, restarted=again, first_of_minor=first)
+            Roll(members=(name,), reason=reason, restarted=restarts, first_of_minor=new_minor)
         )
     return tuple(steps)
 
 
-def new_leader(seen: Observation, name: str, unhealthy: set[str]) -> str | None:
+def restart_order(seen: Observation, names: Iterable[str], unhealthy: Collection[str]) -> list[str]:
+    """Unhealthy members first, then followers, the leader last."""
+    return sorted(names, key=lambda name: (name not in unhealthy, seen[name].is_leader, name))
+
+
+def plan_leader_move(seen: Observation, name: str, unhealthy: Collection[str]) -> Plan:
+    """The step before this member stops; none if it does not lead, or no other member can."""
+    if not seen[name].is_leader:
+        return ()
+    successor = new_leader(seen, name, unhealthy)
+    return (MoveLeader(members=(name, successor)),) if successor else ()
+
+
+def new_leader(seen: Observation, name: str, unhealthy: Collection[str]) -> str | None:
     """The first healthy other member that is not behind. Hosts are not read at the same instant."""
-    others = {
-        h.name: h.status
-        for h in seen.hosts
-        if h.status and h.name != name and h.name not in unhealthy
-    }
-    newest = max((status.applied for status in others.values()), default=0)
-    return min(
-        (
-            other
-            for other, status in others.items()
-            if status.applied >= newest - MAX_ENTRIES_BEHIND
-        ),
-        default=None,
-    )
+    candidates = seen.statuses.keys() - {name, *unhealthy}
+    applied = {other: seen.statuses[other].applied for other in candidates}
+    least = max(applied.values(), default=0) - MAX_ENTRIES_BEHIND
+    return min((other for other in candidates if applied[other] >= least), default=None)

@@ -1,10 +1,10 @@
 """Decides how a running cluster gets new certificate authorities. Pure, and total.
 
-Each run of `pulumi up` does one phase. A phase counts only after a rollout in which every member was healthy, with a
-process that was started with the trust bundles of this phase.
+Each run of `pulumi up` does one phase. A phase counts only after a rollout in which every member
+was healthy, with a process that was started with the trust bundles of this phase.
 """
 
-from etcd_cluster.operations.state.authorities import Phase, Rotation
+from etcd_cluster.operations.state.authorities import Rotation
 
 
 def next_phase(
@@ -17,80 +17,93 @@ def next_phase(
     if last.phase == "done" and generation == last.generation + 1:
         return Rotation(generation=generation, phase="trust", revoked=revoked, attempt=last.attempt)
     if last.phase == "trust" and generation == last.generation - 1:
-        return Rotation(generation=generation)
+        return Rotation(generation=generation)  # the rotation is cancelled
     if generation != last.generation:
-        return _refusal(last)
+        return _why_refused(last)
     revoked = revoked or last.revoked  # otherwise, members trust a stolen key again
-    phase: Phase = "done"
     if last.phase == "trust":
-        phase = "sign"
-    elif not revoked and last.phase != "done" and (new_clients or not last.has_passed_check):
-        phase = "check"
-    return Rotation(
-        generation=generation,
-        phase=phase,
-        revoked=revoked and phase != "done",
-        attempt=last.attempt + 1 if phase == "check" else 0,
-    )
+        return Rotation(generation=generation, phase="sign", revoked=revoked, attempt=0)
+    needs_check = new_clients or not last.has_passed_check
+    if last.phase != "done" and needs_check and not revoked:
+        attempt = last.attempt + 1
+        return Rotation(generation=generation, phase="check", revoked=False, attempt=attempt)
+    return Rotation(generation=generation, phase="done", revoked=False, attempt=0)
 
 
 def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
-    """The completed phase `trust`, or the state before it if a run has begun to cancel it, and did not finish.
+    """The completed phase `trust`, or the state before it if a run has begun to cancel it.
 
-    `begun` is the phase that the last run has begun. After such a run, some members may trust only the former
-    authority. The new attempt has another number. So `trust` counts again only after this attempt was completed.
+    `begun` is the phase that the last run has begun. After a run that cancels and does not finish,
+    some members may trust only the former authority. The new attempt has another number. So `trust`
+    counts again only after this attempt was completed.
     """
     if begun == last or begun.phase == "sign":
         return last
     return Rotation(generation=last.generation - 1, attempt=last.attempt + 1)
 
 
-def _refusal(last: Rotation) -> str:
-    there, former = last.generation, last.generation - 1
+def _why_refused(last: Rotation) -> str:
+    current = last.generation
     match last.phase:
         case "done":
-            reason, fix = "the authorities have", f"to keep them, or {there + 1} to replace them"
+            reason = "the authorities have"
+            purpose = f"to keep them, or {current + 1} to replace them"
         case "trust":
-            reason, fix = (
-                f"generation {former} is being replaced by",
-                f"to continue, or {former} to cancel this",
-            )
+            reason = f"generation {current - 1} is being replaced by"
+            purpose = f"to continue, or {current - 1} to cancel this"
         case _:
-            reason, fix = "certificates are already signed by", "to finish the renewal"
-    return f"is not possible, because {reason} generation {there}. Write {there} {fix}"
+            reason = "certificates are already signed by"
+            purpose = "to finish the renewal"
+    return f"is not possible, because {reason} generation {current}. Write {current} {purpose}"
 
 
 def describe_phase(last: Rotation, now: Rotation, quiet: str) -> str:
-    """What this run does; empty if it renews no authority. `quiet` is limits.quiet as text."""
+    """What this run does; empty if it rotates no authority. `quiet` is limits.quiet as text."""
     if now.phase == last.phase == "done":
         return ""
-    former, new = f"generation {now.generation - 1}", f"generation {now.generation}"
-    texts = {
-        "trust": f"each member restarts once, and then trusts {former} and {new}",
-        "sign": f"all members and clients get new keys, and certificates of {new}. No member restarts. Clients with "
-        f"files of {former} can still connect",
-        "check": f"one member after the other trusts only {new}, the first one for {quiet}, to find clients that "
-        f"still use {former}. Each restarts before and after that. All members keep {former} in this run",
-        "done": f"each member restarts once, and then trusts only {new}. Clients with files of {former} are refused",
-    }
-    if now.revoked:
-        texts["trust"] = (
-            f"each member restarts once, and then refuses all clients with files of {former}. Members still accept "
-            f"{former} from each other, because the cluster would lose its quorum without it"
-        )
-        restart = "" if last.revoked else "Each member restarts once. "
-        texts["sign"] = (
-            f"all members get new keys, and certificates of {new}. {restart}Clients with files of {former} are refused"
-        )
-    if now.generation < last.generation:
-        texts["done"] = (
-            f"the renewal is cancelled. Each member restarts once, and then trusts only {new}"
-        )
-    files_changed = now.trust("client").signs > last.trust("client").signs
-    files = "give every client its new files, then " if files_changed else ""
-    next_run = (
-        ""
-        if now.phase == "done"
-        else f". After this run, {files}run 'pulumi up' again for the next phase"
-    )
-    return f"renewal of the certificate authorities, {now}: {texts[now.phase]}{next_run}"
+    text = f"renewal of the certificate authorities, {now}: {_effect_of_phase(last, now, quiet)}"
+    if now.phase == "done":
+        return text
+    has_new_client_files = now.trust("client").signs > last.trust("client").signs
+    files = "give every client its new files, then " if has_new_client_files else ""
+    return f"{text}. After this run, {files}run 'pulumi up' again for the next phase"
+
+
+def _effect_of_phase(last: Rotation, now: Rotation, quiet: str) -> str:
+    former = f"generation {now.generation - 1}"
+    new = f"generation {now.generation}"
+    match now.phase:
+        case "trust" if now.revoked:
+            return (
+                f"each member restarts once, and then refuses all clients with files of {former}. "
+                f"Members still accept {former} from each other, "
+                "because the cluster would lose its quorum without it"
+            )
+        case "trust":
+            return f"each member restarts once, and then trusts {former} and {new}"
+        case "sign" if now.revoked:
+            restart = "" if last.revoked else "Each member restarts once. "
+            return (
+                f"all members get new keys, and certificates of {new}. "
+                f"{restart}Clients with files of {former} are refused"
+            )
+        case "sign":
+            return (
+                f"all members and clients get new keys, and certificates of {new}. "
+                f"No member restarts. Clients with files of {former} can still connect"
+            )
+        case "check":
+            return (
+                f"one member after the other trusts only {new}, the first one for {quiet}, "
+                f"to find clients that still use {former}. Each restarts before and after that. "
+                f"All members keep {former} in this run"
+            )
+        case "done" if now.generation < last.generation:
+            return (
+                f"the renewal is cancelled. Each member restarts once, and then trusts only {new}"
+            )
+        case _:
+            return (
+                f"each member restarts once, and then trusts only {new}. "
+                f"Clients with files of {former} are refused"
+            )

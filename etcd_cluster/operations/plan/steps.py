@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.names import group_by_text
 
 
 class Step(Record):
-    """One change of a running cluster: its members, and the reason if the change does not explain itself."""
+    """One change of a running cluster: its members, and the reason if that is not obvious."""
 
     template: ClassVar[str]  # of the text for people; `names` has all members
     members: tuple[str, ...]
@@ -35,13 +35,19 @@ class UpdateFirewall(Step):
 
 
 class Bootstrap(Step):
-    """Writes the firewall, the initial-* settings of a new cluster and the first revision. Starts no member."""
+    """Writes the firewall, the initial-* settings of a new cluster and the first revision.
+
+    Starts no member.
+    """
 
     template = "bootstrap a new cluster on {names}"
 
 
 class SwitchRevision(Step):
-    """Switches members that were never healthy to another revision, all at the same time. Restarts running ones."""
+    """Switches members that were never healthy to another revision, all at the same time.
+
+    Restarts those that run.
+    """
 
     template = "switch {names} to the desired revision"
 
@@ -53,7 +59,10 @@ class Start(Step):
 
 
 class RecordMembers(Step):
-    """Waits until all members are healthy, then writes their identity. From then on they are `existing`."""
+    """Waits until all members are healthy, then writes their identity.
+
+    From then on they are `existing`.
+    """
 
     template = "record {names} after a health check"
 
@@ -71,7 +80,7 @@ class MoveLeader(Step):
 
 
 class Downgrade(Step):
-    """Saves a snapshot, then lets etcd downgrade the data of all members to an earlier minor version."""
+    """Saves a snapshot, then lets etcd downgrade all data to an earlier minor version."""
 
     template = "save a snapshot and downgrade all data to etcd {step.minor}"
     minor: str
@@ -92,13 +101,13 @@ class FinishVersionChange(Step):
 
 
 class Pause(Step):
-    """Ends the run. The members wait until the user has checked the changed ones, and raises `pause_after`."""
+    """Ends the run, until the user has checked the changed members and raises `pause_after`."""
 
     template = "pause: {names} wait until pause_after is raised or removed"
 
 
 class Roll(Step):
-    """Switches one member to another revision and checks its health. If the check fails, rolls the member back."""
+    """Switches one member to another revision, and rolls it back if its health check fails."""
 
     restarted: bool
     first_of_minor: str = ""  # the new minor version, if this member is the first to run it
@@ -106,12 +115,12 @@ class Roll(Step):
     @property
     def action(self) -> str:
         """The text without the reason."""
-        after = f" with etcd {self.first_of_minor} after a snapshot" if self.first_of_minor else ""
-        return (
-            f"restart {self.members[0]}{after}"
-            if self.restarted
-            else f"update {self.members[0]} without a restart"
-        )
+        name = self.members[0]
+        if not self.restarted:
+            return f"update {name} without a restart"
+        if self.first_of_minor:
+            return f"restart {name} with etcd {self.first_of_minor} after a snapshot"
+        return f"restart {name}"
 
 
 class DisarmAlarms(Step):
@@ -121,27 +130,35 @@ class DisarmAlarms(Step):
 
 
 class RenewCertificates(Step):
-    """Switches running members that do not answer to other certificates, at the same time and without a restart."""
+    """Switches running members that do not answer to other certificates.
+
+    All switch at the same time, and without a restart.
+    """
 
     template = "renew the certificates of {names}"
 
 
 class RemoveMember(Step):
-    """Removes a member from the cluster. Before that, leadership moves, and etcd stops if the quorum allows it."""
+    """Removes a member from the cluster.
+
+    Before that, leadership moves, and etcd stops if the quorum allows it.
+    """
 
     template = "remove {names}"
     peer_url: str
 
 
 class ArchiveData(Step):
-    """Stops etcd on the host, and gives the data and identity of a removed member a name with the date."""
+    """Stops etcd, and gives the data and identity of a removed member a name with the date."""
 
     has_data: bool = True
 
     @property
     def action(self) -> str:
         """The text without the reason."""
-        return f"{'archive the data' if self.has_data else 'remove the former identity'} of {self.members[0]}"
+        if self.has_data:
+            return f"archive the data of {self.members[0]}"
+        return f"remove the former identity of {self.members[0]}"
 
 
 class AddLearner(Step):
@@ -151,7 +168,7 @@ class AddLearner(Step):
 
 
 class StartLearner(Step):
-    """Writes the initial-* settings of the running cluster and the revision on the host, and starts the member."""
+    """Writes the initial-* settings of the running cluster and the revision, and starts etcd."""
 
     template = "start {names} as a learner"
 
@@ -163,7 +180,7 @@ class PromoteLearner(Step):
 
 
 class RecordNewMember(Step):
-    """Waits until the cluster with the new voter is healthy, then writes the identity of the new member."""
+    """Waits until the cluster with the new voter is healthy, then writes its identity."""
 
     template = "record {names} after a health check"
 
@@ -174,7 +191,8 @@ class Refusal(Record):
     problem: str
     fix: Fix
     issues: tuple[HealthIssue, ...] = ()  # of the members that the fix says to repair
-    retryable: bool = False  # another operation of the same run may remove the reason, and needs the lock for this
+    # Another operation of the same run may remove the reason, and needs the lock for this.
+    retryable: bool = False
 
     @property
     def words(self) -> str:
@@ -183,10 +201,12 @@ class Refusal(Record):
 
     @property
     def _reason(self) -> str:
-        issues = group_by_text(
+        if not self.issues:
+            return self.problem
+        texts = [
             (issue.member, str(issue).removeprefix(f"{issue.member}: ")) for issue in self.issues
-        )
-        return "".join(f"{line}\n" for line in (self.problem, *issues)) if issues else self.problem
+        ]
+        return "\n".join([self.problem, *group_by_text(texts)]) + "\n"
 
     def error(self) -> RefusalError:
         """The error that ends a command with this refusal."""
@@ -212,6 +232,6 @@ def error_json(error: OperationError) -> str:
     issues = [
         issue.model_dump(mode="json", include={"member", "words", "fix"}) for issue in error.issues
     ]
-    fix = [one.model_dump(mode="json") for one in error.fix]
+    fix = [way.model_dump(mode="json") for way in error.fix]
     kind = "refusal" if isinstance(error, RefusalError) else "error"
     return json.dumps({kind: str(error), "fix": fix, "issues": issues}, indent=2)

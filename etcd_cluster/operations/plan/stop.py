@@ -1,8 +1,12 @@
-"""Checks whether a cluster keeps its quorum without a member. Pure."""
+"""Checks whether a cluster keeps its quorum without a member. Pure.
 
-from collections.abc import Collection
+`healthy_urls` has the client URLs of the healthy members.
+"""
+
+from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.plan import membership_refusals
+from etcd_cluster.operations.plan.members import is_checked, names_of, quorum_of, voting_entries
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
@@ -13,83 +17,90 @@ SMALL_CLUSTER = 2  # a cluster of so many voters loses its quorum whenever one o
 
 
 def refuse_stop(
-    name: str, seen: Observation, desired: Desired, well: Collection[str]
+    name: str, seen: Observation, desired: Desired, healthy_urls: Collection[str]
 ) -> Refusal | None:
     """The refusal if the cluster loses its quorum without this member.
 
-    None otherwise, and always in a cluster of one or two members. `well` has the client URLs of healthy members.
+    None otherwise, and always in a cluster of one or two members.
     """
-    own, host = desired.member(name).client_url, seen.reached.get(name)
-    confirmed = desired.known_cluster or any(other.identity or other.status for other in seen.hosts)
-    if not confirmed or (host and is_down(host)):
-        return None  # no cluster was ever in use, or this etcd does not vote
-    if seen.entries is None:
+    own_url = desired.member(name).client_url
+    if not (desired.known_cluster or seen.identities or seen.statuses):
+        return None  # no cluster was ever in use
+    if _is_seen_down(seen, name):
+        return None  # this etcd does not vote
+    if not seen.has_quorum:
         return _refuse_stop_unseen(name, seen, desired)
-    voters = {entry.client_url for entry in seen.entries if not entry.learner}
-    others = len(voters & {*well} - {own})
-    # If `well` is empty, the health request failed. This does not mean that the member is dead.
-    dead = host is None and bool(well) and own not in well
-    # Two voters with a third member in the configuration are not a small cluster: the third one is about to join.
-    small = len(voters) == 1 or (
-        len(voters) <= SMALL_CLUSTER
-        and len(desired.members) <= SMALL_CLUSTER
-        and not desired.export_error
-    )
-    if own not in voters or small or dead or others > len(voters) // 2:
+    voter_urls = _voter_urls(seen.member_list)
+    size = len(voter_urls)
+    if own_url not in voter_urls or _is_small(size, desired):
         return None
-    # A member on an existing host may join in the same run, so a retry can help. A new VM may wait for this machine.
-    joining = any(
-        not w.data_volume and desired.member(w.name).client_url not in voters
-        for w in desired.members
-    )
-    refusal = membership_refusals.stopping_needed_member(
-        name, len(voters), others, _issues(name, seen, desired)
-    )
-    return refusal.model_copy(update={"retryable": joining})
+    # Without any healthy member, the health request failed. That does not show that it is dead.
+    is_dead = name not in seen.reached and bool(healthy_urls) and own_url not in healthy_urls
+    healthy_others = len(voter_urls.intersection(healthy_urls) - {own_url})
+    if is_dead or healthy_others >= quorum_of(size):
+        return None
+    issues = _issues_of_others(name, seen, desired)
+    refusal = membership_refusals.stopping_needed_member(name, size, healthy_others, issues)
+    return refusal.model_copy(update={"retryable": _is_join_expected(desired, voter_urls)})
 
 
-def _issues(name: str, seen: Observation, desired: Desired) -> list[HealthIssue]:
-    """The health issues of the other members whose hosts were checked."""
-    checked = {*seen.reached, *seen.why_unreachable} - {name}
-    return [
-        issue for issue in health_issues(seen, desired) if issue.member in checked and issue.fix
-    ]
-
-
-def can_stop(entry: Entry, entries: Collection[Entry], well: Collection[str]) -> bool:
-    """Whether this member is healthy, and the other healthy members are a quorum. `well` is as above."""
-    voters = {one.client_url for one in entries if not one.learner}
-    return (
-        entry.client_url in voters & {*well}
-        and len(voters & {*well} - {entry.client_url}) > len(voters) // 2
-    )
+def can_stop(entry: Entry, entries: Collection[Entry], healthy_urls: Collection[str]) -> bool:
+    """Whether this member is healthy, and the other healthy members are a quorum."""
+    voter_urls = _voter_urls(entries)
+    healthy_voters = voter_urls.intersection(healthy_urls)
+    if entry.client_url not in healthy_voters:
+        return False
+    return len(healthy_voters) - 1 >= quorum_of(len(voter_urls))
 
 
 def healthy_client_urls(seen: Observation, desired: Desired) -> frozenset[str]:
-    """The client URLs of members that report that they are healthy, and of members that leave and have not failed."""
-    reporting = {
-        h.name for h in seen.hosts if h.status and not h.status.learner and h.entries is not None
-    }
-    leaving = [
-        e
-        for e in seen.entries or ()
-        if e.peer_url in leaving_urls(seen, desired) and e.peer_url not in seen.failed
+    """The client URLs of voters with quorum, and of members that leave and have not failed."""
+    voters = [host for host in seen.hosts_with_quorum if host.status and not host.status.learner]
+    urls = {desired.member(host.name).client_url for host in voters}
+    leaving = set(leaving_urls(seen, desired)) - set(seen.failed)
+    urls |= {entry.client_url for entry in seen.member_list if entry.peer_url in leaving}
+    return frozenset(urls)
+
+
+def _voter_urls(entries: Iterable[Entry]) -> set[str]:
+    return {entry.client_url for entry in voting_entries(entries)}
+
+
+def _is_seen_down(seen: Observation, name: str) -> bool:
+    return name in seen.reached and is_down(seen[name])
+
+
+def _is_small(voters: int, desired: Desired) -> bool:
+    if voters == 1:
+        return True
+    # Two voters with a third configured member are no small cluster: the third is about to join.
+    has_few_configured = len(desired.members) <= SMALL_CLUSTER and not desired.export_error
+    return voters <= SMALL_CLUSTER and has_few_configured
+
+
+def _is_join_expected(desired: Desired, voter_urls: Collection[str]) -> bool:
+    """Whether a member on an existing host may join in the same run, so that a retry can help.
+
+    A new VM does not count: it may wait for the machine of the member that stops.
+    """
+    existing = names_of(target for target in desired.members if not target.data_volume)
+    return any(desired.member(name).client_url not in voter_urls for name in existing)
+
+
+def _issues_of_others(name: str, seen: Observation, desired: Desired) -> list[HealthIssue]:
+    """The health issues with a fix, of the other members whose hosts were checked."""
+    return [
+        issue
+        for issue in health_issues(seen, desired)
+        if issue.fix and issue.member != name and is_checked(seen, issue.member)
     ]
-    return frozenset(
-        {
-            *(desired.member(name).client_url for name in reporting),
-            *(entry.client_url for entry in leaving),
-        }
-    )
 
 
 def _refuse_stop_unseen(name: str, seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if no host reports a quorum. None if too many members are down for a quorum."""
     size = len(desired.members)
-    others = [target.name for target in desired.members if target.name != name]
-    voting = [other for other in others if not (other in seen.reached and is_down(seen[other]))]
-    if size <= SMALL_CLUSTER or 1 + len(voting) <= size // 2:
+    may_vote = [other for other in names_of(desired.members) if not _is_seen_down(seen, other)]
+    if size <= SMALL_CLUSTER or len(may_vote) < quorum_of(size):
         return None
-    return membership_refusals.stopping_in_unseen_cluster(
-        name, _issues(name, seen, desired), desired.stack
-    )
+    issues = _issues_of_others(name, seen, desired)
+    return membership_refusals.stopping_in_unseen_cluster(name, issues, desired.stack)

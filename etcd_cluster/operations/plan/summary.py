@@ -2,93 +2,87 @@
 
 from collections.abc import Sequence
 
+from etcd_cluster.operations.plan.members import names_of, quorum_of
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Roll, Step
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state import space
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, Fix, RemoveKey, RevertKeys, way
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import with_joined_members, without_members
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.space import space_warnings
 
 NOTHING_TO_CHANGE = "nothing to change"
 
 
+def describe_cluster(seen: Observation, desired: Desired) -> str:
+    """The name of the cluster, its state, and the health issues of its members."""
+    parts = [f"{desired.cluster}: {health_summary(seen, desired)}"]
+    if seen.has_member_files:
+        parts += _voter_problems(seen, desired)
+    learners = _listed_members(seen, desired, learner=True)
+    parts += [issue.headline for issue in health_issues(seen, desired) if issue.member in learners]
+    return "; ".join(parts)
+
+
 def health_summary(seen: Observation, desired: Desired) -> str:
     """The state of the cluster in one line: number of healthy members, leader, version of etcd."""
-    if not any(host.has_member_files for host in seen.hosts):
-        return (
-            "no cluster was found, but not every host was read"
-            if seen.unreachable
-            else "no cluster yet"
-        )
-    learners = sorted(_learners(seen, desired))
-    size, issues = _issues(seen, desired)
-    leader = next(
-        (host.name for host in seen.hosts if host.is_leader and host.entries is not None), None
-    )
-    versions = sorted({host.status.version for host in seen.hosts if host.status})
-    return ", ".join(
-        [
-            f"{size - len(issues)} of {size} {'voters' if learners else 'members'} healthy",
-            *(f"learner {name}" for name in learners),
-            f"leader {leader}" if leader else "no leader",
-            *([f"etcd {' and '.join(versions)}"] if versions else []),
-        ]
-    )
+    if not seen.has_member_files:
+        if seen.unreachable:
+            return "no cluster was found, but not every host was read"
+        return "no cluster yet"
+    size = len(_voters(seen, desired))
+    healthy = size - len(_voter_problems(seen, desired))
+    learners = _listed_members(seen, desired, learner=True)
+    noun = "voters" if learners else "members"
+    parts = [f"{healthy} of {size} {noun} healthy"]
+    parts += [f"learner {name}" for name in sorted(learners)]
+    leaders = names_of(host for host in seen.hosts_with_quorum if host.is_leader)
+    parts.append(f"leader {leaders[0]}" if leaders else "no leader")
+    if versions := {status.version for status in seen.statuses.values()}:
+        parts.append(f"etcd {' and '.join(sorted(versions))}")
+    return ", ".join(parts)
 
 
 def only_voters(seen: Observation, desired: Desired) -> Desired:
-    """The desired state without members that have no vote now: learners, and members that `narrowed` leaves out."""
-    return (
-        without_members(seen, with_joined_members(seen, desired, ""), _learners(seen, desired))
-        if seen.entries
-        else desired
-    )
+    """The desired state without learners, and without members that have not joined yet."""
+    if not seen.member_list:
+        return desired
+    learners = _listed_members(seen, desired, learner=True)
+    return without_members(seen, with_joined_members(seen, desired, ""), learners)
 
 
-def _learners(seen: Observation, desired: Desired) -> frozenset[str]:
-    urls = {entry.peer_url for entry in seen.entries or () if entry.learner}
-    return frozenset(
-        target.name for target in desired.members if desired.member(target.name).peer_url in urls
-    )
+def _listed_members(seen: Observation, desired: Desired, *, learner: bool) -> frozenset[str]:
+    """The configured members that the member list has as learners, or as voters."""
+    urls = {entry.peer_url for entry in seen.member_list if entry.learner == learner}
+    return frozenset(member.name for member in desired.voters if member.peer_url in urls)
 
 
-def _issues(seen: Observation, desired: Desired) -> tuple[int, tuple[str, ...]]:
-    """The number of voters in the cluster now, and the health issues of the unhealthy ones."""
-    if seen.entries is None:
-        return len(desired.members), tuple(issue.headline for issue in health_issues(seen, desired))
-    urls = {entry.peer_url for entry in seen.entries if not entry.learner}
-    there = {
-        target.name for target in desired.members if desired.member(target.name).peer_url in urls
-    }
-    whole = only_voters(seen, desired)
-    gone = there - {target.name for target in whole.members}
-    return len(there), (
-        *(f"{name}: the data are missing" for name in sorted(gone)),
-        *(issue.headline for issue in health_issues(seen, whole)),
-    )
+def _voters(seen: Observation, desired: Desired) -> frozenset[str]:
+    """The configured members that have a vote now. Without a member list, these are all."""
+    if not seen.has_quorum:
+        return frozenset(names_of(desired.members))
+    return _listed_members(seen, desired, learner=False)
 
 
-def describe_cluster(seen: Observation, desired: Desired) -> str:
-    """The name of the cluster, its state, and the health issues of its members."""
-    alive = any(host.has_member_files for host in seen.hosts)
-    learners = _learners(seen, desired)
-    issues = (
-        *(_issues(seen, desired)[1] if alive else ()),
-        *(issue.headline for issue in health_issues(seen, desired) if issue.member in learners),
-    )
-    return "; ".join([f"{desired.cluster}: {health_summary(seen, desired)}", *issues])
+def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
+    """A line for each voter that is not healthy."""
+    joined = only_voters(seen, desired)
+    lost = _voters(seen, desired).difference(names_of(joined.members))
+    problems = [f"{name}: the data are missing" for name in sorted(lost)]
+    problems += [issue.headline for issue in health_issues(seen, joined)]
+    return problems
 
 
 def warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
     """What needs attention, but is no reason to change or to refuse anything."""
-    late = seen.backups.warnings if seen.backups else ()
-    backups = (
-        ["\n".join([f"the backups of {desired.cluster} need attention:", *late])] if late else []
-    )
-    return (*backups, *space.space_warnings(seen, desired))
+    texts = []
+    backups = seen.backups
+    if backups and backups.warnings:
+        heading = f"the backups of {desired.cluster} need attention:"
+        texts.append("\n".join([heading, *backups.warnings]))
+    return (*texts, *space_warnings(seen, desired))
 
 
 def describe_steps(steps: tuple[Step | str, ...], size: int) -> str:
@@ -96,32 +90,36 @@ def describe_steps(steps: tuple[Step | str, ...], size: int) -> str:
     if not steps:
         return NOTHING_TO_CHANGE
     line = ", then ".join(map(str, steps))
-    return (
-        f"{line}; {_effect(size)}"
-        if any(isinstance(step, Roll) and step.restarted for step in steps)
-        else line
-    )
+    if any(isinstance(step, Roll) and step.restarted for step in steps):
+        return f"{line}; {_effect_of_restarts(size)}"
+    return line
 
 
-def _effect(size: int) -> str:
-    quorum = size // 2 + 1
+def _effect_of_restarts(size: int) -> str:
     if size == 1:
         return "the cluster is unavailable while its only member restarts"
+    quorum = quorum_of(size)
     if size - 1 < quorum:
-        return f"one member restarts at a time, and the cluster LOSES its quorum ({quorum} of {size}) during each restart"
+        return (
+            "one member restarts at a time, "
+            f"and the cluster LOSES its quorum ({quorum} of {size}) during each restart"
+        )
     return f"one member restarts at a time, and the cluster keeps its quorum ({quorum} of {size})"
 
 
 def pause_message(desired: Desired, names: Sequence[str]) -> str:
     """The message while the change is paused."""
-    paused = f"{desired.cluster} is paused: {comma_list(names)} wait. Check the members that were changed."
-    return problem_with_fix(paused, ways_to_unpause(desired))
+    problem = (
+        f"{desired.cluster} is paused: {comma_list(names)} wait. "
+        "Check the members that were changed."
+    )
+    return problem_with_fix(problem, ways_to_unpause(desired))
 
 
 def ways_to_unpause(desired: Desired) -> Fix:
     """The ways out of a pause."""
-    later = f"A value above {desired.pause_after} continues too, and pauses again."
+    note = f"A value above {desired.pause_after} continues too, and pauses again."
     return (
-        way(RemoveKey(key="pause_after"), UP, when="you want to continue", note=later),
+        way(RemoveKey(key="pause_after"), UP, when="you want to continue", note=note),
         way(RevertKeys(), UP, when="you want to undo the change"),
     )

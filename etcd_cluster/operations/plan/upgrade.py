@@ -5,7 +5,9 @@ from functools import lru_cache
 
 from etcd_cluster.etcd.upgrades import Obstacle, upgrade_obstacle
 from etcd_cluster.etcd.versions import Version
-from etcd_cluster.operations.plan import downgrade, membership_refusals, refusals
+from etcd_cluster.operations.plan import membership_refusals, refusals
+from etcd_cluster.operations.plan.downgrade import downgrade_target
+from etcd_cluster.operations.plan.members import unhealthy_members
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import (
@@ -18,7 +20,6 @@ from etcd_cluster.operations.state.fixes import (
     SetKey,
     way,
 )
-from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
@@ -27,65 +28,60 @@ SNAPSHOTS = "/opt/etcd/snapshots"
 
 def refuse_release(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if the cluster cannot change from the running release to the desired one."""
-    running = {host.name: version for host in _members(seen) if (version := _version(host))}
+    running = _running_versions(seen)
     # Members that leave may be unhealthy: they are removed first.
-    unhealthy = {
-        issue.member
-        for issue in health_issues(
-            seen, desired.model_copy(update={"leaving_urls": leaving_urls(seen, desired)})
+    tolerant = desired.model_copy(update={"leaving_urls": leaving_urls(seen, desired)})
+    unhealthy = unhealthy_members(seen, tolerant)
+    enabled_downgrade = downgrade_target(seen)
+    for wanted in set(filter(None, map(_desired_version, desired.members))):
+        obstacle = upgrade_obstacle(
+            running, wanted, unhealthy=unhealthy, asked=desired.downgrade, ordered=enabled_downgrade
         )
-    }
-    ordered = downgrade.downgrade_target(seen)
-    for wanted in {version for target in desired.members if (version := _wanted(target))}:
-        if found := upgrade_obstacle(
-            running, wanted, unhealthy=unhealthy, asked=desired.downgrade, ordered=ordered
-        ):
-            return refusals.release_change(str(wanted), found.words, *_fix(found, wanted))
-    return _no_room(seen, desired, running.values(), ordered)
+        if obstacle:
+            fix = _ways_around(obstacle, wanted)
+            return refusals.release_change(str(wanted), obstacle.words, *fix)
+    return _refuse_full_disk(seen, desired, running.values())
 
 
-def _fix(found: Obstacle, wanted: Version) -> Fix:
-    back = RevertKeys(keys=("release",))
-    again = f"Change to {wanted} after that."
-    if found.first:
+def _ways_around(obstacle: Obstacle, wanted: Version) -> Fix:
+    revert = RevertKeys(keys=("release",))
+    afterwards = f"Change to {wanted} after that."
+    if obstacle.first:
         return (
-            way(ChangeRelease(minor=found.first), UP, note=again),
-            way(back, UP, when="you want no change"),
+            way(ChangeRelease(minor=obstacle.first), UP, note=afterwards),
+            way(revert, UP, when="you want no change"),
         )
-    if found.downgrade:
-        ask = SetKey(key="release.downgrade", value=wanted.minor)
+    if obstacle.downgrade:
+        allow = SetKey(key="release.downgrade", value=wanted.minor)
         return (
-            way(ask, UP, when="you want etcd to downgrade the data"),
-            way(back, UP, when="you do not"),
+            way(allow, UP, when="you want etcd to downgrade the data"),
+            way(revert, UP, when="you do not"),
         )
-    return (way(back, UP, note=f"This repairs the members, or shows how to. {again}"),)
+    return (way(revert, UP, note=f"This repairs the members, or shows how to. {afterwards}"),)
 
 
-def _no_room(
-    seen: Observation, desired: Desired, running: Collection[Version], ordered: str
+def _refuse_full_disk(
+    seen: Observation, desired: Desired, running: Collection[Version]
 ) -> Refusal | None:
-    """The refusal if the leader's host has no space for the snapshot before a change of the minor version."""
-    wanted = _wanted(desired.members[0])
-    leader = next((host for host in seen.hosts if host.status and host.is_leader), None)
-    first = (
-        wanted
-        and all(version.minor != wanted.minor for version in running)
-        and ordered != wanted.minor
-    )
-    if not first or leader is None or leader.status is None or leader.snapshot_room is None:
+    """The refusal if the leader has no space for the snapshot before another minor version."""
+    wanted = _desired_version(desired.members[0])
+    if wanted is None or downgrade_target(seen) == wanted.minor:
+        return None
+    if any(version.minor == wanted.minor for version in running):
+        return None  # the minor version stays, or its change has begun
+    leader = next((host for host in seen.hosts if host.is_leader), None)
+    if leader is None or leader.status is None or leader.snapshot_room is None:
         return None
     needed = leader.status.db_size * 9 // 8  # as in snapshot.sh
     if leader.snapshot_room > needed:
         return None
+    free_space = FreeSpace(member=leader.name, path=SNAPSHOTS)
     return refusals.release_change(
         str(wanted),
-        f"the snapshot before this change needs {needed >> 20} MiB in {SNAPSHOTS} on the host of the leader, "
-        f"{leader.name}, but only {leader.snapshot_room >> 20} MiB are free.",
-        way(
-            FreeSpace(member=leader.name, path=SNAPSHOTS),
-            AGAIN,
-            note="Old snapshots can be deleted.",
-        ),
+        f"the snapshot before this change needs {needed >> 20} MiB in {SNAPSHOTS} "
+        f"on the host of the leader, {leader.name}, "
+        f"but only {leader.snapshot_room >> 20} MiB are free.",
+        way(free_space, AGAIN, note="Old snapshots can be deleted."),
     )
 
 
@@ -94,84 +90,99 @@ def refuse_other_minor(
 ) -> Refusal | None:
     """The refusal if a new member has another minor version than the cluster.
 
-    The cluster rejects an earlier version, and a later version needs the checks of an upgrade first. Without `release`,
-    the release of the member's revision counts.
+    The cluster rejects an earlier version, and a later one needs the checks of an upgrade first.
+    Without `release`, the release of the member's revision counts.
     """
-    others = {
-        version.minor
-        for host in _members(seen)
-        if host.name != name and (version := _version(host))
-    }
-    wanted = _parsed(release) if release else _wanted(desired.target(name))
-    if wanted and others and wanted.minor not in others:
-        return membership_refusals.joining_with_another_minor(name, str(wanted), sorted(others))
+    minors = {version.minor for other, version in _running_versions(seen).items() if other != name}
+    wanted = _parse_version(release or desired.target(name).revision.version)
+    if wanted and minors and wanted.minor not in minors:
+        return membership_refusals.joining_with_another_minor(name, str(wanted), sorted(minors))
     return None
 
 
 def first_of_minor(seen: Observation, target: DesiredMember) -> str:
-    """The new minor version, if this member is the first one of the cluster to run it; empty otherwise."""
-    wanted, versions = _wanted(target), [_version(host) for host in _members(seen)]
-    later = wanted and all(
-        version and version.minor_number < wanted.minor_number for version in versions
-    )
-    return wanted.minor if wanted and later else ""
+    """The new minor version, if this member is the first to run it; empty otherwise."""
+    wanted = _desired_version(target)
+    if wanted is None:
+        return ""
+    if all(_is_later_minor(wanted, _running_version(host)) for host in _member_hosts(seen)):
+        return wanted.minor
+    return ""
 
 
 def rollback_obstacle(seen: Observation, name: str, former: str | None) -> str:
     """Why a member cannot go back from a later release to the former one; empty if it can.
 
-    Seconds after the last member runs another minor version, etcd changes the cluster and all data to this version. It
-    does not wait for our health check. The former binary cannot read either
+    Seconds after the last member runs another minor version, etcd changes the cluster and all data
+    to this version. It does not wait for our health check. The former binary cannot read either
     (etcd: etcdserver/version/monitor.go, api/membership/downgrade.go).
     """
-    before = _released(former)
+    before = _release_version(former)
     if before is None:
         return ""
-    members = _members(seen)
-    upgraded = any(host.status and _later(_parsed(host.status.storage), before) for host in members)
-    runs = name in seen.reached and seen[name].unit.active == "active"
-    if not upgraded and not (runs and all(_later(_version(host), before) for host in members)):
-        return ""
-    return (
-        f"{name} cannot go back to etcd {before}, because that release cannot read the current data of the members. "
-        "Keep the release in the configuration."
-    )
+    hosts = _member_hosts(seen)
+    data_versions = [_parse_version(host.status.storage) for host in hosts if host.status]
+    has_later_data = any(_is_later_minor(version, before) for version in data_versions)
+    is_active = name in seen.reached and seen[name].unit.active == "active"
+    all_run_later = all(_is_later_minor(_running_version(host), before) for host in hosts)
+    if has_later_data or (is_active and all_run_later):
+        return (
+            f"{name} cannot go back to etcd {before}, "
+            "because that release cannot read the current data of the members. "
+            "Keep the release in the configuration."
+        )
+    return ""
 
 
 def is_minor_upgrade(former: str | None, wanted: str) -> bool:
     """Whether the desired release has a later minor version than the former one."""
-    before = _released(former)
-    return before is not None and _later(_parsed(wanted), before)
+    return _is_later_minor(_parse_version(wanted), _release_version(former))
 
 
-def _later(version: Version | None, other: Version) -> bool:
-    return version is not None and version.minor_number > other.minor_number
+def _is_later_minor(version: Version | None, other: Version | None) -> bool:
+    """False if one of them is not known."""
+    if version is None or other is None:
+        return False
+    return version.minor_number > other.minor_number
 
 
-def _members(seen: Observation) -> list[ObservedHost]:
-    """Hosts with a recorded member of the cluster, without hosts that have only files of a removed member."""
-    listed = None if seen.entries is None else {entry.id for entry in seen.entries}
+def _member_hosts(seen: Observation) -> list[ObservedHost]:
+    """Hosts with a recorded member, without hosts that have only files of a removed member."""
+    listed_ids = {entry.id for entry in seen.member_list}
     return [
-        h for h in seen.hosts if h.identity and (listed is None or h.identity.member_id in listed)
+        seen[name]
+        for name, identity in seen.identities.items()
+        if not seen.has_quorum or identity.member_id in listed_ids
     ]
 
 
-def _version(host: ObservedHost) -> Version | None:
+def _running_versions(seen: Observation) -> dict[str, Version]:
+    """The versions that are known, by member."""
+    versions = {}
+    for host in _member_hosts(seen):
+        if version := _running_version(host):
+            versions[host.name] = version
+    return versions
+
+
+def _running_version(host: ObservedHost) -> Version | None:
     """The version that the member runs, or runs after its next start."""
-    return _parsed(host.status.version) if host.status else _released(host.release)
+    if host.status:
+        return _parse_version(host.status.version)
+    return _release_version(host.release)
 
 
-def _released(name: str | None) -> Version | None:
+def _release_version(directory: str | None) -> Version | None:
     """The version in the name of a release directory on a host."""
-    return _parsed((name or "").partition("-")[0])
+    return _parse_version((directory or "").partition("-")[0])
 
 
-def _wanted(target: DesiredMember) -> Version | None:
-    return _parsed(target.revision.version)
+def _desired_version(target: DesiredMember) -> Version | None:
+    return _parse_version(target.revision.version)
 
 
 @lru_cache
-def _parsed(text: str) -> Version | None:
+def _parse_version(text: str) -> Version | None:
     try:
         return Version.parse(text)
     except ValueError:

@@ -4,9 +4,12 @@ from collections.abc import Callable
 from functools import cache
 from itertools import count
 
-from etcd_cluster.operations.plan.restore import planner
 from etcd_cluster.operations.plan.restore import steps as planned
+from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
+from etcd_cluster.operations.plan.restore.participants import participants
+from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.revisions import with_healthy_revisions
+from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
@@ -33,24 +36,24 @@ def fresh(one: Cluster) -> int:
 def restoring(one: Cluster, token: int) -> Plan | Refusal:
     """The plan of the command `restore`, in a run that makes the cluster with this number."""
     seen = observation(look(one))
-    members = planner.participants(seen, wanted(one.target), ())
+    members = participants(seen, wanted(one.target), ())
     if isinstance(members, Refusal):
         return members
     seen = _only(seen, members)
     members = _with_revisions(one, seen, members)
-    if planner.refuse_during_restore(seen, members):
-        return planner.plan_restore(seen, members)
+    if refuse_during_restore(seen, members):
+        return plan_restore(seen, members)
     origin = Origin(former=(f"c{one.token}",), sha256=SNAPSHOT)
     snapshot = planned.Snapshot(token=f"t{token}", origin=origin, source="a backup", bump=9)
-    return planner.plan_restore(seen, members, snapshot)
+    return plan_restore(seen, members, snapshot)
 
 
 @cache
 def aborting(one: Cluster) -> Plan | Refusal:
     """The plan of the command `restore --abort`."""
     seen = observation(look(one))
-    members = planner.abort_participants(seen, wanted(one.target), ())
-    return members if isinstance(members, Refusal) else planner.plan_abort(_only(seen, members), members)
+    members = abort_participants(seen, wanted(one.target), ())
+    return members if isinstance(members, Refusal) else plan_abort(_only(seen, members), members)
 
 
 def _only(seen: Observation, members: Desired) -> Observation:

@@ -8,7 +8,7 @@ from etcd_cluster.operations.state.desired import DesiredPreflight
 from etcd_cluster.operations.state.observed import Observation
 from tests.operations.drawn import confirmed
 from tests.operations.observations import kinds
-from tests.operations.state.test_health import with_status
+from tests.operations.symptoms import with_status
 from tests.operations.targets import desired, revision
 
 GIB = 1 << 30

@@ -11,9 +11,9 @@ from etcd_cluster.operations.plan.steps import ArchiveData, Refusal, RemoveMembe
 from etcd_cluster.operations.state.member_list import find_entry
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY
-from tests.operations.apply.test_killed_anywhere import run
 from tests.operations.drawn import confirmed, situation
 from tests.operations.observations import BARE, DOWN, changed, kinds, removed, without
+from tests.operations.runs import run
 from tests.operations.targets import desired, etcd
 from tests.operations.world import KilledError, world
 

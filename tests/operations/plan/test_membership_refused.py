@@ -16,7 +16,7 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.plan.stop import refuse_stop
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
-from tests.etcd.test_render import agrees_with
+from tests.golden import agrees_with
 from tests.operations.drawn import confirmed
 from tests.operations.observations import BARE, DOWN, changed, newcomer, removed, well, without
 from tests.operations.targets import desired, revision

@@ -1,7 +1,7 @@
 """The members that take part in a restore."""
 
 from etcd_cluster.etcd.members import initial_cluster
-from etcd_cluster.operations.plan.restore.planner import participants
+from etcd_cluster.operations.plan.restore.participants import participants
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord

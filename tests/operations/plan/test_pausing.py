@@ -7,9 +7,9 @@ from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Roll, WaitHealthy
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
-from tests.operations.apply.test_upgrades import at
 from tests.operations.drawn import confirmed
 from tests.operations.observations import changed
+from tests.operations.runs import at
 from tests.operations.targets import desired, revision
 
 NEW = revision("faster")

@@ -41,7 +41,7 @@ def test_any_observation_has_a_plan_or_a_refusal_and_no_step_of_it_is_unsafe(num
         event(type(step).__name__)
         assert_safe(step, seen, wanted)
     if steps and isinstance(steps[0], Start):
-        assert not any(seen[name].unit.started for name in steps[0].members)
+        assert not any(seen[name].unit.is_started for name in steps[0].members)
 
 
 def assert_safe(step: Step, seen: Observation, wanted: Desired) -> None:
@@ -57,7 +57,7 @@ def assert_safe(step: Step, seen: Observation, wanted: Desired) -> None:
             assert not any(seen[name].identity and not seen[name].data for name in step.members)
         case RenewCertificates():
             assert all(seen[name].restart == wanted.target(name).revision.restart for name in step.members)
-            assert all(seen[name].unit.started for name in step.members)
+            assert all(seen[name].unit.is_started for name in step.members)
         case Roll():
             assert identities
             assert len(step.members) == 1

@@ -7,7 +7,7 @@ import pytest
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Refusal, RemoveMember
 from etcd_cluster.operations.state.observed import Observation
-from tests.etcd.test_render import agrees_with
+from tests.golden import agrees_with
 from tests.operations.drawn import confirmed
 from tests.operations.observations import DOWN, changed
 from tests.operations.targets import desired, revision

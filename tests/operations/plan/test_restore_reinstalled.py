@@ -11,7 +11,7 @@ from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
-from etcd_cluster.operations.plan.restore.planner import participants
+from etcd_cluster.operations.plan.restore.participants import participants
 from etcd_cluster.operations.plan.steps import RecordNewMember, Refusal
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired

@@ -1,13 +1,15 @@
 """The revision with which each member starts after a restore. Pure.
 
-A restore stops all members at once, so it cannot try a revision on one of them first. The desired revision can be that
-of a change that failed, or that is paused. So each member keeps the revision with which it was last healthy: these
-revisions have worked together, also in a rotation of authorities and between two minor versions.
+A restore stops all members at once, so it cannot try a revision on one of them first. The desired
+revision can be that of a change that failed, or that is paused. So each member keeps the revision
+with which it was last healthy: these revisions have worked together, also in a rotation of
+authorities and between two minor versions.
 """
 
 from collections.abc import Mapping
 
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Revision
 from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
@@ -17,39 +19,46 @@ from etcd_cluster.operations.state.restores import LastGood
 def with_healthy_revisions(
     seen: Observation, desired: Desired, last_good: Mapping[str, LastGood], snapshot_minor: str
 ) -> Desired:
-    """The desired state, with the last good revision for each member that has one that can still work."""
+    """The desired state, with the last good revision of each member if that can still work."""
     members = []
     for target in desired.members:
-        host, former = seen[target.name], last_good.get(target.name)
-        usable = former and _can_work(former, host, desired.member(target.name), snapshot_minor)
-        keeps = former and usable and not _serves_desired(host, target)
-        members.append(
-            target.model_copy(update={"revision": former.revision}) if former and keeps else target
-        )
+        host = seen[target.name]
+        former = last_good.get(target.name)
+        if (
+            former
+            and _can_work(former, host, desired.member(target.name), snapshot_minor)
+            and not _is_serving_desired(host, target)
+        ):
+            members.append(target.model_copy(update={"revision": former.revision}))
+        else:
+            members.append(target)
     return desired.model_copy(update={"members": tuple(members)})
 
 
 def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
     """The members of `restored` with another revision than in `desired`."""
-    return tuple(
-        one.name for one in restored.members if one.revision != desired.target(one.name).revision
+    return names_of(
+        member
+        for member in restored.members
+        if member.revision != desired.target(member.name).revision
     )
 
 
 def can_read(revision: Revision, snapshot_minor: str) -> bool:
     """Whether etcd of this revision starts with data of that minor version."""
-    return _numbers(minor_version(revision.version)) >= _numbers(snapshot_minor)
+    return _version_numbers(minor_version(revision.version)) >= _version_numbers(snapshot_minor)
 
 
-def _serves_desired(host: ObservedHost, target: DesiredMember) -> bool:
+def _is_serving_desired(host: ObservedHost, target: DesiredMember) -> bool:
     """Whether the desired revision works now. A run that was killed may not have recorded this."""
-    return not is_outdated(host, target) and host.status is not None and host.entries is not None
+    return not is_outdated(host, target) and host.status is not None and host.has_quorum
 
 
 def _can_work(former: LastGood, host: ObservedHost, member: Member, snapshot_minor: str) -> bool:
-    same_place = all(url in former.configuration for url in (member.peer_url, member.client_url))
-    return same_place and can_read(former.revision, snapshot_minor) and former.expires > host.clock
+    has_same_urls = all(url in former.configuration for url in (member.peer_url, member.client_url))
+    has_expired = former.expires <= host.clock
+    return has_same_urls and can_read(former.revision, snapshot_minor) and not has_expired
 
 
-def _numbers(version: str) -> list[int]:
+def _version_numbers(version: str) -> list[int]:
     return [int(part) for part in version.split(".") if part.isdigit()]

@@ -27,8 +27,8 @@ def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
     if not versions:
         return None
     return refusal(
-        f"the snapshot has data of etcd {snapshot_minor}, and this cluster runs etcd {comma_list(versions)}, which cannot "
-        "read them.",
+        f"the snapshot has data of etcd {snapshot_minor}, "
+        f"and this cluster runs etcd {comma_list(versions)}, which cannot read them.",
         way(ChangeRelease(minor=snapshot_minor), UP, AGAIN),
         way(
             ByHand(task="choose_backup", words="name an earlier backup with --from"),
@@ -38,13 +38,14 @@ def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
 
 
 def refuse_distant_minors(desired: Desired) -> Refusal | None:
-    """Members without a last good revision start the configured release, and no upgrade has checked that one."""
+    """Members without a last good revision start a release that no upgrade has checked."""
     versions = {target.revision.version for target in desired.members}
     minors = [int(version.split(".")[1]) for version in versions]
     if max(minors) - min(minors) <= 1:
         return None
     return refusal(
-        f"the members would start with etcd {comma_list(versions)}, which cannot be in one cluster.",
+        f"the members would start with etcd {comma_list(versions)}, "
+        "which cannot be in one cluster.",
         way(
             RevertKeys(keys=("release",)),
             Pulumi(arguments=("up", "--skip-preview")),
@@ -60,12 +61,13 @@ def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusa
     if not names:
         return None
     return refusal(
-        "the snapshot is of an etcd with authentication, and its users do not fit the certificates of "
-        f"{desired.cluster}: {comma_list(names)} would get 'permission denied'. Nothing was changed.",
+        "the snapshot is of an etcd with authentication, "
+        f"and its users do not fit the certificates of {desired.cluster}: "
+        f"{comma_list(names)} would get 'permission denied'. Nothing was changed.",
         way(
             Again(add=("--disable-auth",)),
             when="authentication may be turned off",
-            note="Then every client with a certificate of this cluster can read and write all keys. The users and "
-            "roles stay in the data.",
+            note="Then every client with a certificate of this cluster "
+            "can read and write all keys. The users and roles stay in the data.",
         ),
     )

@@ -37,7 +37,7 @@ class ReplaceData(Step):
 
 
 class SwitchRestored(Step):
-    """Stops members that have the restored data and a wrong revision, and switches them to the right one."""
+    """Stops members with the restored data and a wrong revision, and switches the revision."""
 
     template = "stop {names}, and switch to another revision"
 
@@ -49,13 +49,16 @@ class StartRestored(Step):
 
 
 class CheckRestored(Step):
-    """Waits until all members are healthy, disarms the alarms of the snapshot, and records the members."""
+    """Waits until all members are healthy, disarms the alarms of the snapshot, and records all."""
 
     template = "record {names} after a health check"
 
 
 class FinishRestore(Step):
-    """Records on all hosts that there is no way back. Then opens each client port, and deletes the restore's files."""
+    """Records on all hosts that there is no way back.
+
+    Then opens each client port, and deletes the files of the restore.
+    """
 
     template = "open the client port on {names}"
 
@@ -67,12 +70,12 @@ class BeginAbort(Step):
 
 
 class ReturnFormerData(Step):
-    """Deletes the restored data of each member, and gives it its former data, identity and revision."""
+    """Deletes the restored data of each member, and returns its data, identity and revision."""
 
     template = "move the former data of {names} back"
 
 
 class FinishAbort(Step):
-    """Loads the former firewall on each host, starts etcd if it ran before, and deletes the files of the restore."""
+    """Loads the former firewall, starts etcd if it ran before, and deletes the restore's files."""
 
     template = "open the client port on {names}, and start the members that ran before"

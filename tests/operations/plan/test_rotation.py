@@ -1,4 +1,4 @@
-"""The phases of a renewal of the authorities: every order of runs, failures and changes of the configuration."""
+"""The phases of a rotation of the authorities: every order of runs, failures and changes of the configuration."""
 
 from itertools import product
 

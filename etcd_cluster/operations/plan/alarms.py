@@ -1,0 +1,27 @@
+"""Refuses changes while an alarm of etcd has a cause, and disarms it afterwards. Pure."""
+
+from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.members import names_of
+from etcd_cluster.operations.plan.steps import DisarmAlarms, Plan, Refusal
+from etcd_cluster.operations.state.alarms import ended_alarms, lasting_alarms
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+
+def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the cause of an alarm lasts.
+
+    All members are unhealthy then, and none has a fix of its own.
+    """
+    if alarms := lasting_alarms(seen, desired):
+        return refusals.lasting_alarms(alarms, desired.stack)
+    return None
+
+
+def plan_disarm(seen: Observation, desired: Desired) -> Plan:
+    """The last step, after all members have the desired quota. Until then, etcd refuses writes."""
+    alarms = ended_alarms(seen, desired)
+    if not alarms:
+        return ()
+    reason = f"the causes have ended: {'; '.join(alarms)}"
+    return (DisarmAlarms(members=names_of(desired.members), reason=reason),)

@@ -1,0 +1,66 @@
+"""Questions about the members that many plans ask. Pure."""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.health import health_issues, is_outdated
+from etcd_cluster.operations.state.member_list import listed_entry
+from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
+
+
+def names_of(members: Iterable[DesiredMember | ObservedHost]) -> tuple[str, ...]:
+    """The names of these members or hosts, in their order."""
+    return tuple(member.name for member in members)
+
+
+def with_only(desired: Desired, names: Collection[str]) -> Desired:
+    """The desired state with only these of its members."""
+    members = tuple(target for target in desired.members if target.name in names)
+    return desired.model_copy(update={"members": members})
+
+
+def reached_members(seen: Observation, desired: Desired) -> list[DesiredMember]:
+    """The configured members whose hosts answer."""
+    return [target for target in desired.members if target.name in seen.reached]
+
+
+def outdated_members(seen: Observation, desired: Desired) -> tuple[str, ...]:
+    """The members whose hosts answer, and that have another revision than the desired one."""
+    reached = reached_members(seen, desired)
+    return names_of(target for target in reached if is_outdated(seen[target.name], target))
+
+
+def unhealthy_members(seen: Observation, desired: Desired) -> set[str]:
+    """The configured members that have a health issue."""
+    return {issue.member for issue in health_issues(seen, desired)}
+
+
+def unlisted_members(seen: Observation, desired: Desired, names: Iterable[str]) -> frozenset[str]:
+    """Those of these members that are not in the member list."""
+    return frozenset(name for name in names if not listed_entry(seen, desired, name))
+
+
+def members_with_data(seen: Observation) -> tuple[str, ...]:
+    """The members whose hosts have a data directory of etcd."""
+    return names_of(host for host in seen.hosts if host.data)
+
+
+def voting_entries(entries: Iterable[Entry]) -> list[Entry]:
+    """The member list without learners."""
+    return [entry for entry in entries if not entry.learner]
+
+
+def is_checked(seen: Observation, name: str) -> bool:
+    """Whether the observation has this member's host, as reachable or as unreachable."""
+    return name in seen.reached or name in seen.why_unreachable
+
+
+def quorum_of(size: int) -> int:
+    """The number of members that a cluster with so many voters needs."""
+    return size // 2 + 1
+
+
+def has_healthy_majority(seen: Observation, desired: Desired) -> bool:
+    """Whether enough of the configured members are healthy for a quorum."""
+    size = len(desired.members)
+    return size - len(health_issues(seen, desired)) >= quorum_of(size)

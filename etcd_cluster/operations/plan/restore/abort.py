@@ -1,0 +1,77 @@
+"""Plans `restore --abort`: the members get their former data back. Pure."""
+
+from collections.abc import Collection
+
+from etcd_cluster.operations.plan.members import with_only
+from etcd_cluster.operations.plan.refusals import refusal
+from etcd_cluster.operations.plan.restore.participants import (
+    refuse_unreachable_hosts,
+    refuse_wrong_lost,
+)
+from etcd_cluster.operations.plan.restore.steps import BeginAbort, FinishAbort, ReturnFormerData
+from etcd_cluster.operations.plan.restore.unfinished import (
+    abort_obstacle,
+    begun_members,
+    begun_restore,
+    members_with_part,
+    original_members,
+    restore_command,
+    undo_state,
+)
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import way
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.unreachable import bring_back_way
+
+
+def abort_participants(
+    seen: Observation, desired: Desired, lost: Collection[str]
+) -> Desired | Refusal:
+    """The desired state with the members on whose hosts the restore is given up."""
+    begun = begun_restore(seen)
+    if begun is None:
+        return _refuse_without_restore(seen, desired)
+    original = original_members(begun)
+    usable = members_with_part(seen, begun.token)
+    if wrong_lost := refuse_wrong_lost(seen, desired, lost, expected=original, usable=usable):
+        return wrong_lost
+    return with_only(desired, usable)
+
+
+def plan_abort(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The steps that give up a restore that has begun; none if there is none.
+
+    `desired` has only the participants.
+    """
+    if seen.unreachable:
+        return refuse_unreachable_hosts(seen, desired)
+    if obstacle := abort_obstacle(seen):
+        return refusal(
+            f"the restore of {desired.cluster} cannot be given up: {obstacle}.",
+            way(restore_command(desired), note="This finishes the restore."),
+        )
+    begun = begun_members(seen)
+    if not begun:
+        return ()
+    waiting = tuple(name for name in begun if undo_state(seen[name]) != "returned")
+    steps: list[Step] = []
+    if running := tuple(name for name in waiting if not _is_stopped_for_abort(seen[name])):
+        steps.append(BeginAbort(members=running))
+    if waiting:
+        steps.append(ReturnFormerData(members=waiting))
+    return (*steps, FinishAbort(members=begun))
+
+
+def _is_stopped_for_abort(host: ObservedHost) -> bool:
+    return undo_state(host) == "begun" and not host.unit.is_started
+
+
+def _refuse_without_restore(seen: Observation, desired: Desired) -> Refusal:
+    problem = f"{desired.cluster} has no unfinished restore, so there is nothing to give up."
+    if not seen.unreachable:
+        return refusal(problem)
+    return refusal(
+        f"{problem} These hosts are unreachable: {seen.unreachable_text}.",
+        bring_back_way(seen, desired),
+    )

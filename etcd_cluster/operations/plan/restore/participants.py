@@ -1,0 +1,160 @@
+"""Decides which members have a part in a restore, and refuses if others could return. Pure."""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.plan.lost_quorum import install_before_restore, restore_ways
+from etcd_cluster.operations.plan.members import names_of, with_only
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.restore.unfinished import (
+    abort_obstacle,
+    begun_restore,
+    has_restored_majority,
+    members_with_part,
+    original_members,
+    refuse_during_abort,
+    restore_command,
+)
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Again, BringBack, ByHand, SwitchOff, way
+from etcd_cluster.operations.state.member_list import without_members
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import RestoreRecord
+from etcd_cluster.operations.state.unreachable import bring_back_way
+
+BY_HAND_PAGE = manual_page("recovery-by-hand")
+
+
+def participants(seen: Observation, desired: Desired, lost: Collection[str]) -> Desired | Refusal:
+    """The desired state with the members that get the snapshot. `lost` has the names of --lost."""
+    if aborting := refuse_during_abort(seen, desired):
+        return aborting
+    if begun := begun_restore(seen):
+        return _participants_of_begun(seen, desired, lost, begun)
+    return _participants_of_new(seen, desired, lost)
+
+
+def _participants_of_new(
+    seen: Observation, desired: Desired, lost: Collection[str]
+) -> Desired | Refusal:
+    """All members but those whose hosts are lost or bare.
+
+    Without quorum, the member of a reinstalled host cannot leave, so `pulumi up` installs nothing
+    there. Such a host has no data that could become a second cluster: it is left out, and joins
+    after the restore.
+    """
+    configured = set(names_of(desired.members))
+    peers = {name for host in seen.hosts for name in host.peers}
+    if unconfigured := peers - configured - set(lost):
+        return _refuse_former_members(unconfigured.union(seen.why_unreachable), lost)
+    bare = set(reinstalled_members(seen))
+    usable = set(seen.reached) - bare
+    if wrong_lost := refuse_wrong_lost(seen, desired, lost, expected=configured, usable=usable):
+        return wrong_lost
+    if remaining := configured - set(lost) - bare:
+        return with_only(desired, remaining)
+    return _refuse_no_host(seen, desired, lost)
+
+
+def _participants_of_begun(
+    seen: Observation, desired: Desired, lost: Collection[str], begun: RestoreRecord
+) -> Desired | Refusal:
+    """The members from the beginning of the restore.
+
+    A host that was rebuilt since then has lost its part, and joins again after the restore.
+    """
+    original = original_members(begun)
+    with_part = members_with_part(seen, begun.token)
+    usable = with_part.difference(reinstalled_members(seen))
+    if wrong_lost := refuse_wrong_lost(seen, desired, lost, expected=original, usable=usable):
+        return wrong_lost
+    without_part = frozenset(original - with_part)
+    if not has_restored_majority(seen, begun):
+        return _refuse_too_few(seen, desired, without_part)
+    return without_members(seen, with_only(desired, original), without_part)
+
+
+def reinstalled_members(seen: Observation) -> tuple[str, ...]:
+    """The members that a restore leaves out, although their hosts answer."""
+    return tuple(sorted(host.name for host in seen.hosts if host.is_bare))
+
+
+def refuse_wrong_lost(
+    seen: Observation,
+    desired: Desired,
+    lost: Collection[str],
+    *,
+    expected: set[str],
+    usable: set[str],
+) -> Refusal | None:
+    """The refusal if `lost` names a `usable` host, or lacks an `expected`, unreachable one."""
+    if answering := usable.intersection(lost):
+        really_lost = sorted(set(lost) - answering)
+        option = ("--lost", ",".join(really_lost)) if really_lost else ()
+        return refusal(
+            f"the hosts of {comma_list(answering)} answer, so they are not lost.",
+            way(Again(remove=("--lost",), add=option)),
+        )
+    needed = expected.difference(lost)
+    if unreachable := tuple(host for host in seen.unreachable if host.name in needed):
+        relevant = Observation(hosts=seen.hosts, unreachable=unreachable)
+        return refuse_unreachable_hosts(relevant, desired, lost)
+    return None
+
+
+def refuse_unreachable_hosts(
+    seen: Observation, desired: Desired, lost: Collection[str] = ()
+) -> Refusal:
+    """Two of three hosts with the old data are a quorum of the old cluster when they return."""
+    # The configuration has no place for the new host keys of members that it does not have.
+    if reinstalled := [name for name in desired.unconfigured if seen.has_other_host_key(name)]:
+        return _refuse_former_members(reinstalled, lost)
+    return refusal(
+        "a restore needs the hosts of all members, "
+        f"and these are unreachable: {seen.unreachable_text}. "
+        "If they return later with their old data, "
+        "they can become a second cluster that accepts writes.",
+        bring_back_way(seen, desired),
+        way(_again_with_lost(seen.why_unreachable, lost), when="they are lost for good"),
+    )
+
+
+def _again_with_lost(names: Iterable[str], lost: Collection[str]) -> Again:
+    """The same command, in which --lost has these names too."""
+    all_lost = ",".join(sorted({*lost, *names}))
+    return Again(remove=("--lost",) if lost else (), add=("--lost", all_lost))
+
+
+def _refuse_former_members(names: Iterable[str], lost: Collection[str]) -> Refusal:
+    members = tuple(sorted(names))
+    return refusal(
+        "the cluster has members that are unreachable, "
+        f"or not in the configuration any more: {comma_list(members)}. "
+        "With their data, they can become a second cluster that accepts writes.",
+        way(SwitchOff(members=members), _again_with_lost(members, lost)),
+    )
+
+
+def _refuse_no_host(seen: Observation, desired: Desired, lost: Collection[str]) -> Refusal:
+    if bare := reinstalled_members(seen):
+        return refusal(
+            f"a restore needs a host with etcd, and etcd is not installed on {comma_list(bare)}.",
+            install_before_restore(seen),
+        )
+    return refusal(
+        f"a restore needs one of the hosts ({comma_list(names_of(desired.members))}) at least.",
+        way(BringBack(members=tuple(sorted(lost))), Again(remove=("--lost",))),
+        *restore_ways(seen, desired),
+    )
+
+
+def _refuse_too_few(seen: Observation, desired: Desired, without_part: Iterable[str]) -> Refusal:
+    problem = (
+        f"the restore of {desired.cluster} that has begun cannot be finished: "
+        f"{comma_list(without_part)} lost the restored data, and the other members are no majority."
+    )
+    if abort_obstacle(seen):
+        words = f"restore the snapshot by hand, as {BY_HAND_PAGE} describes"
+        return refusal(problem, way(ByHand(task="restore_by_hand", words=words)))
+    return refusal(problem, way(restore_command(desired, "--abort"), AGAIN))

@@ -1,0 +1,134 @@
+"""How far a restore that has begun is, and the refusal of all other changes until it ends. Pure."""
+
+from collections.abc import Iterable
+
+from etcd_cluster.operations.plan.members import names_of, quorum_of
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.fixes import Command, Fix, way
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.restores import RestoreRecord, Undo
+
+
+def refuse_during_restore(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal of every other change while a restore is not finished."""
+    if aborting := refuse_during_abort(seen, desired):
+        return aborting
+    begun = begun_members(seen)
+    if not begun:
+        return None
+    return refusal(
+        f"the restore of {desired.cluster} is not finished on {comma_list(begun)}, "
+        "so nothing else is changed.",
+        *ways_to_end_restore(seen, desired),
+    )
+
+
+def refuse_during_abort(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal of every change but `restore --abort`, after that command has begun."""
+    if not _is_aborting(seen):
+        return None
+    return refusal(
+        f"the restore of {desired.cluster} is being given up, and this is not finished on "
+        f"{comma_list(begun_members(seen))}, so nothing else is changed.",
+        way(restore_command(desired, "--abort")),
+    )
+
+
+def ways_to_end_restore(seen: Observation, desired: Desired) -> Fix:
+    """The commands that end a restore that has begun."""
+    finish = restore_command(desired)
+    if abort_obstacle(seen):
+        return (way(finish, note="This finishes it."),)
+    abort = restore_command(desired, "--abort")
+    return (
+        way(finish, when="you want to finish it"),
+        way(abort, when="you want to give it up and get the former data back"),
+    )
+
+
+def restore_command(desired: Desired, *options: str) -> Command:
+    """The command `restore` for this stack."""
+    return Command(arguments=("restore", *options), stack=desired.stack)
+
+
+def abort_obstacle(seen: Observation) -> str:
+    """Why the restore cannot be given up; empty if it can."""
+    begun = begun_restore(seen)
+    if begun is None:
+        return ""
+    if is_finished_somewhere(seen, begun.token) or "impossible" in map(undo_state, seen.hosts):
+        return (
+            "it has begun to open the client ports, "
+            "so clients may have written to the restored data"
+        )
+    if not all(undo_state(seen[name]) for name in begun_members(seen)):
+        return (
+            "an earlier version of this program began it, "
+            "and did not keep the former identities of the members"
+        )
+    lost = names_of(host for host in seen.hosts if host.restore and host.restore.former_data_lost)
+    # If the restore cannot be finished either, only the former data of the other hosts are left.
+    if lost and not _is_aborting(seen) and has_restored_majority(seen, begun):
+        return f"the former data of {comma_list(lost)} do not exist any more"
+    return ""
+
+
+def begun_restore(seen: Observation) -> RestoreRecord | None:
+    """The record of a restore that has begun, and is neither finished nor given up."""
+    return next((host.restore for host in seen.hosts if host.has_begun_restore), None)
+
+
+def begun_members(seen: Observation) -> tuple[str, ...]:
+    """The members on whose hosts a restore has begun and not ended, sorted."""
+    return tuple(sorted(host.name for host in seen.hosts if host.has_begun_restore))
+
+
+def members_still_restoring(
+    seen: Observation, former: Iterable[DesiredMember]
+) -> tuple[DesiredMember, ...]:
+    """Those of the former members with which an unfinished restore has begun.
+
+    They cannot leave before its end.
+    """
+    begun = begun_restore(seen)
+    if begun is None:
+        return ()
+    return tuple(target for target in former if target.name in original_members(begun))
+
+
+def original_members(begun: RestoreRecord) -> set[str]:
+    """The members with which the restore has begun."""
+    return {member.partition("=")[0] for member in begun.members.split(",")}
+
+
+def members_with_part(seen: Observation, token: str) -> set[str]:
+    """The members whose hosts have the record of this restore, or a restored identity."""
+    return {host.name for host in seen.hosts if _has_part(host, token)}
+
+
+def has_restored_majority(seen: Observation, begun: RestoreRecord) -> bool:
+    """Whether a majority of the original members still has its part of the restore."""
+    original = original_members(begun)
+    return len(original & members_with_part(seen, begun.token)) >= quorum_of(len(original))
+
+
+def is_finished_somewhere(seen: Observation, token: str) -> bool:
+    """Whether the restore is finished on a host, so that its client port is open."""
+    return any(host.restore is None and _has_part(host, token) for host in seen.hosts)
+
+
+def undo_state(host: ObservedHost) -> Undo:
+    """Whether the restore can be given up on this host, and how far that is."""
+    return host.restore.undo if host.restore else ""
+
+
+def _is_aborting(seen: Observation) -> bool:
+    return any(undo_state(host) in {"begun", "returned"} for host in seen.hosts)
+
+
+def _has_part(host: ObservedHost, token: str) -> bool:
+    has_record = host.restore is not None and host.restore.token == token
+    has_identity = host.identity is not None and host.identity.token == token
+    return has_record or has_identity
