@@ -9,31 +9,24 @@ from etcd_cluster.etcd.model import Malformed
 Address = IPv4Address | IPv6Address
 Subnet = IPv4Network | IPv6Network
 
-MAC = "|".join(  # as Linux, Windows, Cisco and labels of devices write it
-    (r"(..)(:..){5}", r"(..)(-..){5}", r"(....)(\.....){2}", r"[^.:-]{12}")
-)
+# As Linux, Windows, Cisco and the labels of devices write it.
+MAC_FORMS = r"(..)(:..){5}|(..)(-..){5}|(....)(\.....){2}|[^.:-]{12}"
 
 
 def parse_address(text: object) -> Address:
-    """An IP address that other hosts can reach, without its prefix length; Malformed for anything else."""
+    """An IP address that other hosts can reach, without its prefix length; else Malformed."""
     written = text if isinstance(text, str) else ""
     try:
-        address, subnet = (
-            ipaddress.ip_address(written.partition("/")[0]),
-            ipaddress.ip_interface(written).network,
-        )
+        address = ipaddress.ip_address(written.partition("/")[0])
+        subnet = ipaddress.ip_interface(written).network
     except ValueError:
         raise Malformed(
             "is not an IP address", "write an IP address such as 192.0.2.11, not a host name"
         ) from None
     if subnet.num_addresses > 2 and address == subnet.network_address:
         raise Malformed("is a subnet", "write the address of the host in this subnet")
-    if (
-        address.is_loopback
-        or address.is_multicast
-        or address.is_unspecified
-        or address.is_link_local
-    ):
+    is_local = address.is_loopback or address.is_link_local
+    if is_local or address.is_multicast or address.is_unspecified:
         raise Malformed(
             "is an address that other members cannot reach",
             "write the address of the host in its network",
@@ -63,9 +56,9 @@ def parse_subnet(text: object) -> Subnet:
 
 
 def parse_mac(text: str) -> str:
-    """A MAC address in lower case, with colons; Malformed for anything else, and for a multicast address."""
+    """A unicast MAC address in lower case, with colons; Malformed for anything else."""
     digits = re.sub("[.:-]", "", text.lower())
-    if re.fullmatch(MAC, text) is None or re.fullmatch("[0-9a-f]{12}", digits) is None:
+    if re.fullmatch(MAC_FORMS, text) is None or re.fullmatch("[0-9a-f]{12}", digits) is None:
         raise Malformed(
             "is not a MAC address",
             'write six bytes in hexadecimal, in quotes, such as "52:54:00:77:00:11"',

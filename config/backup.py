@@ -7,6 +7,7 @@ from typing import Annotated, Literal
 from pydantic import AfterValidator, Field, SecretStr
 
 from etcd_cluster.config.types import (
+    CHECKSUM_HELP,
     HostKey,
     Sha256,
     Text,
@@ -21,13 +22,17 @@ HOST = r"[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]"
 PATH = r"/[^\s/:][^\s:]*"
 S3 = re.compile(rf"s3:https?://(?:{HOST})(?::[0-9]{{1,5}})?/[A-Za-z0-9][!-~]*")
 SFTP = re.compile(
-    rf"sftp:(?P<user>[A-Za-z_][A-Za-z0-9_.-]*)@(?P<host>{HOST})(?::(?P<port>[1-9][0-9]{{0,4}}))?:(?P<path>{PATH})"
+    rf"sftp:(?P<user>[A-Za-z_][A-Za-z0-9_.-]*)@(?P<host>{HOST})"
+    rf"(?::(?P<port>[1-9][0-9]{{0,4}}))?:(?P<path>{PATH})"
 )
 PROXY = re.compile(rf"(?:https?|socks5)://(?:{HOST})(?::[0-9]{{1,5}})?/?")
 DIRECTORY = re.compile(PATH)
-FORMS = "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or the absolute path of a directory that is mounted on all hosts"
-OWN = "/opt/etcd"
-SHORTEST = timedelta(minutes=1)
+STORE_FORMS = (
+    "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, "
+    "or the absolute path of a directory that is mounted on all hosts"
+)
+MEMBER_DIRECTORY = "/opt/etcd"
+MINUTE = timedelta(minutes=1)
 HOUR = timedelta(hours=1)
 SHORTEST_PASSWORD = 16
 
@@ -36,8 +41,8 @@ def parse_store(text: str) -> str:
     """The place of the repository, without a slash at its end; Malformed for anything else."""
     store = text.rstrip("/")
     if not any(form.fullmatch(store) for form in (S3, SFTP, DIRECTORY)):
-        raise Malformed("is not a store for backups", f"write {FORMS}")
-    if f"{store}/".startswith(f"{OWN}/"):
+        raise Malformed("is not a store for backups", f"write {STORE_FORMS}")
+    if f"{store}/".startswith(f"{MEMBER_DIRECTORY}/"):
         raise Malformed(
             "is on the disk of the member itself, so it is lost with the member",
             "write a directory on another machine",
@@ -47,23 +52,23 @@ def parse_store(text: str) -> str:
 
 def s3_login(credentials: str) -> str:
     """The file with the login to an S3 server."""
-    key, secret = map(_quoted, credentials.strip().split(":", 1))
+    key, secret = map(_quote_value, credentials.strip().split(":", 1))
     return f"[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret}\n"
 
 
-def _quoted(value: str) -> str:
+def _quote_value(value: str) -> str:
     """A value in the file of the login. Without quotes, a comment begins at each # and ;."""
     return value if re.fullmatch(r"[\w/+=.:-]*", value) else f"`{value}`"
 
 
-def whole_minutes(every: timedelta) -> timedelta:
+def parse_whole_minutes(every: timedelta) -> timedelta:
     """An interval for a timer; Malformed for anything else."""
-    if every % SHORTEST:
+    if every % MINUTE:
         raise Malformed("is not a whole number of minutes", 'write for example "6h" or "30m"')
     return every
 
 
-def whole_hours(within: timedelta) -> timedelta:
+def parse_whole_hours(within: timedelta) -> timedelta:
     """A time that restic can read; Malformed for anything else."""
     if within % HOUR:
         raise Malformed("is not a whole number of hours", 'write for example "30d" or "12h"')
@@ -71,7 +76,7 @@ def whole_hours(within: timedelta) -> timedelta:
 
 
 def parse_password(written: SecretStr) -> SecretStr:
-    """The password without the blanks or backticks that a copy from a page has; Malformed if it cannot be one."""
+    """The password without the blanks or backticks of a copy from a page; else Malformed."""
     password = written.get_secret_value().lstrip("\ufeff").strip()
     if copied := re.fullmatch("`([0-9a-f]{64})`", password):
         return SecretStr(copied[1])
@@ -87,9 +92,10 @@ def parse_proxy(url: str) -> str:
     """The URL of a proxy without a login; Malformed for anything else."""
     if "@" in url:
         raise Malformed(
-            "has a login, but restic takes a proxy only from its environment, which is no place for a password",
-            "let the proxy accept the addresses of the hosts without a login, or run a forwarding proxy that has the "
-            "login, and write its URL",
+            "has a login, but restic takes a proxy only from its environment, "
+            "which is no place for a password",
+            "let the proxy accept the addresses of the hosts without a login, "
+            "or run a forwarding proxy that has the login, and write its URL",
         )
     if not PROXY.fullmatch(url):
         raise Malformed(
@@ -100,15 +106,15 @@ def parse_proxy(url: str) -> str:
 
 Region = Annotated[
     str,
-    AfterValidator(
-        pattern_check(
-            "[A-Za-z0-9][A-Za-z0-9._:-]{0,62}",
-            "is not the name of a region",
-            "write for example eu-central-1",
-        )
+    pattern_check(
+        "[A-Za-z0-9][A-Za-z0-9._:-]{0,62}",
+        "is not the name of a region",
+        "write for example eu-central-1",
     ),
     Kind("region"),
 ]
+SecretLogin = Annotated[SecretStr, AfterValidator(with_last_newline), Kind("secret text")]
+Password = Annotated[SecretStr, AfterValidator(parse_password), Kind("secret text")]
 
 
 class Restic(Strict):
@@ -116,8 +122,8 @@ class Restic(Strict):
 
     archive: Text | None = Field(
         default=None,
-        description="A local file: the program, its `.bz2` file from the restic project, or a Debian package. Set "
-        "only one of `archive` and `url`.",
+        description="A local file: the program, its `.bz2` file from the restic project, "
+        "or a Debian package. Set only one of `archive` and `url`.",
         examples=["restic_0.18.0_linux_amd64.bz2"],
     )
     url: WebUrl | None = Field(
@@ -126,13 +132,12 @@ class Restic(Strict):
         examples=["https://example.org/restic_0.18.0_linux_amd64.bz2"],
     )
     sha256: Sha256 | None = Field(
-        default=None,
-        description="The SHA-256 checksum of the file. For a local file, a SHA256SUMS file in the same directory is "
-        "enough.",
+        default=None, description=f"The SHA-256 checksum of the file. {CHECKSUM_HELP}"
     )
     delivery: Literal["pull", "push"] | None = Field(
         default=None,
-        description="As `release.delivery`: with `push`, this machine downloads `url` for the hosts.",
+        description="As `release.delivery`: "
+        "with `push`, this machine downloads `url` for the hosts.",
     )
 
     @property
@@ -145,7 +150,7 @@ class Keep(Strict):
     """Which backups stay in the store. A backup is removed only if neither key keeps it."""
 
     last: int = Field(default=12, ge=3, description="The number of newest backups that stay.")
-    within: Annotated[Duration, AfterValidator(whole_hours)] = Field(
+    within: Annotated[Duration, AfterValidator(parse_whole_hours)] = Field(
         default=timedelta(days=30), description="The age up to which all backups stay."
     )
 
@@ -154,24 +159,21 @@ class BackupConfig(Strict):
     """Regular backups of the cluster."""
 
     store: Annotated[str, AfterValidator(parse_store), Kind("store")] = Field(
-        description=f"The place of the backups: {FORMS}.",
+        description=f"The place of the backups: {STORE_FORMS}.",
         examples=["s3:https://s3.example.org:9000/etcd-backups"],
     )
-    credentials: (
-        Annotated[SecretStr, AfterValidator(with_last_newline), Kind("secret text")] | None
-    ) = Field(
+    credentials: SecretLogin | None = Field(
         default=None,
-        description="The login to the store. S3: `ACCESS_KEY_ID:SECRET_ACCESS_KEY`. SFTP: a private key in OpenSSH "
-        "format, without a passphrase. A directory needs none. Set it as a secret: `pulumi config set --secret --path "
-        "'etcd-cluster:backup.credentials' < FILE`.",
+        description="The login to the store. S3: `ACCESS_KEY_ID:SECRET_ACCESS_KEY`. "
+        "SFTP: a private key in OpenSSH format, without a passphrase. "
+        "A directory needs none. Set it as a secret: "
+        "`pulumi config set --secret --path 'etcd-cluster:backup.credentials' < FILE`.",
     )
-    password: Annotated[SecretStr, AfterValidator(parse_password), Kind("secret text")] | None = (
-        Field(
-            default=None,
-            description="The password of the backups. If not set, the stack creates one. Set it to go on with the backups "
-            "of a lost stack that had the same `name`. Set it as a secret: `pulumi config set --secret --path "
-            "'etcd-cluster:backup.password'`.",
-        )
+    password: Password | None = Field(
+        default=None,
+        description="The password of the backups. If not set, the stack creates one. "
+        "Set it to go on with the backups of a lost stack that had the same `name`. "
+        "Set it as a secret: `pulumi config set --secret --path 'etcd-cluster:backup.password'`.",
     )
     host_key: HostKey | None = Field(
         default=None,
@@ -180,8 +182,9 @@ class BackupConfig(Strict):
     )
     ca: str | None = Field(
         default=None,
-        description="S3 only: the certificate of the authority that signed the certificate of the store, in PEM "
-        "format, or a local file with it. Only needed if the hosts do not trust this authority.",
+        description="S3 only: the certificate of the certificate authority (CA) "
+        "that signed the certificate of the store, in PEM format, or a local file with it. "
+        "Only needed if the hosts do not trust this authority.",
         examples=["store-ca.crt"],
     )
     region: Region | None = Field(
@@ -191,8 +194,9 @@ class BackupConfig(Strict):
     )
     bucket_lookup: Literal["auto", "dns", "path"] | None = Field(
         default=None,
-        description="S3 only: where requests have the name of the bucket. `dns`: before the name of the server. "
-        "`path`: after it. If not set, or with `auto`, restic chooses.",
+        description="S3 only: where requests have the name of the bucket. "
+        "`dns`: before the name of the server. `path`: after it. "
+        "If not set, or with `auto`, restic chooses.",
     )
     proxy: Annotated[str, AfterValidator(parse_proxy), Kind("URL")] | None = Field(
         default=None,
@@ -200,12 +204,12 @@ class BackupConfig(Strict):
         examples=["http://proxy.example.org:3128"],
     )
     restic: Restic = Field(description="The program that writes the backups, for all hosts.")
-    every: Annotated[Duration, AfterValidator(whole_minutes)] = Field(
+    every: Annotated[Duration, AfterValidator(parse_whole_minutes)] = Field(
         default=timedelta(hours=6), description="The time from one backup to the next."
     )
     keep: Keep = Field(default=Keep(), description="Which backups stay in the store.")
     before_destroy: Literal["optional", "required"] = Field(
         default="optional",
-        description="`pulumi destroy` makes a last backup before it deletes anything. If no member answers, it prints "
-        "a warning and continues. With `required`, it stops.",
+        description="`pulumi destroy` makes a last backup before it deletes anything. "
+        "If no member answers, it prints a warning and continues. With `required`, it stops.",
     )

@@ -1,4 +1,4 @@
-"""The settings of certificates and their authorities."""
+"""The configuration of certificates and their certificate authorities (CAs)."""
 
 import re
 from datetime import timedelta
@@ -14,12 +14,15 @@ ADMIN = "admin"
 
 
 def parse_day(text: str) -> str:
-    """A date; Malformed for anything else. Pulumi adds a time to a date that is written without quotes."""
+    """A date; Malformed for anything else. Pulumi adds a time to a date without quotes."""
     if not re.fullmatch(r"\d{4}-\d\d-\d\d( 00:00:00 \+0000 UTC)?", text):
         raise Malformed(
             "is not a date", "write the date that 'pulumi up' prints, for example \"2027-12-23\""
         )
     return text[:10]
+
+
+Day = Annotated[str, AfterValidator(parse_day)]
 
 
 class Lifetime(Strict):
@@ -55,27 +58,31 @@ class AuthorityLifetime(Lifetime):
     """The two certificate authorities, one for peers and one for clients."""
 
     validity: Days = Field(
-        default=timedelta(days=3650), description="How long an authority is valid."
+        default=timedelta(days=3650),
+        description="How long a certificate authority (CA) is valid.",
     )
     renew: Days = Field(
         default=timedelta(days=365),
-        description="The time before expiry in which every `pulumi up` prints a warning. Authorities are not renewed "
-        "automatically.",
+        description="The time before expiry in which every `pulumi up` prints a warning. "
+        "Authorities are not rotated automatically.",
     )
     generation: int = Field(
         default=1,
         ge=1,
-        description="To replace both authorities while the cluster runs, raise this number by one, and run `pulumi up` "
-        "until it prints no further phase ([certificates.md](certificates.md)).",
+        description="To rotate both authorities while the cluster runs, "
+        "raise this number by one, and run `pulumi up` until it prints no further phase "
+        "([certificates.md](certificates.md)).",
     )
     revoke_former: Literal["now"] | None = Field(
         default=None,
-        description="`now`: the replacement does not wait for clients, for example because a key was stolen. Clients "
+        description="`now`: "
+        "the rotation does not wait for clients, for example because a key was stolen. Clients "
         "with a certificate of the former authority are refused from the first `pulumi up` on.",
     )
     company_folder: str | None = Field(
         default=None,
-        description="If your company's authority has to sign the authorities of the next generation: a local folder, "
+        description="If your company's certificate authority (CA) has to sign the authorities "
+        "of the next generation: a local folder, "
         "into which `pulumi up` writes the requests, and you write the signed certificates "
         "([certificates.md](certificates.md#a-company-authority)).",
         examples=["company-ca"],
@@ -95,13 +102,11 @@ class Certificates(Strict):
         default=("apiserver",),
         description="The clients that get their own certificate. `admin` always gets one.",
     )
-    copied: Annotated[
-        dict[Label, Annotated[str, AfterValidator(parse_day)]], Kind("mapping of dates")
-    ] = Field(
+    copied: Annotated[dict[Label, Day], Kind("mapping of dates")] = Field(
         default={},
-        description="For each client, the last day of its current certificate. This confirms that you have replaced "
-        "all copies of the former one, which ends the warning and the alert "
-        "([certificates.md](certificates.md#copies-of-client-certificates)).",
+        description="For each client, the last day of its current certificate. "
+        "This confirms that you have replaced all copies of the former one, which ends the warning "
+        "and the alert ([certificates.md](certificates.md#copies-of-client-certificates)).",
         examples=[{"apiserver": "2027-12-23"}],
     )
 

@@ -26,13 +26,13 @@ class Violation:
 class InvalidConfigError(Exception):
     """A configuration that is not valid, with all its errors."""
 
-    def __init__(self, stack: str, refusals: Sequence[Violation]) -> None:
+    def __init__(self, stack: str, violations: Sequence[Violation]) -> None:
         self.stack = stack
-        self.refusals = tuple(sorted(set(refusals), key=lambda one: (one.key, str(one))))
-        many = "1 error" if len(self.refusals) == 1 else f"{len(self.refusals)} errors"
-        super().__init__(
-            "\n".join([f"Pulumi.{stack}.yaml has {many}:", *(f"  {one}" for one in self.refusals)])
-        )
+        self.violations = tuple(sorted(set(violations), key=lambda one: (one.key, str(one))))
+        count = len(self.violations)
+        errors = "1 error" if count == 1 else f"{count} errors"
+        lines = [f"  {violation}" for violation in self.violations]
+        super().__init__("\n".join([f"Pulumi.{stack}.yaml has {errors}:", *lines]))
 
 
 def format_value(value: object) -> str | None:

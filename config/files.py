@@ -1,4 +1,4 @@
-"""Files that a configuration names: whether they exist, and their checksums from the files that projects publish."""
+"""Files that a configuration names: whether they exist, and their published checksums."""
 
 import hashlib
 import json
@@ -13,12 +13,10 @@ from typing import Protocol
 from etcd_cluster.config.types import SHA256_DIGITS
 
 CHECKSUMS = "SHA256SUMS"
-PUBLISHED = re.compile(r"(.+[.-])?(sha(256|512)(sums?)?|checksums?)(\.txt)?", re.IGNORECASE)
+CHECKSUM_FILE = re.compile(r"(.+[.-])?(sha(256|512)(sums?)?|checksums?)(\.txt)?", re.IGNORECASE)
 DIGITS = r"(?P<digits>[0-9A-Fa-f]{64}|[0-9A-Fa-f]{128})"
-LINES = (
-    rf"{DIGITS}[ \t]+\*?(\./)?(?P<name>.+)",
-    rf"SHA(2-)?(256|512) ?\((\./)?(?P<name>.+)\) ?= ?{DIGITS}",
-)
+GNU_LINE = rf"{DIGITS}[ \t]+\*?(\./)?(?P<name>.+)"
+BSD_LINE = rf"SHA(2-)?(256|512) ?\((\./)?(?P<name>.+)\) ?= ?{DIGITS}"
 DAMAGED = ""  # instead of the SHA-256 of a file that has another SHA-512 than the published one
 ANOTHER_SHA512 = (
     "does not match the SHA-512 checksum in the same directory",
@@ -38,7 +36,7 @@ class Files(Protocol):
         ...
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
-        """Name to SHA-256, or DAMAGED, of files with a published checksum; None if there is no checksum file."""
+        """Name to SHA-256, or DAMAGED, of published files; None if there is no checksum file."""
         ...
 
 
@@ -47,9 +45,8 @@ class LocalFiles:
 
     def exists(self, path: str) -> bool:
         """Whether this file or directory exists."""
-        return os.path.exists(
-            path
-        )  # Path.exists raises if the name is too long, or its folder cannot be entered
+        # Path.exists raises if the name is too long, or if its folder cannot be entered.
+        return os.path.exists(path)
 
     def text(self, path: str) -> str:
         """The text of a file; empty if it cannot be read."""
@@ -59,66 +56,72 @@ class LocalFiles:
             return ""
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
-        """Name to SHA-256, or DAMAGED, of files with a published checksum; None if there is no checksum file."""
-        texts = list(_texts(Path(directory)))
-        published = {
-            name: digits for text in texts for name, digits in parse_checksums(text).items()
-        }
-        found = {
-            name: _sha256(Path(directory) / name, published[name])
-            for name in names
-            if name in published
-        }
-        return (
-            {name: sha256 for name, sha256 in found.items() if sha256 is not None}
-            if texts
-            else None
-        )
+        """Name to SHA-256, or DAMAGED, of published files; None if there is no checksum file."""
+        texts = list(_checksum_texts(Path(directory)))
+        if not texts:
+            return None
+        published = parse_checksums("\n".join(texts))
+        checksums = {}
+        for name in names:
+            if name not in published:
+                continue
+            sha256 = _sha256(Path(directory) / name, published[name])
+            if sha256 is not None:
+                checksums[name] = sha256
+        return checksums
 
 
 def parse_checksums(text: str) -> dict[str, str]:
-    """File name to SHA-256 or SHA-512, in lower case, from the output of `sha256sum`, `shasum` or `openssl dgst`."""
-    lines = (re.fullmatch(form, line.strip()) for line in text.splitlines() for form in LINES)
-    return {line["name"]: line["digits"].lower() for line in lines if line}
+    """File name to SHA-256 or SHA-512 in lower case, from `sha256sum`, `shasum` or `openssl`."""
+    checksums = {}
+    for line in text.splitlines():
+        for form in (GNU_LINE, BSD_LINE):
+            if match := re.fullmatch(form, line.strip()):
+                checksums[match["name"]] = match["digits"].lower()
+    return checksums
 
 
 def checksum_beside(source: str, files: Files) -> str | None:
-    """The SHA-256 of a file from the checksum files in the same directory, or DAMAGED; None if there is none."""
+    """The SHA-256 of a file, or DAMAGED, from the checksum files beside it; None without one."""
     file = PurePosixPath(source)
-    return (files.checksums(str(file.parent), [file.name]) or {}).get(file.name)
+    checksums = files.checksums(str(file.parent), [file.name]) or {}
+    return checksums.get(file.name)
 
 
-def _texts(directory: Path) -> Iterator[str]:
-    """The checksum files of a directory: first those for SHA-512, last SHA256SUMS, which has the last word."""
+def _checksum_texts(directory: Path) -> Iterator[str]:
+    """The checksum files of a directory. A later one overrides an earlier one."""
     try:
-        paths = [path for path in directory.iterdir() if PUBLISHED.fullmatch(path.name)]
+        paths = [path for path in directory.iterdir() if CHECKSUM_FILE.fullmatch(path.name)]
     except OSError:
         return
-    for path in sorted(
-        paths, key=lambda path: (path.name == CHECKSUMS, "512" not in path.name, path.name)
-    ):
+    for path in sorted(paths, key=_precedence):
         with suppress(OSError, UnicodeDecodeError):
             data = path.read_bytes()
-            yield data.decode(
-                json.detect_encoding(data)
-            )  # PowerShell writes UTF-16, and a byte order mark
+            # PowerShell writes UTF-16, and a byte order mark.
+            yield data.decode(json.detect_encoding(data))
+
+
+def _precedence(path: Path) -> tuple[bool, bool, str]:
+    """Sorts the files for SHA-512 first, and SHA256SUMS last."""
+    return path.name == CHECKSUMS, "512" not in path.name, path.name
 
 
 def _sha256(path: Path, published: str) -> str | None:
-    """The SHA-256 of a file: the published one, or that of the file if its SHA-512 is the published one."""
+    """The published SHA-256, or that of the file if the file has the published SHA-512."""
     if len(published) == SHA256_DIGITS:
         return published
     try:
-        now = path.stat()
-        sha512, sha256 = _digests(path, now.st_mtime_ns, now.st_size)
+        status = path.stat()
+        sha512, sha256 = _digests(path, status.st_mtime_ns, status.st_size)
     except OSError:
         return None
     return sha256 if sha512 == published else DAMAGED
 
 
 @cache  # several rules ask for the same image
-def _digests(path: Path, *_: int) -> tuple[str, str]:
-    with path.open("rb") as one, path.open("rb") as other:
-        return hashlib.file_digest(one, "sha512").hexdigest(), hashlib.file_digest(
-            other, "sha256"
-        ).hexdigest()
+def _digests(path: Path, _modified: int, _size: int) -> tuple[str, str]:
+    with path.open("rb") as file:
+        sha512 = hashlib.file_digest(file, "sha512").hexdigest()
+    with path.open("rb") as file:
+        sha256 = hashlib.file_digest(file, "sha256").hexdigest()
+    return sha512, sha256

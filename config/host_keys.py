@@ -15,15 +15,15 @@ ANY_TYPE = ("ssh-", "ecdsa-")
 
 def parse_host_key(text: str) -> str:
     """A public host key without its host and its comment; Malformed if no connection can use it."""
-    words = text.split()
-    if len(words) > 1 and words[1].startswith(ANY_TYPE):  # `ssh-keyscan` prints the address first
-        del words[0]
-    kind, key = (*words, "", "")[:2]
+    fields = text.split()
+    if len(fields) > 1 and fields[1].startswith(ANY_TYPE):  # `ssh-keyscan` prints the address first
+        del fields[0]
+    kind, key, *_ = *fields, "", ""
     if kind.startswith(ANY_TYPE) and kind not in LENGTHS:
         raise Malformed(
             f"is a host key of type {kind}",
-            "write the ed25519 key of the host, or its ecdsa key if it has none, as in FIPS mode: OpenSSH 8.8 and "
-            "later refuse a pinned RSA key",
+            "write the ed25519 key of the host, or its ecdsa key if it has none, as in FIPS mode: "
+            "OpenSSH 8.8 and later refuse a pinned RSA key",
         )
     if kind not in LENGTHS or not _is_whole(key, kind):
         raise Malformed(
@@ -34,13 +34,17 @@ def parse_host_key(text: str) -> str:
 
 
 def _is_whole(key: str, kind: str) -> bool:
-    """Whether the key has all its parts, each behind its length: its type, the curve of an ecdsa key, and the key."""
-    names = [kind, *([kind.removeprefix("ecdsa-sha2-")] if kind.startswith("ecdsa-") else [])]
-    start = b"".join(len(name).to_bytes(4, "big") + name.encode() for name in names) + LENGTHS[
-        kind
-    ].to_bytes(4, "big")
+    """Whether the key has all its parts: its type, the curve of an ecdsa key, and its bytes."""
     try:
         blob = base64.b64decode(key, validate=True)
     except ValueError:
         return False
-    return blob.startswith(start) and len(blob) == len(start) + LENGTHS[kind]
+    header = _with_length(kind)
+    if kind.startswith("ecdsa-"):
+        header += _with_length(kind.removeprefix("ecdsa-sha2-"))
+    header += LENGTHS[kind].to_bytes(4, "big")
+    return blob.startswith(header) and len(blob) == len(header) + LENGTHS[kind]
+
+
+def _with_length(name: str) -> bytes:
+    return len(name).to_bytes(4, "big") + name.encode()

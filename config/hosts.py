@@ -5,6 +5,8 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from etcd_cluster.config.types import (
+    CHECKSUM_HELP,
+    HOST_KEY_HELP,
     HostAddress,
     HostKey,
     HostSubnet,
@@ -18,12 +20,6 @@ from etcd_cluster.config.types import (
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import Gibibytes, Mebibytes
 
-PRINTED = (
-    "`ssh-keyscan -t ed25519 ADDRESS` prints the key. Compare its fingerprint with the output of "
-    "`ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of the host. A host in FIPS mode has no ed25519 "
-    "key: write its ecdsa key."
-)
-SUMS = "For a local file, a SHA256SUMS or SHA512SUMS file in the same directory is enough."
 EXAMPLE_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBG4dkYYbxd8TkYYBXb8RRW8yYZ+XkUhpGVBzxvBlpV9"
 
 
@@ -31,21 +27,22 @@ class HypervisorSpec(Strict):
     """A libvirt host that runs VMs."""
 
     uri: Uri = Field(
-        description="The libvirt URI: qemu:///system for this machine, or qemu+ssh://user@host/system for another "
-        "machine.",
+        description="The libvirt URI: "
+        "qemu:///system for this machine, or qemu+ssh://user@host/system for another machine.",
         examples=["qemu:///system"],
     )
     accelerator: Literal["kvm", "qemu"] = Field(
         default="kvm",
-        description="`kvm`: hardware virtualisation. `qemu`: emulation, which is many times slower.",
+        description="`kvm`: hardware virtualisation. "
+        "`qemu`: emulation, which is many times slower.",
     )
     pool: Text = Field(
         default="default", description="The storage pool for the volumes of the VMs."
     )
     network: Text | None = Field(
         default=None,
-        description="The libvirt network of the VMs. Set either `network` or `bridge`. If the libvirt network only "
-        "forwards to a bridge of the host, set `bridge`.",
+        description="The libvirt network of the VMs. Set either `network` or `bridge`. "
+        "If the libvirt network only forwards to a bridge of the host, set `bridge`.",
         examples=["default"],
     )
     bridge: Text | None = Field(
@@ -58,13 +55,14 @@ class HypervisorSpec(Strict):
     )
     gateway: HostAddress | None = Field(
         default=None,
-        description="The default gateway of the VMs. If not set, the VMs reach only their own subnet.",
+        description="The default gateway of the VMs. "
+        "If not set, the VMs reach only their own subnet.",
         examples=["192.0.2.1"],
     )
     nameservers: tuple[HostAddress, ...] = Field(
         default=(),
-        description="The name servers of the VMs. etcd needs none, but downloads by the VMs and time servers with a "
-        "host name do.",
+        description="The name servers of the VMs. "
+        "etcd needs none, but downloads by the VMs and time servers with a host name do.",
     )
 
     @property
@@ -82,7 +80,7 @@ class Image(Strict):
     )
     sha256: Sha256 | None = Field(
         default=None,
-        description=f"The SHA-256 checksum of `source`. {SUMS}",
+        description=f"The SHA-256 checksum of `source`. {CHECKSUM_HELP}",
     )
     kernel: Text | None = Field(
         default=None,
@@ -90,13 +88,13 @@ class Image(Strict):
         examples=["vmlinuz"],
     )
     kernel_sha256: Sha256 | None = Field(
-        default=None, description=f"The SHA-256 checksum of `kernel`. {SUMS}"
+        default=None, description=f"The SHA-256 checksum of `kernel`. {CHECKSUM_HELP}"
     )
     initrd: Text | None = Field(
         default=None, description="The initial RAM disk for `kernel`.", examples=["initrd.img"]
     )
     initrd_sha256: Sha256 | None = Field(
-        default=None, description=f"The SHA-256 checksum of `initrd`. {SUMS}"
+        default=None, description=f"The SHA-256 checksum of `initrd`. {CHECKSUM_HELP}"
     )
     cmdline: Text | None = Field(
         default=None,
@@ -123,7 +121,8 @@ class MachineSpec(Strict):
     )
     user: User = Field(
         default="etcd-admin",
-        description="The user that cloud-init creates for SSH logins. Pulumi creates the key for these logins.",
+        description="The user that cloud-init creates for SSH logins. "
+        "Pulumi creates the key for these logins.",
     )
 
 
@@ -142,8 +141,9 @@ class LibvirtMember(Strict):
     rebuild: int = Field(
         default=0,
         ge=0,
-        description="Raise this number to rebuild the VM: the member leaves the cluster, Pulumi replaces the VM, and "
-        "the member joins again. It gets its data from the other members.",
+        description="Raise this number to rebuild the VM: "
+        "the member leaves the cluster, Pulumi replaces the VM, and the member joins again. "
+        "It gets its data from the other members.",
     )
     vcpus: int | None = Field(
         default=None,
@@ -158,7 +158,7 @@ class LibvirtMember(Strict):
 
 
 class Jump(Strict):
-    """A jump host: SSH connections to other hosts go through it. It accepts the same key or SSH agent."""
+    """A host that SSH connections to other hosts go through. It accepts the same key or agent."""
 
     address: HostAddress = Field(
         description="The address of the jump host.", examples=["198.51.100.9"]
@@ -168,7 +168,8 @@ class Jump(Strict):
         default="root", description="The user for the login. No program is run on the jump host."
     )
     host_key: HostKey = Field(
-        description=f"The ed25519 host key of the jump host. {PRINTED}", examples=[EXAMPLE_KEY]
+        description=f"The ed25519 host key of the jump host. {HOST_KEY_HELP}",
+        examples=[EXAMPLE_KEY],
     )
 
 
@@ -179,18 +180,20 @@ class SshMember(Strict):
     rebuild: int = Field(
         default=0,
         ge=0,
-        description="Raise this number to make the member leave the cluster and join again with an empty data "
-        "directory. The old data stay on the host, in a directory with the date in its name.",
+        description="Raise this number to make the member leave the cluster "
+        "and join again with an empty data directory. "
+        "The old data stay on the host, in a directory with the date in its name.",
     )
     address: HostAddress = Field(
-        description="The address of the host for clients and for the other members, and for SSH if `ssh_address` is "
-        "not set.",
+        description="The address of the host for clients and for the other members, "
+        "and for SSH if `ssh_address` is not set.",
         examples=["192.0.2.22"],
     )
     ssh_address: HostAddress | None = Field(
         default=None,
-        description="The address of the host for SSH, if SSH uses a management network. Only this machine, or the jump "
-        "host, connects to this address. If not set, `address` applies.",
+        description="The address of the host for SSH, if SSH uses a management network. "
+        "Only this machine, or the jump host, connects to this address. "
+        "If not set, `address` applies.",
         examples=["198.51.100.22"],
     )
     port: int = Field(default=22, ge=1, le=65535, description="The port of sshd.")
@@ -199,16 +202,19 @@ class SshMember(Strict):
         description="The user for the login: root, or a user that can run sudo without a password.",
     )
     host_key: HostKey = Field(
-        description=f"The ed25519 host key of the host. {PRINTED}", examples=[EXAMPLE_KEY]
+        description=f"The ed25519 host key of the host. {HOST_KEY_HELP}", examples=[EXAMPLE_KEY]
     )
     former_host_key: HostKey | None = Field(
         default=None,
-        description="The first `host_key` of this machine, if only the key was replaced and not the machine. If not "
-        "set, another `host_key` means another machine, and the member joins again there without data.",
+        description="The first `host_key` of this machine, "
+        "if only the key was replaced and not the machine. If not set, "
+        "another `host_key` means another machine, and the member joins again there without data.",
         examples=[EXAMPLE_KEY],
     )
     jump: Jump | None = Field(
-        default=None, description="The jump host of this member. If not set, `ssh.jump` applies."
+        default=None,
+        description="The jump host of this member. "
+        "It has the keys of `ssh.jump`, which applies if this key is not set.",
     )
 
     @property

@@ -1,4 +1,4 @@
-"""Limits on the length of keys and texts. They are checked first, so no other check has to read a huge text."""
+"""Limits on the length of keys and texts. They come first, so no other check reads a huge text."""
 
 from collections.abc import Iterator, Mapping
 
@@ -24,29 +24,29 @@ LONGEST = {  # by the last part of the key
 
 
 def length_violations(value: object, place: Place = ()) -> Iterator[Violation]:
-    """An error for each key and each text that is too long. No error shows its text, which can be a secret."""
+    """An error for each key and text that is too long. It hides the text, which can be a secret."""
     if isinstance(value, str):
         limit = LONGEST.get(str(place[-1]), LONGEST_TEXT)
         if len(value) > limit:
-            yield _refusal(key_path(place), f"has {len(value):,} characters", limit)
+            yield _violation(key_path(place), f"has {len(value):,} characters", limit)
     elif isinstance(value, Mapping):
         for key, inner in value.items():
-            yield from _entry_too_long(str(key), inner, place)
+            yield from _entry_violations(str(key), inner, place)
     elif isinstance(value, list):
         for index, inner in enumerate(value):
             yield from length_violations(inner, (*place, index))
 
 
-def _entry_too_long(key: str, value: object, place: Place) -> Iterator[Violation]:
+def _entry_violations(key: str, value: object, place: Place) -> Iterator[Violation]:
     if len(key) <= LONGEST_KEY:
         yield from length_violations(value, (*place, key))
     elif place:
-        yield _refusal(key_path(place), f"has a key of {len(key):,} characters", LONGEST_KEY)
+        yield _violation(key_path(place), f"has a key of {len(key):,} characters", LONGEST_KEY)
     else:
-        yield _refusal(
+        yield _violation(
             f"{key[:LONGEST_VALUE]}...", f"is a key of {len(key):,} characters", LONGEST_KEY
         )
 
 
-def _refusal(key: str, problem: str, limit: int) -> Violation:
+def _violation(key: str, problem: str, limit: int) -> Violation:
     return Violation(key=key, value=None, problem=problem, fix=f"write at most {limit:,}")

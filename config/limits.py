@@ -12,7 +12,8 @@ class Limits(Strict):
     connect: Seconds = Field(default=15.0, description="Time until a host answers over SSH.")
     observe: Seconds = Field(
         default=20.0,
-        description="Time until a host reports the state of its member. After that, the host counts as unreachable.",
+        description="Time until a host reports the state of its member. "
+        "After that, the host counts as unreachable.",
     )
     boot: Seconds = Field(default=300.0, description="Time until a new VM answers over SSH.")
     bootstrap: Seconds = Field(default=600.0, description="Time until a new cluster is healthy.")
@@ -25,6 +26,7 @@ class Limits(Strict):
     )
     quiet: Seconds = Field(
         default=600.0,
-        description="Time for which the first member must refuse no client before all members drop the former "
-        "certificate authorities. For each further member it is at most 150 s.",
+        description="Time for which the first member must refuse no client "
+        "before all members drop the former certificate authorities (CAs). "
+        "For each further member it is at most 150 s.",
     )

@@ -24,7 +24,6 @@ from etcd_cluster.config.rules import (
     settings,
 )
 from etcd_cluster.config.schema import NAMESPACE, Configuration
-from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec, ImageSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.config.validation_errors import value_violations
@@ -32,7 +31,7 @@ from etcd_cluster.etcd import members
 from etcd_cluster.etcd.firewall import Networks
 
 Rule = Callable[[Draft], Iterator[Violation]]
-TEXTS = {"name", "restored_cluster"}  # never numbers, even if they have only digits
+TEXT_KEYS = {"name", "restored_cluster"}  # never numbers, even if they have only digits
 RULES: tuple[Rule, ...] = (
     *membership.RULES,
     *names.RULES,
@@ -43,10 +42,7 @@ RULES: tuple[Rule, ...] = (
     *access.RULES,
     *backup.RULES,
 )
-ALWAYS_HIDDEN: list[Place] = [
-    ("ssh",),
-    ("backup",),
-]  # a misspelt key below them can have a secret as its value
+ALWAYS_HIDDEN = ("ssh", "backup")  # a misspelt key below them can have a secret as its value
 
 
 def parse(
@@ -56,58 +52,65 @@ def parse(
     secrets: Iterable[str] = (),
     files: Files | None = None,
 ) -> ClusterSpec:
-    """The configured cluster; Refused, with all errors, if the configuration is not valid.
+    """The configured cluster; InvalidConfigError with all errors if the configuration has any.
 
-    `raw` has the keys without their namespace. `secrets` has the names of the keys that the stack's file encrypts.
+    `raw` has the keys without their namespace.
+    `secrets` has the names of the keys that the stack's file encrypts.
     """
-    raw, files, encrypted = (
-        normalize_mapping(raw, Configuration),
-        files or LocalFiles(),
-        frozenset(secrets),
-    )
-    if errors := list(length_violations(raw)):
-        raise _refused(stack, errors)
-    configuration, errors = _validated(raw, hidden=[*ALWAYS_HIDDEN, *((key,) for key in encrypted)])
-    parts = parse_draft(raw, files=files, secrets=encrypted)
-    errors += [refusal for rule in RULES for refusal in apply_rule(rule, parts)]
-    if configuration is None or errors:
-        raise _refused(stack, errors)
-    return _spec(configuration, files)
+    raw = normalize_mapping(raw, Configuration)
+    files = files or LocalFiles()
+    secrets = frozenset(secrets)
+    violations = list(length_violations(raw))
+    if violations:
+        raise _config_error(stack, violations)
+    configuration, violations = _validate_values(raw, hidden_keys={*ALWAYS_HIDDEN, *secrets})
+    draft = parse_draft(raw, files=files, secrets=secrets)
+    for rule in RULES:
+        violations += apply_rule(rule, draft)
+    if configuration is None or violations:
+        raise _config_error(stack, violations)
+    return _cluster_spec(configuration, files)
 
 
-def _refused(stack: str, errors: Iterable[Violation]) -> InvalidConfigError:
-    return InvalidConfigError(stack, [replace(one, key=f"{NAMESPACE}:{one.key}") for one in errors])
+def _config_error(stack: str, violations: Iterable[Violation]) -> InvalidConfigError:
+    with_namespace = [replace(one, key=f"{NAMESPACE}:{one.key}") for one in violations]
+    return InvalidConfigError(stack, with_namespace)
 
 
-def decode_config(written: Mapping[str, str]) -> dict[str, object]:
+def decode_config(texts: Mapping[str, str]) -> dict[str, object]:
     """The values of the keys, without their namespace, from the texts that Pulumi passes on."""
-    return {key: value if key in TEXTS else decode_value(value) for key, value in written.items()}
+    values: dict[str, object] = {}
+    for key, text in texts.items():
+        values[key] = text if key in TEXT_KEYS else decode_value(text)
+    return values
 
 
-def decode_value(value: str) -> object:
+def decode_value(text: str) -> object:
     """The value of a key, from the JSON that Pulumi passes on. Text that is not JSON stays text."""
     try:
-        return json.loads(value)
+        return json.loads(text)
     except (ValueError, RecursionError):
-        return value
+        return text
 
 
-def _validated(
-    raw: Mapping[str, object], hidden: list[Place]
+def _validate_values(
+    raw: Mapping[str, object], hidden_keys: set[str]
 ) -> tuple[Configuration | None, list[Violation]]:
     try:
         return Configuration.model_validate_json(json.dumps(raw)), []
     except ValidationError as error:
-        return None, list(value_violations(error, Configuration, hidden))
+        return None, list(value_violations(error, Configuration, hidden_keys))
 
 
-def _spec(configuration: Configuration, files: Files) -> ClusterSpec:
+def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
+    image = image_spec(configuration.image, files) if configuration.image else None
+    backups = backup_spec(configuration.backup, files) if configuration.backup else None
     return ClusterSpec(
         name=configuration.name,
         release=release_spec(configuration.release, files),
         members=configuration.members,
         hypervisors=configuration.hypervisors,
-        image=image_spec(configuration.image, files) if configuration.image else None,
+        image=image,
         machine=configuration.machine,
         ssh=configuration.ssh,
         networks=Networks(
@@ -126,7 +129,7 @@ def _spec(configuration: Configuration, files: Files) -> ClusterSpec:
         preflight=configuration.preflight,
         promotion=configuration.promotion,
         probe=configuration.probe,
-        backup=backup_spec(configuration.backup, files) if configuration.backup else None,
+        backup=backups,
         defrag=configuration.defrag,
         metrics_textfile=configuration.metrics_textfile,
     )
@@ -134,13 +137,11 @@ def _spec(configuration: Configuration, files: Files) -> ClusterSpec:
 
 def release_spec(source: ReleaseSource, files: Files) -> ReleaseSpec:
     """The release, with the checksums from its SHA256SUMS file."""
-    checksums = (
-        (files.checksums(source.directory, releases.BINARIES) or {}) if source.directory else {}
-    )
+    checksums = files.checksums(source.directory, releases.BINARIES) if source.directory else None
     return ReleaseSpec(
         version=source.version,
         directory=source.directory,
-        checksums=checksums,
+        checksums=checksums or {},
         archive=source.archive,
         url=source.url,
         sha256=releases.archive_checksum(source, files),
@@ -175,17 +176,16 @@ def backup_spec(source: BackupConfig, files: Files) -> BackupSpec:
 
 def image_spec(image: Image, files: Files) -> ImageSpec:
     """The image, with the checksums from its SHA256SUMS file."""
-    sums = {
-        name: sha256 or checksum_beside(source, files) or ""
-        for name, (source, sha256) in images.image_files(image).items()
-        if source is not None
-    }
+    checksums = {}
+    for name, (source, sha256) in images.image_files(image).items():
+        if source is not None:
+            checksums[name] = sha256 or checksum_beside(source, files) or ""
     return ImageSpec(
         source=image.source,
-        checksum=sums["source"],
+        checksum=checksums["source"],
         kernel=image.kernel,
-        kernel_checksum=sums.get("kernel", ""),
+        kernel_checksum=checksums.get("kernel", ""),
         initrd=image.initrd,
-        initrd_checksum=sums.get("initrd", ""),
+        initrd_checksum=checksums.get("initrd", ""),
         cmdline=image.cmdline,
     )

@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from pydantic import BaseModel, ValidationError, create_model
@@ -21,7 +21,10 @@ M = TypeVar("M", bound=BaseModel)
 
 @dataclass(frozen=True, kw_only=True)
 class Draft:
-    """The parts. A value with an error is no attribute of its part, and a part that is not a mapping is missing."""
+    """The parts of a configuration that may have errors.
+
+    A value with an error is no attribute of its part. A part that is not a mapping is None.
+    """
 
     files: Files
     secrets: frozenset[str]  # top-level keys that are secrets
@@ -48,20 +51,26 @@ class Draft:
         """The members on VMs."""
         return {name: one for name, one in self.members.items() if isinstance(one, LibvirtMember)}
 
+    @property
+    def ssh_members(self) -> Mapping[str, SshMember]:
+        """The members on existing hosts."""
+        return {name: one for name, one in self.members.items() if isinstance(one, SshMember)}
+
     def without(self, part: object) -> "Draft":
         """The draft without this part."""
-        rest: dict[str, Any] = {
-            one.name: _without(getattr(self, one.name), part) for one in fields(self)
-        }
+        rest: dict[str, Any] = {name: _without(value, part) for name, value in vars(self).items()}
         return Draft(**rest)
 
 
 def apply_rule(rule: Callable[[Draft], Iterable[Violation]], draft: Draft) -> list[Violation]:
-    """The errors that a rule finds. If the rule reads a value with an error, it runs again without that part."""
+    """The errors that a rule finds.
+
+    If the rule reads a value with an error, it runs again without the part that has this value.
+    """
     try:
         return list(rule(draft))
-    except AttributeError as unknown:
-        rest = draft.without(unknown.obj)
+    except AttributeError as error:
+        rest = draft.without(error.obj)
         if rest == draft:
             raise
         return apply_rule(rule, rest)
@@ -75,75 +84,92 @@ def _without(value: object, part: object) -> object:
 
 def parse_draft(raw: Mapping[str, object], *, files: Files, secrets: frozenset[str]) -> Draft:
     """The valid values of each part, of each member and of each hypervisor."""
-    members, hypervisors = _entries(raw.get("members")), _entries(raw.get("hypervisors"))
-    consents, pause_after = raw.get("allow"), raw.get("pause_after")
+    members = _entries(raw.get("members"))
+    hypervisors = _entries(raw.get("hypervisors"))
+    pause_after = raw.get("pause_after")
     return Draft(
         files=files,
         secrets=secrets,
         has_members=isinstance(raw.get("members"), Mapping),
         member_names=tuple(members),
         hypervisor_names=tuple(hypervisors),
-        members=_valid_entries(members, _member),
-        hypervisors=_valid_entries(hypervisors, lambda one: _valid(one, HypervisorSpec)),
-        release=_part(raw, "release", ReleaseSource),
-        image=_part(raw, "image", Image),
+        members=_parse_entries(members, _parse_member),
+        hypervisors=_parse_entries(hypervisors, _parse_hypervisor),
+        release=_parse_part(raw, "release", ReleaseSource),
+        image=_parse_part(raw, "image", Image),
         has_image=raw.get("image") is not None,
-        machine=_part(raw, "machine", MachineSpec),
-        ssh=_part(raw, "ssh", Ssh),
-        ports=_part(raw, "ports", PortsConfig),
+        machine=_parse_part(raw, "machine", MachineSpec),
+        ssh=_parse_part(raw, "ssh", Ssh),
+        ports=_parse_part(raw, "ports", PortsConfig),
         has_metrics_networks=bool(raw.get("metrics_networks")),
-        settings=_part(raw, "settings", Settings),
-        certificates=_part(raw, "certificates", Certificates),
-        backup=_part(raw, "backup", BackupConfig),
+        settings=_parse_part(raw, "settings", Settings),
+        certificates=_parse_part(raw, "certificates", Certificates),
+        backup=_parse_part(raw, "backup", BackupConfig),
         pause_after=pause_after if isinstance(pause_after, int) else 0,
-        allow=frozenset(str(one) for one in consents)
-        if isinstance(consents, list)
-        else frozenset(),
+        allow=_consents(raw.get("allow")),
     )
 
 
+def _consents(raw: object) -> frozenset[str]:
+    if not isinstance(raw, list):
+        return frozenset()
+    return frozenset(map(str, raw))
+
+
 def _entries(raw: object) -> Mapping[str, object]:
-    return {str(name): value for name, value in raw.items()} if isinstance(raw, Mapping) else {}
+    if not isinstance(raw, Mapping):
+        return {}
+    return {str(name): value for name, value in raw.items()}
 
 
-def _valid_entries(
-    raw: Mapping[str, object], read: Callable[[object], M | None]
+def _parse_entries(
+    raw: Mapping[str, object], parse_entry: Callable[[object], M | None]
 ) -> Mapping[str, M]:
-    tried = {name: read(value) for name, value in raw.items()}
-    return {name: value for name, value in tried.items() if value is not None}
+    entries = {}
+    for name, value in raw.items():
+        entry = parse_entry(value)
+        if entry is not None:
+            entries[name] = entry
+    return entries
 
 
-def _member(raw: object) -> LibvirtMember | SshMember | None:
-    kind = raw.get("kind") if isinstance(raw, Mapping) else None
-    if kind == "libvirt":
-        return _valid(raw, LibvirtMember)
-    return _valid(raw, SshMember) if kind == "ssh" else None
+def _parse_member(raw: object) -> LibvirtMember | SshMember | None:
+    match raw:
+        case {"kind": "libvirt"}:
+            return _partial_model(raw, LibvirtMember)
+        case {"kind": "ssh"}:
+            return _partial_model(raw, SshMember)
+        case _:
+            return None
 
 
-def _part(raw: Mapping[str, object], key: str, model: type[M]) -> M | None:
+def _parse_hypervisor(raw: object) -> HypervisorSpec | None:
+    return _partial_model(raw, HypervisorSpec)
+
+
+def _parse_part(raw: Mapping[str, object], key: str, model: type[M]) -> M | None:
     if key in raw:
-        return _valid(raw[key], model)
+        return _partial_model(raw[key], model)
     default = Configuration.model_fields[key].get_default()
     return default if isinstance(default, model) else None
 
 
-def _valid(raw: object, model: type[M]) -> M | None:
+def _partial_model(raw: object, model: type[M]) -> M | None:
     """The model without the attributes that have errors; None if `raw` is not a mapping."""
     if not isinstance(raw, Mapping):
         return None
     try:
         return model.model_validate_json(json.dumps(raw))
     except ValidationError as error:
-        wrong = {str(one["loc"][0]) for one in error.errors()}
-    fields = model.model_fields.keys()
-    if wrong - fields:  # a misspelt key may stand for any of the missing ones
-        wrong |= fields - raw.keys()
+        wrong_keys = {str(detail["loc"][0]) for detail in error.errors()}
+    field_names = model.model_fields.keys()
+    if wrong_keys - field_names:  # a misspelt key may stand for any of the missing ones
+        wrong_keys |= field_names - raw.keys()
     # These become optional fields of any type, and are deleted afterwards.
-    anything: dict[str, Any] = dict.fromkeys(wrong & fields, (object, None))
-    rest = {key: value for key, value in raw.items() if key not in wrong}
-    valid = create_model(model.__name__, __base__=model, **anything).model_validate_json(
-        json.dumps(rest)
-    )
-    for name in anything:
-        del valid.__dict__[name]
-    return valid
+    placeholders: dict[str, Any] = dict.fromkeys(wrong_keys & field_names, (object, None))
+    lenient_model = create_model(model.__name__, __base__=model, **placeholders)
+    valid_values = {key: value for key, value in raw.items() if key not in wrong_keys}
+    part = lenient_model.model_validate_json(json.dumps(valid_values))
+    for name in placeholders:
+        del part.__dict__[name]
+    return part

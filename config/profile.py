@@ -7,7 +7,8 @@ from etcd_cluster.etcd.settings import Settings
 
 Profile = Literal["kubernetes", "etcd"]
 KUBERNETES: Profile = "kubernetes"
-PROFILE_VALUES: dict[str, dict[str, Any]] = {  # docs/kubernetes.md has the reason for each value
+# docs/kubernetes.md has the reason for each value.
+PROFILE_VALUES: dict[str, dict[str, Any]] = {
     "kubernetes": {"watch_progress_notify_interval": timedelta(seconds=5), "snapshot_count": 10000},
     "etcd": {},
 }
@@ -16,6 +17,5 @@ PROFILE_VALUES: dict[str, dict[str, Any]] = {  # docs/kubernetes.md has the reas
 def with_profile(profile: Profile | None, settings: Settings) -> Settings:
     """The settings with the values of the profile."""
     values = PROFILE_VALUES[profile] if profile else {}
-    return settings.model_copy(
-        update={key: values[key] for key in values.keys() - settings.model_fields_set}
-    )
+    unset_keys = values.keys() - settings.model_fields_set
+    return settings.model_copy(update={key: values[key] for key in unset_keys})

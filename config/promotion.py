@@ -11,15 +11,8 @@ from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Duration
 from etcd_cluster.etcd.settings import Settings
 
-NO_REASONS = {
-    "no",
-    "n",
-    "false",
-    "off",
-    "0",
-    "none",
-    "null",
-}  # what people write to switch a key off
+# What people write to switch a key off.
+NO_REASONS = {"no", "n", "false", "off", "0", "none", "null"}
 
 
 def parse_exception_key(text: str) -> str:
@@ -37,32 +30,35 @@ def parse_exception_key(text: str) -> str:
     )
 
 
+ExceptionKey = Annotated[str, AfterValidator(parse_exception_key), Kind("key")]
+
+
 class Promotion(Strict):
     """Another stack has to run a change of `release` or `settings` before this stack."""
 
     source: Text = Field(
         alias="from",
-        description="The stack that runs changes first: a stack of the same organization and project, or "
-        "`organization/project/stack`. If its backend cannot be reached from here: a `.json` file "
-        "with its outputs (`pulumi stack output --json`).",
+        description="The stack that runs changes first: "
+        "a stack of the same organization and project, or `organization/project/stack`. "
+        "If its backend cannot be reached from here: "
+        "a `.json` file with its outputs (`pulumi stack output --json`).",
         examples=["staging"],
     )
     healthy_for: Duration = Field(
         default=timedelta(days=1),
         description="How long that stack must have run the new value before this stack accepts it.",
     )
-    exceptions: tuple[Annotated[str, AfterValidator(parse_exception_key), Kind("key")], ...] = (
-        Field(
-            default=(),
-            alias="except",
-            description="Keys that differ on purpose. They do not wait, and `etcd-cluster promote` does not copy them.",
-            examples=[["settings.quota"]],
-        )
+    exceptions: tuple[ExceptionKey, ...] = Field(
+        default=(),
+        alias="except",
+        description="Keys that differ on purpose. "
+        "They do not wait, and `etcd-cluster promote` does not copy them.",
+        examples=[["settings.quota"]],
     )
     override: Text | None = Field(
         default=None,
-        description="The reason why a change cannot wait. This allows one change. The next change needs another "
-        "reason. `no`, `false` and `off` allow nothing.",
+        description="The reason why a change cannot wait. This allows one change. "
+        "The next change needs another reason. `no`, `false` and `off` allow nothing.",
         examples=["CVE-2026-1234: cannot wait"],
     )
 

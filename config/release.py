@@ -4,7 +4,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from etcd_cluster.config.types import Release, Sha256, Text, WebUrl
+from etcd_cluster.config.types import CHECKSUM_HELP, Release, Sha256, Text, WebUrl
 from etcd_cluster.etcd.model import Strict
 
 
@@ -14,13 +14,14 @@ class ReleaseSource(Strict):
     version: Release = Field(description="The version of etcd.", examples=["3.6.18"])
     directory: Text | None = Field(
         default=None,
-        description="A local directory with etcd, etcdctl, etcdutl and a SHA256SUMS file. Set only one of "
-        "`directory`, `archive` and `url`.",
+        description="A local directory with etcd, etcdctl, etcdutl and a SHA256SUMS file. "
+        "Set only one of `directory`, `archive` and `url`.",
         examples=[".cache/release/3.6.18"],
     )
     archive: Text | None = Field(
         default=None,
-        description="A local archive from the etcd project, or a local Debian package with etcd and etcdctl.",
+        description="A local archive from the etcd project, "
+        "or a local Debian package with etcd and etcdctl.",
         examples=["etcd-v3.6.18-linux-amd64.tar.gz"],
     )
     url: WebUrl | None = Field(
@@ -29,21 +30,21 @@ class ReleaseSource(Strict):
         examples=["https://example.org/etcd-v3.6.18-linux-amd64.tar.gz"],
     )
     sha256: Sha256 | None = Field(
-        default=None,
-        description="The SHA-256 checksum of the archive or package. For a local file, a SHA256SUMS or SHA512SUMS "
-        "file in the same directory is enough.",
+        default=None, description=f"The SHA-256 checksum of the archive or package. {CHECKSUM_HELP}"
     )
     delivery: Literal["pull", "push"] | None = Field(
         default=None,
-        description="`pull`: each host downloads `url`. `push`: this machine downloads `url` once and uploads the "
-        "file to the hosts, which need no internet. If not set, `pull` applies. A local `directory` or `archive` "
-        "is always uploaded.",
+        description="`pull`: each host downloads `url`. "
+        "`push`: this machine downloads `url` once and uploads the file to the hosts, "
+        "which need no internet. If not set, `pull` applies. "
+        "A local `directory` or `archive` is always uploaded.",
     )
 
     downgrade: Literal["3.5", "3.6"] | None = Field(
         default=None,
-        description="To go back one minor version after all members were upgraded, set this key to the minor version "
-        "of `version`. etcd then downgrades the data of the cluster. If not set, such a change is refused.",
+        description="To go back one minor version after all members were upgraded, "
+        "set this key to the minor version of `version`. "
+        "etcd then downgrades the data of the cluster. If not set, such a change is refused.",
     )
 
     @property

@@ -13,7 +13,7 @@ from etcd_cluster.config.profile import Profile
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.types import (
-    LABEL_WORDS,
+    LABEL_FORM,
     Directory,
     HostSubnet,
     Label,
@@ -44,8 +44,9 @@ class Ssh(Strict):
 
     private_key: PrivateKey | None = Field(
         default=None,
-        description="The private key in OpenSSH format, without a passphrase. Set it as a secret: `pulumi config set "
-        "--secret --path 'etcd-cluster:ssh.private_key' < KEYFILE`. If not set, the SSH agent provides the key.",
+        description="The private key in OpenSSH format, without a passphrase. Set it as a secret: "
+        "`pulumi config set --secret --path 'etcd-cluster:ssh.private_key' < KEYFILE`. "
+        "If not set, the SSH agent provides the key.",
     )
     jump: Jump | None = Field(
         default=None, description="The jump host for all members of kind ssh."
@@ -57,9 +58,10 @@ class Time(Strict):
 
     servers: tuple[ServerName, ...] = Field(
         default=(),
-        description="NTP servers for chrony on every host, in addition to those that chrony already uses. If chrony "
-        "is missing, it is installed with apt. If not set, chrony uses only its other servers. chrony is never "
-        "uninstalled.",
+        description="NTP servers for chrony on every host, "
+        "in addition to those that chrony already uses. "
+        "If chrony is missing, it is installed with apt. "
+        "If not set, chrony uses only its other servers. chrony is never uninstalled.",
         examples=[["ntp.example.org"]],
     )
 
@@ -70,8 +72,9 @@ class Configuration(Strict):
     name: Label = Field(description="The name of the cluster.", examples=["production"])
     release: ReleaseSource = Field(description="The release of etcd.")
     members: dict[str, DeclaredMember] = Field(
-        description="The members, by name: one, three or five. An existing host can have any host name, such as "
-        f"`DB1` or `db1.example.org`. For a VM, write {LABEL_WORDS}."
+        description="The members, by name: one, three or five. "
+        "An existing host can have any host name, such as `DB1` or `db1.example.org`. "
+        f"For a VM, write {LABEL_FORM}.",
     )
     hypervisors: Hypervisors = Field(default={}, description="The hypervisors, by name.")
     image: Image | None = Field(
@@ -81,41 +84,46 @@ class Configuration(Strict):
     ssh: Ssh = Field(default=Ssh(), description="The SSH login to members of kind ssh.")
     client_networks: tuple[HostSubnet, ...] = Field(
         default=(),
-        description="The networks that can reach the client port, in addition to the hosts of the members. If not "
-        "set, every address can reach it, but etcd always requires a client certificate.",
+        description="The networks that can reach the client port, "
+        "in addition to the hosts of the members. "
+        "If not set, every address can reach it, but etcd always requires a client certificate.",
         examples=[["10.20.0.0/16"]],
     )
     metrics_networks: tuple[HostSubnet, ...] = Field(
         default=(),
-        description="The networks that can reach the metrics port, which requires no certificate. If not set, no "
-        "network can.",
+        description="The networks that can reach the metrics port, which requires no certificate. "
+        "If not set, no network can.",
         examples=[["10.20.9.0/24"]],
     )
     metrics_textfile: Directory | None = Field(
         default=None,
         description="The directory on each host from which node_exporter reads metrics "
-        "(`--collector.textfile.directory`). Every minute, the host writes a file there with what etcd itself does not "
-        "report: backups, drills, certificates, alarms and changed files ([alerts.md](alerts.md)). A host without "
-        "this directory writes nothing.",
+        "(`--collector.textfile.directory`). "
+        "Every minute, the host writes a file there with what etcd itself does not report: "
+        "backups, drills, certificates, alarms and changed files ([alerts.md](alerts.md)). "
+        "A host without this directory writes nothing.",
         examples=["/var/lib/prometheus/node-exporter"],
     )
     on_leave: Literal["keep_data", "delete_data"] = Field(
         default="keep_data",
-        description="What happens to the data on an existing host when its member is removed from the configuration, "
-        "or when the stack is destroyed. `keep_data`: the data stay in /opt/etcd/data, in a directory with the "
-        "date in its name. `delete_data`: the data are deleted. (For VMs, see `machine.protect_data`.)",
+        description="What happens to the data on an existing host "
+        "when its member is removed from the configuration, or when the stack is destroyed. "
+        "`keep_data`: the data stay in /opt/etcd/data, in a directory with the date in its name. "
+        "`delete_data`: the data are deleted. (For VMs, see `machine.protect_data`.)",
     )
     time: Time = Field(default=Time(), description="Time servers of the hosts.")
     ports: PortsConfig = Field(default=PortsConfig(), description="The ports of every member.")
     settings: Settings = Field(default=Settings(), description="The settings of etcd itself.")
     profile: Profile | None = Field(
         default=None,
-        description="The values of settings that `settings` does not have. `kubernetes`: those that Kubernetes needs "
-        "([kubernetes.md](kubernetes.md)). `etcd`: the defaults of `settings`. If not set, clusters that version 0.2.0 "
-        "or later created have `kubernetes`, and earlier ones `etcd`. A change restarts the members, one at a time.",
+        description="The values of settings that `settings` does not have. "
+        "`kubernetes`: those that Kubernetes needs ([kubernetes.md](kubernetes.md)). "
+        "`etcd`: the defaults of `settings`. If not set, a new cluster has `kubernetes`. "
+        "A change restarts the members, one at a time.",
     )
     certificates: Certificates = Field(
-        default=Certificates(), description="Certificates and their lifetimes."
+        default=Certificates(),
+        description="Certificates, their certificate authorities (CAs), and their lifetimes.",
     )
     limits: Limits = Field(default=Limits(), description="Time limits of an operation.")
     preflight: PreflightConfig = Field(
@@ -125,35 +133,39 @@ class Configuration(Strict):
     pause_after: int = Field(
         default=0,
         ge=0,
-        description="A change that restarts members pauses after this number of members (less than half). To "
-        "continue, raise or remove `pause_after` and run `pulumi up`. 0: no pause.",
+        description="A change that restarts members pauses after this number of members "
+        "(less than half). "
+        "To continue, raise or remove `pause_after` and run `pulumi up`. 0: no pause.",
     )
     probe: bool = Field(
         default=True,
-        description="If `true`, `pulumi preview` checks the running cluster and prints the plan, or why the change is "
-        "refused. `pulumi up` then also repairs the cluster if the configuration did not change.",
+        description="If `true`, `pulumi preview` checks the running cluster and prints the plan, "
+        "or why the change is refused. "
+        "`pulumi up` then also repairs the cluster if the configuration did not change.",
     )
     promotion: Promotion | None = Field(
         default=None,
-        description="Changes of `release` and `settings` wait until another stack has run them, for example staging "
-        "([environments.md](environments.md)).",
+        description="Changes of `release` and `settings` wait until another stack has run them, "
+        "for example staging ([environments.md](environments.md)).",
     )
     backup: BackupConfig | None = Field(
         default=None,
-        description="Regular backups of the cluster into a store. If you remove this key, the next `pulumi up` removes "
-        "its timers and files from the hosts. The backups in the store stay.",
+        description="Regular backups of the cluster into a store. "
+        "If you remove this key, the next `pulumi up` removes its timers and files from the hosts. "
+        "The backups in the store stay.",
     )
     defrag: bool = Field(
         default=True,
-        description="If `true`, the hosts defragment their members when that is worth it, one member at a time "
-        "([maintenance.md](maintenance.md)). A change restarts no member.",
+        description="If `true`, the hosts defragment their members when that is worth it, "
+        "one member at a time ([maintenance.md](maintenance.md)). A change restarts no member.",
     )
     restored_cluster: str | None = Field(
         default=None,
         pattern="^[0-9a-f]{1,16}$",
-        description="The ID of the cluster after you restored it from a snapshot. `pulumi up` refuses a cluster with "
-        "another ID than before, and prints the line with this key. The line accepts only this one cluster, so it can "
-        "stay.",
+        description="The ID of the cluster after you restored it from a snapshot. "
+        "`pulumi up` refuses a cluster with another ID than before, "
+        "and prints the line with this key. "
+        "The line accepts only this one cluster, so it can stay.",
         examples=["cdf818194e3a8c32"],
     )
     allow: tuple[Consent, ...] = Field(

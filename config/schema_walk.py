@@ -3,7 +3,7 @@
 import json
 import types
 from collections.abc import Sequence
-from typing import Annotated, Literal, Union, get_args, get_origin
+from typing import Annotated, Literal, NamedTuple, TypeGuard, Union, get_args, get_origin
 
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
@@ -13,36 +13,60 @@ from etcd_cluster.etcd.model import Kind
 Place = tuple[str | int, ...]
 
 
+class Location(NamedTuple):
+    """A place in the configuration, and what the schema has there."""
+
+    place: Place
+    field: FieldInfo | None
+    annotation: object
+
+
+def is_model(annotation: object) -> TypeGuard[type[BaseModel]]:
+    """Whether the annotation is a model of pydantic."""
+    return isinstance(annotation, type) and issubclass(annotation, BaseModel)
+
+
+def is_container(annotation: object) -> bool:
+    """Whether its values are mappings or lists."""
+    annotation = bare_type(annotation)
+    if get_origin(annotation) in (dict, tuple):
+        return True
+    return is_model(annotation) or bool(variants(annotation))
+
+
+def _is_union(annotation: object) -> bool:
+    return get_origin(annotation) in (Union, types.UnionType)
+
+
 def bare_type(annotation: object) -> object:
     """The annotation without its metadata and without `| None`."""
-    while True:
-        if get_origin(annotation) is Annotated:
-            annotation = get_args(annotation)[0]
-        elif get_origin(annotation) in (Union, types.UnionType) and type(None) in get_args(
-            annotation
-        ):
-            rest = [one for one in get_args(annotation) if one is not type(None)]
-            if len(rest) != 1:
-                return Union[tuple(rest)]  # noqa: UP007  built at run time
-            annotation = rest[0]
-        else:
-            return annotation
+    arguments = get_args(annotation)
+    if get_origin(annotation) is Annotated:
+        return bare_type(arguments[0])
+    if not _is_union(annotation) or types.NoneType not in arguments:
+        return annotation
+    others = tuple(argument for argument in arguments if argument is not types.NoneType)
+    if len(others) == 1:
+        return bare_type(others[0])
+    return Union[others]  # noqa: UP007  built at run time
 
 
 def variants(annotation: object) -> dict[str, type[BaseModel]]:
     """The models of a tagged union by their tag; empty for anything else."""
-    if get_origin(annotation) not in (Union, types.UnionType):
+    if not _is_union(annotation):
         return {}
-    models = [
-        one
-        for one in map(bare_type, get_args(annotation))
-        if isinstance(one, type) and issubclass(one, BaseModel)
-    ]
-    return {
-        tag: model
-        for model in models
-        for tag in get_args(model.model_fields[tag_field(model)].annotation)
-    }
+    by_tag = {}
+    for model in map(bare_type, get_args(annotation)):
+        if is_model(model):
+            for tag in get_args(model.model_fields[tag_field(model)].annotation):
+                by_tag[tag] = model
+    return by_tag
+
+
+def tag_field(model: type[BaseModel]) -> str:
+    """The field whose value selects the variant of a union: the first literal."""
+    fields = model.model_fields
+    return next(name for name in fields if get_origin(fields[name].annotation) is Literal)
 
 
 def keys_of(model: type[BaseModel]) -> dict[str, FieldInfo]:
@@ -52,78 +76,64 @@ def keys_of(model: type[BaseModel]) -> dict[str, FieldInfo]:
 
 def kind_of(field: FieldInfo) -> Kind | None:
     """How values of the field are written; None if they are plain numbers, texts or mappings."""
-    found = [one for one in field.metadata if isinstance(one, Kind)]
-    return found[0] if found else _kind_of(field.annotation)
+    return _first_kind(field.metadata) or _annotated_kind(field.annotation)
 
 
-def _kind_of(annotation: object) -> Kind | None:
+def _first_kind(metadata: Sequence[object]) -> Kind | None:
+    return next((entry for entry in metadata if isinstance(entry, Kind)), None)
+
+
+def _annotated_kind(annotation: object) -> Kind | None:
     if get_origin(annotation) is Annotated:
-        return next((one for one in get_args(annotation) if isinstance(one, Kind)), None)
-    inner = (
-        [_kind_of(one) for one in get_args(annotation)]
-        if get_origin(annotation) is not Literal
-        else []
-    )
-    return next((one for one in inner if one), None)
+        return _first_kind(get_args(annotation))
+    for argument in get_args(annotation):
+        if kind := _annotated_kind(argument):
+            return kind
+    return None
 
 
-def is_container(annotation: object) -> bool:
-    """Whether its values are mappings or lists."""
-    here = bare_type(annotation)
-    return (
-        get_origin(here) in (dict, tuple) or hasattr(here, "model_fields") or bool(variants(here))
-    )
-
-
-def tag_field(model: type[BaseModel]) -> str:
-    """The field whose value selects the variant of a union: the first literal."""
-    return next(
-        name
-        for name, field in model.model_fields.items()
-        if get_origin(field.annotation) is Literal
-    )
-
-
-def locate(
-    root: type[BaseModel], loc: Sequence[str | int]
-) -> tuple[Place, FieldInfo | None, object]:
-    """The place of pydantic's `loc` in the configuration, the field at this place, and its annotation."""
+def locate(root: type[BaseModel], loc: Sequence[str | int]) -> Location:
+    """The place of pydantic's `loc` in the configuration. `loc` also has the tags of unions."""
     place: list[str | int] = []
     field: FieldInfo | None = None
-    here: object = root
+    annotation: object = root
     for step in loc:
         if step == "[key]":
             break
-        if step in variants(here):
-            here = variants(here)[str(step)]
+        if step in variants(annotation):
+            annotation = variants(annotation)[str(step)]
             continue
         place.append(step)
-        field, here = field_below(here, step)
-    return tuple(place), field, here
+        field, annotation = field_below(annotation, step)
+    return Location(tuple(place), field, annotation)
 
 
-def field_below(here: object, step: str | int) -> tuple[FieldInfo | None, object]:
-    """The field at one step below an annotation, and the annotation there; None if there is none."""
-    if isinstance(here, type) and issubclass(here, BaseModel):
-        field = keys_of(here).get(str(step))
-        return field, bare_type(field.annotation) if field else None
-    if get_origin(here) is dict:
-        return None, bare_type(get_args(here)[1])
-    if get_origin(here) is tuple:
-        return None, bare_type(get_args(here)[0])
+def field_below(annotation: object, step: str | int) -> tuple[FieldInfo | None, object]:
+    """The field one step below an annotation, and the annotation there; None if there is none."""
+    if is_model(annotation):
+        field = keys_of(annotation).get(str(step))
+        if field is None:
+            return None, None
+        return field, bare_type(field.annotation)
+    if get_origin(annotation) is dict:
+        return None, bare_type(get_args(annotation)[1])
+    if get_origin(annotation) is tuple:
+        return None, bare_type(get_args(annotation)[0])
     return None, None
 
 
 def keys_at(root: type[BaseModel], loc: Sequence[str | int]) -> list[str]:
     """The valid keys at `loc`; empty if there are none."""
-    _, _, here = locate(root, loc)
-    return list(keys_of(here)) if isinstance(here, type) and issubclass(here, BaseModel) else []
+    annotation = locate(root, loc).annotation
+    return list(keys_of(annotation)) if is_model(annotation) else []
 
 
 def key_path(place: Place) -> str:
     """The place in the form of `pulumi config set --path`, without the namespace."""
-    text = "".join(
-        f"[{json.dumps(step)}]" if isinstance(step, int) or "." in step else f".{step}"
-        for step in place
-    )
+    text = ""
+    for step in place:
+        if isinstance(step, int) or "." in step:
+            text += f"[{json.dumps(step)}]"
+        else:
+            text += f".{step}"
     return text.removeprefix(".")

@@ -56,7 +56,7 @@ class SoftwareSpec:
 
 @dataclass(frozen=True, kw_only=True)
 class ReleaseSpec(SoftwareSpec):
-    """A release and its source: a local directory with a checksum for each binary, or one archive with a checksum."""
+    """A release and its source: a local directory of binaries, or one archive."""
 
     version: Version
     directory: str | None
@@ -71,14 +71,14 @@ class ReleaseSpec(SoftwareSpec):
     @property
     def store(self) -> str:
         """The name of its directory on a host: the version, and a digest of its checksums."""
-        checksums = self.sha256 or "".join(
-            f"{sha256}  {name}\n" for name, sha256 in sorted(self.checksums.items())
-        )
-        return f"{self.version}-{hashlib.sha256(checksums.encode()).hexdigest()[:8]}"
+        lines = [f"{sha256}  {name}\n" for name, sha256 in sorted(self.checksums.items())]
+        checksums = self.sha256 or "".join(lines)
+        digest = hashlib.sha256(checksums.encode()).hexdigest()
+        return f"{self.version}-{digest[:8]}"
 
     @property
     def etcdctl(self) -> str:
-        """The etcdctl for this machine: from the directory of the release, or from PATH if there is no directory."""
+        """The etcdctl for this machine: from the directory of the release, or else from PATH."""
         return f"{self.directory}/etcdctl" if self.directory else "etcdctl"
 
 
@@ -98,20 +98,25 @@ class ImageSpec:
     def cmdlines(self) -> list[dict[str, str]] | None:
         """The command line of the kernel, in the form in which the libvirt provider reads it back.
 
-        The provider sorts the arguments, starts a new map if a name is repeated, and keeps arguments without a value in
-        a last map under `_` (terraform-provider-libvirt 0.8, splitKernelCmdLine). Any other form replaces the VM in
-        every run.
+        The provider sorts the arguments, starts a new map if a name is repeated, and keeps
+        arguments without a value in a last map under `_` (terraform-provider-libvirt 0.8,
+        splitKernelCmdLine). Any other form replaces the VM in every run.
         """
         if self.cmdline is None:
             return None
-        words = sorted(self.cmdline.split())
         maps: list[dict[str, str]] = []
-        for name, _, value in (word.partition("=") for word in words if "=" in word):
-            if not maps or name in maps[-1]:
-                maps.append({})
-            maps[-1][name] = value
-        flags = [word for word in words if "=" not in word]
-        return [*maps, {"_": " ".join(flags)}] if flags else maps
+        flags = []
+        for argument in sorted(self.cmdline.split()):
+            name, equals, value = argument.partition("=")
+            if not equals:
+                flags.append(argument)
+            elif not maps or name in maps[-1]:
+                maps.append({name: value})
+            else:
+                maps[-1][name] = value
+        if flags:
+            maps.append({"_": " ".join(flags)})
+        return maps
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -165,9 +170,7 @@ class ClusterSpec:
     certificates: Certificates
     limits: Limits
     pause_after: int  # members; 0: none
-    restored_cluster: (
-        str | None
-    )  # the ID that the cluster has since it was restored from a snapshot
+    restored_cluster: str | None  # the ID of the cluster since it was restored from a snapshot
     preflight: PreflightConfig
     promotion: Promotion | None
     probe: bool
@@ -189,21 +192,17 @@ class ClusterSpec:
     @property
     def etcd_members(self) -> tuple[Member, ...]:
         """The members of etcd, sorted by name."""
-        return tuple(
-            sorted(
-                Member(name=name, address=str(declared.address), ports=self.ports)
-                for name, declared in self.members.items()
-            )
-        )
+        members = [
+            Member(name=name, address=str(declared.address), ports=self.ports)
+            for name, declared in self.members.items()
+        ]
+        return tuple(sorted(members))
 
     @property
     def used_hypervisors(self) -> tuple[str, ...]:
         """The names of the hypervisors that run members, sorted."""
-        return tuple(
-            sorted(
-                {one.hypervisor for one in self.members.values() if isinstance(one, LibvirtMember)}
-            )
-        )
+        names = {one.hypervisor for one in self.members.values() if isinstance(one, LibvirtMember)}
+        return tuple(sorted(names))
 
     @property
     def kubernetes_client(self) -> str:

@@ -1,4 +1,4 @@
-"""Other spellings with the same meaning: blanks around a value, a number in quotes, one value instead of a list."""
+"""Other spellings with the same meaning: blanks, a number in quotes, one value for a list."""
 
 import re
 from collections.abc import Collection, Mapping
@@ -14,59 +14,64 @@ from etcd_cluster.config.schema_walk import (
     variants,
 )
 
-BOOLEANS = {
-    "true": True,
-    "yes": True,
-    "on": True,
-    "false": False,
-    "no": False,
-    "off": False,
-}  # YAML 1.2: yes is text
+# In YAML 1.2, `yes` is text.
+BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 NUMBER = "0|-?[1-9][0-9]{0,17}"  # not 010, which can be 8
 
 
-def normalize_mapping(value: Mapping[str, object], here: object) -> Mapping[str, object]:
-    """The mapping with its values as their types have them, and without optional mappings and lists that are empty.
+def normalize_mapping(mapping: Mapping[str, object], annotation: object) -> Mapping[str, object]:
+    """The mapping with its values as their types have them.
 
+    Optional mappings and lists are left out if they are empty:
     Pulumi passes a key that has only comments below it as null, or as empty text.
     """
-    if models := variants(here):
+    if models := variants(annotation):
         tag = tag_field(next(iter(models.values())))
-        value = {key: _choice(one, models) if key == tag else one for key, one in value.items()}
-        here = models.get(str(value.get(tag)))
-    usual = {}
-    for key, one in value.items():
-        field, annotation = field_below(here, key)
-        optional = field is not None and not field.is_required()
-        if not (one in (None, "") and optional and is_container(annotation)):
-            usual[key] = _usual(one, annotation)
-    return usual
+        if tag in mapping:
+            mapping = {**mapping, tag: _normalize_choice(mapping[tag], models)}
+        annotation = models.get(str(mapping.get(tag)))
+    normalized = {}
+    for key, value in mapping.items():
+        field, value_type = field_below(annotation, key)
+        is_optional = field is not None and not field.is_required()
+        if value in (None, "") and is_optional and is_container(value_type):
+            continue
+        normalized[key] = _normalize_value(value, value_type)
+    return normalized
 
 
-def _usual(value: object, annotation: object) -> object:
-    """The value as its type has it; unchanged if it has no meaning for this type, or more than one."""
-    here = bare_type(annotation)
+def _normalize_value(value: object, annotation: object) -> object:
+    """The value as its type has it; unchanged unless it has exactly one meaning for this type."""
+    annotation = bare_type(annotation)
     if isinstance(value, Mapping):
-        return normalize_mapping(value, here)
-    if get_origin(here) is tuple:
-        return [_usual(one, get_args(here)[0]) for one in _entries(value)]
-    if get_origin(here) is Literal:
-        return _choice(value, get_args(here))
-    if not isinstance(value, str) or here is SecretStr:
+        return normalize_mapping(value, annotation)
+    if get_origin(annotation) is tuple:
+        entry_type = get_args(annotation)[0]
+        return [_normalize_value(entry, entry_type) for entry in _entries(value)]
+    if get_origin(annotation) is Literal:
+        return _normalize_choice(value, get_args(annotation))
+    if not isinstance(value, str) or annotation is SecretStr:
         return value
     text = value.strip()
-    if here is bool:
+    if annotation is bool:
         return BOOLEANS.get(text.lower(), text)
-    return int(text) if here is int and re.fullmatch(NUMBER, text) else text
+    if annotation is int and re.fullmatch(NUMBER, text):
+        return int(text)
+    return text
 
 
 def _entries(value: object) -> Collection[object]:
     if isinstance(value, str):
-        return [one for one in value.split(",") if one.strip()]
-    return value if isinstance(value, list | tuple) else [value]
+        return [entry for entry in value.split(",") if entry.strip()]
+    if isinstance(value, list | tuple):
+        return value
+    return [value]
 
 
-def _choice(value: object, choices: Collection[str]) -> object:
-    """The choice that is written like the value, if upper case does not count. YAML reads 3.6 as a number."""
-    written = str(value).strip().lower()
-    return next((one for one in choices if one.lower() == written), value)
+def _normalize_choice(value: object, choices: Collection[str]) -> object:
+    """The choice that is written like the value, in upper or lower case; else the value."""
+    text = str(value).strip().lower()  # YAML reads 3.6 as a number
+    for choice in choices:
+        if choice.lower() == text:
+            return choice
+    return value

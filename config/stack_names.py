@@ -1,6 +1,7 @@
-"""The names of stacks: `stack`, `organization/stack`, or the full name, `organization/project/stack`.
+"""The names of stacks: `stack`, `organization/stack`, or in full `organization/project/stack`.
 
-In Pulumi Cloud, a name without an organization means the default organization of the user, which can be another one.
+In Pulumi Cloud, a name without an organization means the default organization of the user,
+which can be another one.
 """
 
 SELF_MANAGED = "organization"  # the only organization of a backend in files or in a bucket
@@ -17,14 +18,14 @@ def full_name(name: str, own: str) -> str:
     match name.split("/"):
         case [stack]:
             return f"{organization}/{project}/{stack}"
-        case [named, stack]:
-            return f"{named}/{project}/{stack}"
+        case [other_organization, stack]:
+            return f"{other_organization}/{project}/{stack}"
         case _:
             return name
 
 
 def backend_name(name: str, own: str) -> str:
-    """The name under which the backend finds a stack that the stack with the full name `own` refers to.
+    """The name for the backend of a stack that the stack with the full name `own` refers to.
 
     Pulumi Cloud requires the full name. A self-managed backend with the legacy layout refuses it.
     """
@@ -36,11 +37,11 @@ def typed_name(full: str) -> str:
     return _with_organization(full.rpartition("/")[2], full)
 
 
-def in_one_organization(one: str, other: str) -> tuple[str, str]:
-    """Two names on one command line. If only one of them has an organization, the other one gets it too."""
-    if is_outputs_file(one) or is_outputs_file(other):
-        return one, other
-    return _with_organization(one, other), _with_organization(other, one)
+def in_one_organization(first: str, second: str) -> tuple[str, str]:
+    """Two names on one command line. If only one has an organization, the other gets it too."""
+    if is_outputs_file(first) or is_outputs_file(second):
+        return first, second
+    return _with_organization(first, second), _with_organization(second, first)
 
 
 def _with_organization(name: str, other: str) -> str:

@@ -1,7 +1,6 @@
 """The types of single values. Each error has the problem and the fix."""
 
 import re
-from collections.abc import Callable
 from typing import Annotated
 
 from pydantic import AfterValidator, SecretStr
@@ -11,17 +10,25 @@ from etcd_cluster.config.host_keys import parse_host_key
 from etcd_cluster.etcd.model import Kind, Malformed, file_validator
 from etcd_cluster.etcd.versions import Version
 
-WEB = r"https?://([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/?][!-~]*)?"  # valid for Python, Go and curl
-NO_TEXT = "is empty, has several lines, or begins or ends with a space"
+# Valid for Python, Go and curl.
+WEB_URL = r"https?://([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/?][!-~]*)?"
 LABEL = "[a-z]([a-z0-9-]{0,30}[a-z0-9])?"
-LABEL_WORDS = (
+LABEL_FORM = (
     "at most 32 lower-case letters, digits and hyphens, with a letter first and no hyphen last"
 )
-SHA256_DIGITS, SHA512_DIGITS = 64, 128
-FIRST_UNPRIVILEGED_PORT, LAST_PORT = 1024, 65535
+HOST_KEY_HELP = (
+    "`ssh-keyscan -t ed25519 ADDRESS` prints the key. Compare its fingerprint with the output of "
+    "`ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of the host. "
+    "A host in FIPS mode has no ed25519 key: write its ecdsa key."
+)
+CHECKSUM_HELP = "For a local file, a SHA256SUMS or SHA512SUMS file in the same directory is enough."
+SHA256_DIGITS = 64
+SHA512_DIGITS = 128
+FIRST_UNPRIVILEGED_PORT = 1024
+LAST_PORT = 65535
 
 
-def pattern_check(pattern: str, problem: str, fix: str) -> Callable[[str], str]:
+def pattern_check(pattern: str, problem: str, fix: str) -> AfterValidator:
     """A check that the pattern matches the whole text; Malformed if it does not."""
 
     def check(text: str) -> str:
@@ -29,7 +36,7 @@ def pattern_check(pattern: str, problem: str, fix: str) -> Callable[[str], str]:
             raise Malformed(problem, fix)
         return text
 
-    return check
+    return AfterValidator(check)
 
 
 def parse_version(text: object) -> Version:
@@ -43,14 +50,14 @@ def parse_version(text: object) -> Version:
 
 
 def parse_sha256(text: str) -> str:
-    """A SHA-256 checksum in lower case, also from a line of sha256sum; Malformed for anything else."""
+    """A SHA-256 checksum in lower case, also from a line of sha256sum; else Malformed."""
     match = re.fullmatch(r"(?:sha-?256[:=] *)?([0-9a-f]+)(?: .*)?", text.lower())
     digits = match[1] if match else ""
     if len(digits) == SHA512_DIGITS:
         raise Malformed(
             "is a SHA-512 checksum",
-            "write the 64 digits that sha256sum prints. For a local file, a SHA512SUMS file in the same directory is "
-            "enough",
+            "write the 64 digits that sha256sum prints. "
+            "For a local file, a SHA512SUMS file in the same directory is enough",
         )
     if len(digits) != SHA256_DIGITS:
         raise Malformed("is not a SHA-256 checksum", "write the 64 digits that sha256sum prints")
@@ -74,43 +81,39 @@ def parse_port(port: int) -> int:
 
 Text = Annotated[
     str,
-    AfterValidator(pattern_check(r"\S(.*\S)?", NO_TEXT, "correct the text, or remove the key")),
+    pattern_check(
+        r"\S(.*\S)?",
+        "is empty, has several lines, or begins or ends with a space",
+        "correct the text, or remove the key",
+    ),
 ]
 Label = Annotated[
-    str,
-    AfterValidator(pattern_check(LABEL, "is not a valid name", f"write {LABEL_WORDS}")),
-    Kind("name"),
+    str, pattern_check(LABEL, "is not a valid name", f"write {LABEL_FORM}"), Kind("name")
 ]
 Directory = Annotated[
     str,
-    AfterValidator(
-        pattern_check(
-            r"(/[A-Za-z0-9_][A-Za-z0-9._-]*)+",
-            "is not the absolute path of a directory",
-            "write for example /var/lib/prometheus/node-exporter, without a slash at its end",
-        )
+    pattern_check(
+        r"(/[A-Za-z0-9_][A-Za-z0-9._-]*)+",
+        "is not the absolute path of a directory",
+        "write for example /var/lib/prometheus/node-exporter, without a slash at its end",
     ),
     Kind("directory"),
 ]
 ServerName = Annotated[
     str,
-    AfterValidator(
-        pattern_check(
-            "[A-Za-z0-9:][A-Za-z0-9.:-]{0,252}",
-            "is not a host name or IP address",
-            "write for example ntp.example.org or 192.0.2.1",
-        )
+    pattern_check(
+        "[A-Za-z0-9:][A-Za-z0-9.:-]{0,252}",
+        "is not a host name or IP address",
+        "write for example ntp.example.org or 192.0.2.1",
     ),
     Kind("host name or IP address"),
 ]
 User = Annotated[
     str,
-    AfterValidator(
-        pattern_check(
-            "[A-Za-z_][A-Za-z0-9_.-]{0,31}",
-            "is not a Linux user name",
-            "write a Linux user name such as etcd-admin",
-        )
+    pattern_check(
+        "[A-Za-z_][A-Za-z0-9_.-]{0,31}",
+        "is not a Linux user name",
+        "write a Linux user name such as etcd-admin",
     ),
     Kind("user name"),
 ]
@@ -121,30 +124,25 @@ HostSubnet = Annotated[Subnet, file_validator(parse_subnet), Kind("subnet")]
 Release = Annotated[Version, file_validator(parse_version), Kind("release")]
 Uri = Annotated[
     str,
-    AfterValidator(
-        pattern_check(
-            r"qemu(\+(ssh|tls|tcp|unix))?://\S*",
-            "is not the libvirt URI of a QEMU hypervisor",
-            "write qemu:///system for this machine, or qemu+ssh://user@host/system for another machine",
-        )
+    pattern_check(
+        r"qemu(\+(ssh|tls|tcp|unix))?://\S*",
+        "is not the libvirt URI of a QEMU hypervisor",
+        "write qemu:///system for this machine, or qemu+ssh://user@host/system for another machine",
     ),
-    AfterValidator(
-        pattern_check(
-            r"(?!qemu\+ssh://[^/?]*(:[0-9]+|\])([/?]|$)).*",
-            "has a port or an IPv6 address, which Pulumi's libvirt plugin does not support over SSH",
-            "write a host name or an IPv4 address without a port; sshd must listen on port 22",
-        )
+    pattern_check(
+        r"(?!qemu\+ssh://[^/?]*(:[0-9]+|\])([/?]|$)).*",
+        "has a port or an IPv6 address, which Pulumi's libvirt plugin does not support over SSH",
+        "write a host name or an IPv4 address without a port; sshd must listen on port 22",
     ),
     Kind("libvirt URI"),
 ]
 WebUrl = Annotated[  # http is as safe as https, because every download has a checksum
     str,
-    AfterValidator(
-        pattern_check(
-            WEB,
-            "is not an http or https URL",
-            "write a URL such as https://example.org/etcd.tar.gz, without spaces and without a password",
-        )
+    pattern_check(
+        WEB_URL,
+        "is not an http or https URL",
+        "write a URL such as https://example.org/etcd.tar.gz, "
+        "without spaces and without a password",
     ),
     Kind("URL"),
 ]

@@ -12,66 +12,68 @@ from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema import NAMESPACE
 from etcd_cluster.etcd.quantities import format_duration
 
-PRIVATE_KEY = "-----BEGIN"
-# With a passphrase, a PEM key contains ENCRYPTED. OpenSSH's own format begins with "openssh-key-v1" and the name of the
-# cipher, which is "none" without a passphrase.
+KEY_HEADER = "-----BEGIN"
+# With a passphrase, a PEM key contains ENCRYPTED. OpenSSH's own format begins with "openssh-key-v1"
+# and the name of the cipher, which is "none" without a passphrase.
 HAS_PASSPHRASE = re.compile("ENCRYPTED|b3BlbnNzaC1rZXktdjEA(?!AAAABG5vbmU)")
 
 
-def distinct_ports(draft: Draft) -> Iterator[Violation]:
+def check_distinct_ports(draft: Draft) -> Iterator[Violation]:
     """Each port serves one purpose."""
     if draft.ports is None:
         return
-    taken: dict[int, str] = {}
+    port_names: dict[int, str] = {}
     for name, port in draft.ports:
-        if port in taken:
+        if port in port_names:
             yield Violation(
                 key=f"ports.{name}",
                 value=format_value(port),
-                problem=f"is also the {taken[port]} port",
+                problem=f"is also the {port_names[port]} port",
                 fix="choose another port",
             )
-        taken.setdefault(port, name)
+        port_names.setdefault(port, name)
 
 
-def renewal_windows(draft: Draft) -> Iterator[Violation]:
+def check_renewal_windows(draft: Draft) -> Iterator[Violation]:
     """A new certificate is not due for renewal at once."""
     if draft.certificates is None:
         return
     for name, lifetime in draft.certificates:
         if isinstance(lifetime, Lifetime) and lifetime.renew >= lifetime.validity:
+            validity = format_duration(lifetime.validity)
             yield Violation(
                 key=f"certificates.{name}.renew",
                 value=format_duration(lifetime.renew),
-                problem=f"must be less than the validity, {format_duration(lifetime.validity)}: otherwise renewal is "
-                "always due",
+                problem=f"must be less than the validity, {validity}: "
+                "otherwise renewal is always due",
                 fix="write a shorter time, for example a sixth of the validity",
             )
 
 
-def leaves_within_authority(draft: Draft) -> Iterator[Violation]:
+def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
     """No certificate expires after the authority that signed it."""
     if draft.certificates is None:
         return
-    leaf, authority = draft.certificates.leaf, draft.certificates.authority
+    leaf = draft.certificates.leaf
+    authority = draft.certificates.authority
     if leaf.validity > authority.validity:
-        yield Violation(
-            key="certificates.leaf.validity",
-            value=format_duration(leaf.validity),
-            problem=f"is longer than the validity of the authority, {format_duration(authority.validity)}",
-            fix="write a shorter time, or raise certificates.authority.validity",
-        )
+        limit = format_duration(authority.validity)
+        problem = f"is longer than the validity of the authority, {limit}"
+        fix = "write a shorter time, or raise certificates.authority.validity"
     elif leaf.validity > authority.renew:
-        yield Violation(
-            key="certificates.leaf.validity",
-            value=format_duration(leaf.validity),
-            problem=f"is longer than certificates.authority.renew, {format_duration(authority.renew)}: "
-            "certificates could expire after their authority",
-            fix="write a shorter time, or raise certificates.authority.renew",
+        limit = format_duration(authority.renew)
+        problem = (
+            f"is longer than certificates.authority.renew, {limit}: "
+            "certificates could expire after their authority"
         )
+        fix = "write a shorter time, or raise certificates.authority.renew"
+    else:
+        return
+    value = format_duration(leaf.validity)
+    yield Violation(key="certificates.leaf.validity", value=value, problem=problem, fix=fix)
 
 
-def distinct_clients(draft: Draft) -> Iterator[Violation]:
+def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
     """Each client has one certificate."""
     if draft.certificates is None:
         return
@@ -85,7 +87,7 @@ def distinct_clients(draft: Draft) -> Iterator[Violation]:
             )
 
 
-def private_key(draft: Draft) -> Iterator[Violation]:
+def check_private_key(draft: Draft) -> Iterator[Violation]:
     """The private key is stored as a secret, is valid, and has no passphrase."""
     if draft.ssh is None or draft.ssh.private_key is None:
         return
@@ -97,24 +99,30 @@ def private_key(draft: Draft) -> Iterator[Violation]:
             problem="is not a secret: everyone who can read the stack's file can read the key",
             fix=f"create a new key, and set it with `{set_secret}`",
         )
-    without = "load the key into the SSH agent with `ssh-add` and remove ssh.private_key, or set"
-    yield from check_usable_key("ssh.private_key", draft.ssh.private_key, set_secret, without)
+    use_agent = "load the key into the SSH agent with `ssh-add` and remove ssh.private_key, or "
+    yield from check_usable_key("ssh.private_key", draft.ssh.private_key, set_secret, use_agent)
 
 
 def check_usable_key(
-    name: str, secret: SecretStr, set_secret: str, without: str = "set"
+    key: str, secret: SecretStr, set_secret: str, other_fix: str = ""
 ) -> Iterator[Violation]:
-    """The secret is a private key without a passphrase."""
-    key = secret.get_secret_value()
-    if not key.lstrip().startswith(PRIVATE_KEY):
+    """The secret is a private key without a passphrase. `other_fix` begins the fix for one."""
+    text = secret.get_secret_value()
+    if not text.lstrip().startswith(KEY_HEADER):
         problem = "is not a private key in OpenSSH format"
         fix = f"set the content of the key file, not its name: `{set_secret}`"
-    elif HAS_PASSPHRASE.search(key):
+    elif HAS_PASSPHRASE.search(text):
         problem = "has a passphrase, and this program never asks for one"
-        fix = f"{without} a copy of the key without a passphrase"
+        fix = f"{other_fix}set a copy of the key without a passphrase"
     else:
         return
-    yield Violation(key=name, value=HIDDEN, problem=problem, fix=fix)
+    yield Violation(key=key, value=HIDDEN, problem=problem, fix=fix)
 
 
-RULES = (distinct_ports, renewal_windows, leaves_within_authority, distinct_clients, private_key)
+RULES = (
+    check_distinct_ports,
+    check_renewal_windows,
+    check_leaves_within_authority,
+    check_distinct_clients,
+    check_private_key,
+)

@@ -12,8 +12,8 @@ from etcd_cluster.config.rules.releases import check_archive, check_download
 from etcd_cluster.config.schema import NAMESPACE
 
 SET_SECRET = f"pulumi config set --secret --path '{NAMESPACE}:backup.credentials' < FILE"
-KINDS = {"s3:": "an S3 server", "sftp:": "an SFTP server", "/": "a directory"}
-KEYS = {  # for which stores
+STORE_KINDS = {"s3:": "an S3 server", "sftp:": "an SFTP server", "/": "a directory"}
+STORES_OF_KEY = {
     "credentials": ("s3:", "sftp:"),
     "host_key": ("sftp:",),
     "ca": ("s3:",),
@@ -21,51 +21,52 @@ KEYS = {  # for which stores
     "bucket_lookup": ("s3:",),
     "proxy": ("s3:",),
 }
-REQUIRED = ("credentials", "host_key")
-HOW = {
+FIX_IF_MISSING = {
     "credentials": f"set it with `{SET_SECRET}`",
-    "host_key": "write the line that `ssh-keyscan -t ed25519 HOST` prints for the store, after you have compared it "
-    "with the key on the console of the store",
+    "host_key": "write the line that `ssh-keyscan -t ed25519 HOST` prints for the store, "
+    "after you have compared it with the key on the console of the store",
 }
 CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+-----END CERTIFICATE-----", re.DOTALL)
 
 
-def login(draft: Draft) -> Iterator[Violation]:
+def check_login_keys(draft: Draft) -> Iterator[Violation]:
     """The keys of the login are those that this kind of store needs."""
     if draft.backup is None:
         return
-    kind = _kind(draft.backup)
-    for key, kinds in KEYS.items():
-        value = getattr(draft.backup, key)
-        if value is None and kind in kinds and key in REQUIRED:
+    kind = _store_kind(draft.backup)
+    for key, kinds in STORES_OF_KEY.items():
+        is_set = getattr(draft.backup, key) is not None
+        if not is_set and kind in kinds and key in FIX_IF_MISSING:
             yield Violation(
                 key=f"backup.{key}",
                 value=None,
-                problem=f"is missing for {KINDS[kind]}",
-                fix=HOW[key],
+                problem=f"is missing for {STORE_KINDS[kind]}",
+                fix=FIX_IF_MISSING[key],
             )
-        elif value is not None and kind not in kinds:
+        elif is_set and kind not in kinds:
             yield Violation(
                 key=f"backup.{key}",
                 value=HIDDEN,
-                problem=f"cannot be used, because the store is {KINDS[kind]}",
+                problem=f"cannot be used, because the store is {STORE_KINDS[kind]}",
                 fix=f"remove backup.{key}, or correct backup.store",
             )
 
 
-def credentials(draft: Draft) -> Iterator[Violation]:
+def check_credentials(draft: Draft) -> Iterator[Violation]:
     """The credentials are stored as a secret, and have the form that the store needs."""
     if draft.backup is None or draft.backup.credentials is None:
         return
-    key, secret = "backup.credentials", draft.backup.credentials
+    key = "backup.credentials"
+    secret = draft.backup.credentials
     if "backup" not in draft.secrets:
         yield Violation(
             key=key,
             value=HIDDEN,
-            problem="is not a secret: everyone who can read the stack's file can write into the store",
+            problem="is not a secret: "
+            "everyone who can read the stack's file can write into the store",
             fix=f"create a new login, and set it with `{SET_SECRET}`",
         )
-    kind = _kind(draft.backup)
+    kind = _store_kind(draft.backup)
     if kind == "sftp:":
         yield from check_usable_key(key, secret, SET_SECRET)
     elif kind == "s3:" and not re.fullmatch(r"[^\s:]+:\S+\n", secret.get_secret_value()):
@@ -77,65 +78,59 @@ def credentials(draft: Draft) -> Iterator[Violation]:
         )
 
 
-def password(draft: Draft) -> Iterator[Violation]:
+def check_password(draft: Draft) -> Iterator[Violation]:
     """The password is stored as a secret."""
-    if (
-        draft.backup is not None
-        and draft.backup.password is not None
-        and "backup" not in draft.secrets
-    ):
+    if draft.backup is None or draft.backup.password is None:
+        return
+    if "backup" not in draft.secrets:
         yield Violation(
             key="backup.password",
             value=HIDDEN,
-            problem="is not a secret: everyone who can read the stack's file and the store can read all data",
+            problem="is not a secret: "
+            "everyone who can read the stack's file and the store can read all data",
             fix=f"set it with `pulumi config set --secret --path '{NAMESPACE}:backup.password'`",
         )
 
 
-def authority(draft: Draft) -> Iterator[Violation]:
+def check_authority(draft: Draft) -> Iterator[Violation]:
     """The certificate of the authority exists."""
-    if (
-        draft.backup is None
-        or draft.backup.ca is None
-        or read_certificates(draft.backup.ca, draft.files)
-    ):
+    if draft.backup is None or draft.backup.ca is None:
         return
-    yield Violation(
-        key="backup.ca",
-        value=format_value(draft.backup.ca),
-        problem="is neither a certificate in PEM format nor a file with one",
-        fix="correct the path, or write the certificate with its lines BEGIN CERTIFICATE and END CERTIFICATE",
-    )
+    if not read_certificates(draft.backup.ca, draft.files):
+        yield Violation(
+            key="backup.ca",
+            value=format_value(draft.backup.ca),
+            problem="is neither a certificate in PEM format nor a file with one",
+            fix="correct the path, "
+            "or write the certificate with its lines BEGIN CERTIFICATE and END CERTIFICATE",
+        )
 
 
-def restic(draft: Draft) -> Iterator[Violation]:
+def check_restic(draft: Draft) -> Iterator[Violation]:
     """restic has exactly one source, with a checksum."""
     if draft.backup is None:
         return
-    source = draft.backup.restic
-    if len(source.sources) == 1:
-        yield from check_archive("backup.restic", source, draft.files)
+    restic = draft.backup.restic
+    if len(restic.sources) == 1:
+        yield from check_archive("backup.restic", restic, draft.files)
     else:
-        yield Violation(
-            key="backup.restic",
-            value=None,
-            problem="has archive and url, but needs only one of them"
-            if source.sources
-            else "has no archive and no url",
-            fix="set archive to upload a local file, or set url for a download",
-        )
-    yield from check_download("backup.restic", source)
+        problem = "has no archive and no url"
+        if restic.sources:
+            problem = "has archive and url, but needs only one of them"
+        fix = "set archive to upload a local file, or set url for a download"
+        yield Violation(key="backup.restic", value=None, problem=problem, fix=fix)
+    yield from check_download("backup.restic", restic)
 
 
-def read_certificates(written: str, files: Files) -> str:
+def read_certificates(text_or_path: str, files: Files) -> str:
     """The certificates in this text, or in the file with this name; empty if there are none."""
-    text = written if "-----BEGIN" in written else files.text(written)
-    found = CERTIFICATE.search(text)
-    return f"{found[0]}\n" if found else ""
+    text = text_or_path if "-----BEGIN" in text_or_path else files.text(text_or_path)
+    match = CERTIFICATE.search(text)
+    return f"{match[0]}\n" if match else ""
 
 
-def _kind(backup: BackupConfig) -> str:
-    return next(kind for kind in KINDS if backup.store.startswith(kind))
+def _store_kind(backup: BackupConfig) -> str:
+    return next(kind for kind in STORE_KINDS if backup.store.startswith(kind))
 
 
-RULES = (login, credentials, password, authority, restic)
+RULES = (check_login_keys, check_credentials, check_password, check_authority, check_restic)

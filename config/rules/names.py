@@ -6,66 +6,69 @@ from collections.abc import Iterator
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema_walk import key_path
-from etcd_cluster.config.types import LABEL, LABEL_WORDS
+from etcd_cluster.config.types import LABEL, LABEL_FORM
 
 PART = "[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?"
-HOST_NAME = (
-    rf"(?=.{{1,58}}$)(?=.*[A-Za-z]){PART}(\.{PART})*"  # only digits and dots would be an address
-)
-HOST_NAME_WORDS = "at most 58 letters, digits, hyphens and dots"  # "-tools" is added, and a common name has at most 64
-RESERVED = {
-    "default": "is the name that etcd gives to a member without a name, so two members could be mixed up",
-    **dict.fromkeys(
-        (
-            "localhost",
-            "localhost.localdomain",
-            "ip6-localhost",
-            "ip6-loopback",
-            "ip6-allnodes",
-            "ip6-allrouters",
-        ),
-        "already has another meaning in /etc/hosts on every host",
-    ),
+# It has a letter, because only digits and dots would be an address.
+# It has at most 58 characters, because "-tools" is added, and a common name has at most 64.
+HOST_NAME = rf"(?=.{{1,58}}$)(?=.*[A-Za-z]){PART}(\.{PART})*"
+HOST_NAME_FORM = "at most 58 letters, digits, hyphens and dots"
+IN_ETC_HOSTS = {
+    "localhost",
+    "localhost.localdomain",
+    "ip6-localhost",
+    "ip6-loopback",
+    "ip6-allnodes",
+    "ip6-allrouters",
 }
 
 
-def valid_names(draft: Draft) -> Iterator[Violation]:
-    """An existing host keeps its host name. The name of a VM is also part of the names of its volumes."""
+def check_valid_names(draft: Draft) -> Iterator[Violation]:
+    """An existing host keeps its host name. A VM's name is also in the names of its volumes."""
     for name in draft.member_names:
-        of_vm = name in draft.vm_members
-        if re.fullmatch(LABEL if of_vm else HOST_NAME, name) is None:
-            yield Violation(
-                key=key_path(("members", name)),
-                value=format_value(name),
-                problem=f"is not a valid name for {'a VM' if of_vm else 'a host'}",
-                fix=f"write {LABEL_WORDS if of_vm else HOST_NAME_WORDS}",
-            )
+        if name in draft.vm_members:
+            yield from _check_name(name, "a VM", LABEL, LABEL_FORM)
+        else:
+            yield from _check_name(name, "a host", HOST_NAME, HOST_NAME_FORM)
 
 
-def reserved_name(draft: Draft) -> Iterator[Violation]:
+def _check_name(name: str, machine: str, pattern: str, form: str) -> Iterator[Violation]:
+    if re.fullmatch(pattern, name) is None:
+        yield Violation(
+            key=key_path(("members", name)),
+            value=format_value(name),
+            problem=f"is not a valid name for {machine}",
+            fix=f"write {form}",
+        )
+
+
+def check_reserved_names(draft: Draft) -> Iterator[Violation]:
     """A name must not have another meaning for etcd or for the hosts."""
     for name in draft.member_names:
-        if problem := RESERVED.get(name.lower()):
-            yield Violation(
-                key=key_path(("members", name)),
-                value=None,
-                problem=problem,
-                fix="give the member another name",
+        if name.lower() == "default":
+            yield _name_violation(
+                name,
+                "is the name that etcd gives to a member without a name, "
+                "so two members could be mixed up",
             )
+        elif name.lower() in IN_ETC_HOSTS:
+            problem = "already has another meaning in /etc/hosts on every host"
+            yield _name_violation(name, problem)
 
 
-def names_that_differ_only_in_case(draft: Draft) -> Iterator[Violation]:
+def check_distinct_names(draft: Draft) -> Iterator[Violation]:
     """Upper and lower case are the same in host names."""
-    first: dict[str, str] = {}
+    first_spellings: dict[str, str] = {}
     for name in draft.member_names:
-        if name.lower() in first:
-            yield Violation(
-                key=key_path(("members", name)),
-                value=None,
-                problem=f"is the same host name as {first[name.lower()]}: upper and lower case are no difference",
-                fix="give the member another name",
-            )
-        first.setdefault(name.lower(), name)
+        first = first_spellings.setdefault(name.lower(), name)
+        if first != name:
+            problem = f"is the same host name as {first}: upper and lower case are no difference"
+            yield _name_violation(name, problem)
 
 
-RULES = (valid_names, reserved_name, names_that_differ_only_in_case)
+def _name_violation(name: str, problem: str) -> Violation:
+    key = key_path(("members", name))
+    return Violation(key=key, value=None, problem=problem, fix="give the member another name")
+
+
+RULES = (check_valid_names, check_reserved_names, check_distinct_names)

@@ -8,45 +8,41 @@ from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema_walk import key_path
 
 
-def unknown_hypervisors(draft: Draft) -> Iterator[Violation]:
+def check_declared_hypervisors(draft: Draft) -> Iterator[Violation]:
     """Every VM runs on a declared hypervisor."""
     for name, member in draft.vm_members.items():
         if member.hypervisor in draft.hypervisor_names:
             continue
-        near = difflib.get_close_matches(member.hypervisor, draft.hypervisor_names, n=1)
         declared = ", ".join(draft.hypervisor_names) or "none"
+        similar = difflib.get_close_matches(member.hypervisor, draft.hypervisor_names, n=1)
+        fix = "declare this hypervisor, or write the name of a declared one"
+        if similar:
+            fix = f"did you mean {similar[0]}?"
         yield Violation(
             key=key_path(("members", name, "hypervisor")),
             value=format_value(member.hypervisor),
             problem=f"is not declared in hypervisors (declared: {declared})",
-            fix=f"did you mean {near[0]}?"
-            if near
-            else "declare this hypervisor, or write the name of a declared one",
+            fix=fix,
         )
 
 
-def one_attachment(draft: Draft) -> Iterator[Violation]:
+def check_network_or_bridge(draft: Draft) -> Iterator[Violation]:
     """VMs use either a libvirt network or a bridge."""
     for name, hypervisor in draft.hypervisors.items():
-        if (hypervisor.network is None) == (hypervisor.bridge is None):
-            problem = (
-                "has neither a network nor a bridge"
-                if hypervisor.network is None
-                else "has both a network and a bridge"
-            )
-            yield Violation(
-                key=f"hypervisors.{name}",
-                value=format_value(
-                    None
-                    if hypervisor.network is None
-                    else f"{hypervisor.network}, {hypervisor.bridge}"
-                ),
-                problem=f"{problem} for its VMs",
-                fix="set either network (a libvirt network) or bridge (a bridge of the host)",
-            )
+        network, bridge = hypervisor.network, hypervisor.bridge
+        if network is None and bridge is None:
+            value = None
+            problem = "has neither a network nor a bridge for its VMs"
+        elif network is not None and bridge is not None:
+            value = format_value(f"{network}, {bridge}")
+            problem = "has both a network and a bridge for its VMs"
+        else:
+            continue
+        fix = "set either network (a libvirt network) or bridge (a bridge of the host)"
+        yield Violation(key=f"hypervisors.{name}", value=value, problem=problem, fix=fix)
 
 
-def gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
+def check_gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
     """The gateway is in the subnet of the VMs."""
     for name, hypervisor in draft.hypervisors.items():
         if hypervisor.gateway is not None and hypervisor.gateway not in hypervisor.subnet:
@@ -58,13 +54,13 @@ def gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
             )
 
 
-def usable_addresses(draft: Draft) -> Iterator[Violation]:
+def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
     """The address of a VM is in the subnet of its hypervisor, and is not reserved."""
     for name, member in draft.vm_members.items():
         hypervisor = draft.hypervisors.get(member.hypervisor)
         if hypervisor is None:
             continue
-        subnet, problem = hypervisor.subnet, None
+        subnet = hypervisor.subnet
         if member.address not in subnet:
             problem = f"is not in {subnet}, the subnet of hypervisor {member.hypervisor}"
         elif member.address == subnet.network_address:
@@ -73,13 +69,19 @@ def usable_addresses(draft: Draft) -> Iterator[Violation]:
             problem = f"is the broadcast address of the subnet {subnet}"
         elif member.address == hypervisor.gateway:
             problem = f"is the gateway of hypervisor {member.hypervisor}"
-        if problem:
-            yield Violation(
-                key=key_path(("members", name, "address")),
-                value=format_value(str(member.address)),
-                problem=problem,
-                fix=f"write another address in {subnet}",
-            )
+        else:
+            continue
+        yield Violation(
+            key=key_path(("members", name, "address")),
+            value=format_value(str(member.address)),
+            problem=problem,
+            fix=f"write another address in {subnet}",
+        )
 
 
-RULES = (unknown_hypervisors, one_attachment, gateway_in_subnet, usable_addresses)
+RULES = (
+    check_declared_hypervisors,
+    check_network_or_bridge,
+    check_gateway_in_subnet,
+    check_usable_addresses,
+)

@@ -12,7 +12,7 @@ from etcd_cluster.etcd.versions import FLOORS, MINORS, is_below_floor, is_end_of
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 
 
-def supported_release(draft: Draft) -> Iterator[Violation]:
+def check_supported_release(draft: Draft) -> Iterator[Violation]:
     """The release is supported, and has the security fixes of its minor version."""
     if draft.release is None:
         return
@@ -27,8 +27,8 @@ def supported_release(draft: Draft) -> Iterator[Violation]:
         fix = f"choose a release of {' or '.join(MINORS)}"
     elif is_below_floor(version):
         problem = (
-            "has a known vulnerability: anyone who can reach the TLS ports can make etcd unavailable "
-            "(GHSA-6vch-q96h-7gc3)"
+            "has a known vulnerability: "
+            "anyone who can reach the TLS ports can make etcd unavailable (GHSA-6vch-q96h-7gc3)"
         )
         fix = f"choose {FLOORS[version.minor]} or a later release of {version.minor}"
     else:
@@ -38,51 +38,47 @@ def supported_release(draft: Draft) -> Iterator[Violation]:
     )
 
 
-def release_source(draft: Draft) -> Iterator[Violation]:
+def check_release_source(draft: Draft) -> Iterator[Violation]:
     """The release has exactly one source."""
     release = draft.release
     if release is None:
         return
     if len(release.sources) != 1:
-        yield Violation(
-            key="release",
-            value=None,
-            problem=f"has {' and '.join(release.sources)}, but needs only one of them"
-            if release.sources
-            else "has neither directory nor archive nor url",
-            fix="set directory or archive to upload local files, or set url for a download",
-        )
+        problem = "has neither directory nor archive nor url"
+        if release.sources:
+            problem = f"has {' and '.join(release.sources)}, but needs only one of them"
+        fix = "set directory or archive to upload local files, or set url for a download"
+        yield Violation(key="release", value=None, problem=problem, fix=fix)
     elif release.directory is not None:
-        yield from _directory(release, release.directory, draft.files)
+        yield from _check_directory(release, release.directory, draft.files)
     else:
         yield from check_archive("release", release, draft.files)
 
 
 def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Iterator[Violation]:
     """The file exists if it is local, and has a checksum."""
-    if source.archive is not None and not files.exists(source.archive):
+    archive = source.archive
+    if archive is not None and not files.exists(archive):
         yield Violation(
             key=f"{key}.archive",
-            value=format_value(source.archive),
+            value=format_value(archive),
             problem="does not exist",
             fix="correct the path, or copy the archive to this path",
         )
-    elif (checksum := archive_checksum(source, files)) == DAMAGED:
+        return
+    checksum = archive_checksum(source, files)
+    if checksum == DAMAGED:
         problem, fix = ANOTHER_SHA512
-        yield Violation(
-            key=f"{key}.archive", value=format_value(source.archive), problem=problem, fix=fix
-        )
+        yield Violation(key=f"{key}.archive", value=format_value(archive), problem=problem, fix=fix)
     elif checksum is None:
-        beside = f", or add a {CHECKSUMS} file in the same directory" if source.archive else ""
-        yield Violation(
-            key=f"{key}.sha256",
-            value=None,
-            problem=f"is missing for {source.archive or source.url}",
-            fix=f"write the checksum of this archive from the SHA256SUMS file of the release{beside}",
-        )
+        problem = f"is missing for {archive or source.url}"
+        fix = "write the checksum of this archive from the SHA256SUMS file of the release"
+        if archive:
+            fix += f", or add a {CHECKSUMS} file in the same directory"
+        yield Violation(key=f"{key}.sha256", value=None, problem=problem, fix=fix)
 
 
-def delivery(draft: Draft) -> Iterator[Violation]:
+def check_delivery(draft: Draft) -> Iterator[Violation]:
     """Hosts cannot download files from this machine."""
     if draft.release is not None:
         yield from check_download("release", draft.release)
@@ -95,12 +91,13 @@ def check_download(key: str, source: ReleaseSource | Restic) -> Iterator[Violati
             key=f"{key}.delivery",
             value=format_value("pull"),
             problem=f"needs {key}.url, because the hosts download it",
-            fix=f"set {key}.url and {key}.sha256, or remove {key}.delivery: local files are always uploaded",
+            fix=f"set {key}.url and {key}.sha256, or remove {key}.delivery: "
+            "local files are always uploaded",
         )
 
 
-def downgrade(draft: Draft) -> Iterator[Violation]:
-    """A downgrade names its minor version, so that an old entry does not allow a later downgrade."""
+def check_downgrade(draft: Draft) -> Iterator[Violation]:
+    """A downgrade names its minor version, so that an old entry allows no later downgrade."""
     release = draft.release
     if release is not None and release.downgrade not in {None, release.version.minor}:
         yield Violation(
@@ -112,11 +109,15 @@ def downgrade(draft: Draft) -> Iterator[Violation]:
 
 
 def archive_checksum(source: ReleaseSource | Restic, files: Files) -> str | None:
-    """The checksum of the archive, from the configuration or from a SHA256SUMS file; None if there is none."""
-    return source.sha256 or (checksum_beside(source.archive, files) if source.archive else None)
+    """The checksum of the archive, from the configuration or a checksum file; None without one."""
+    if source.sha256:
+        return source.sha256
+    if source.archive:
+        return checksum_beside(source.archive, files)
+    return None
 
 
-def _directory(release: ReleaseSource, directory: str, files: Files) -> Iterator[Violation]:
+def _check_directory(release: ReleaseSource, directory: str, files: Files) -> Iterator[Violation]:
     checksums = files.checksums(directory, BINARIES)
     missing = [name for name in BINARIES if name not in (checksums or {})]
     if release.sha256 is not None:
@@ -127,10 +128,12 @@ def _directory(release: ReleaseSource, directory: str, files: Files) -> Iterator
             fix=f"remove release.sha256: the checksums of a directory are in its {CHECKSUMS} file",
         )
     if not files.exists(directory):
-        problem, fix = "does not exist", "correct the path, or copy the release to this path"
+        problem = "does not exist"
+        fix = "correct the path, or copy the release to this path"
     elif checksums is None:
         problem = f"has no {CHECKSUMS} file"
-        fix = f"check the binaries, then run `sha256sum {' '.join(BINARIES)} > {CHECKSUMS}` in this directory"
+        command = f"sha256sum {' '.join(BINARIES)} > {CHECKSUMS}"
+        fix = f"check the binaries, then run `{command}` in this directory"
     elif missing:
         problem = f"has a {CHECKSUMS} file without {', '.join(missing)}"
         fix = "add these checksums, and the binaries if they are missing too"
@@ -143,4 +146,4 @@ def _directory(release: ReleaseSource, directory: str, files: Files) -> Iterator
     )
 
 
-RULES = (supported_release, release_source, delivery, downgrade)
+RULES = (check_supported_release, check_release_source, check_delivery, check_downgrade)

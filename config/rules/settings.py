@@ -16,100 +16,100 @@ SNAPSHOTS = 128 * SIZES["MiB"]  # of Raft, in addition to the log
 HTTP2_SUITE = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
 
 
-def election_timeout(draft: Draft) -> Iterator[Violation]:
+def check_election_timeout(draft: Draft) -> Iterator[Violation]:
     """The election timeout is within the limits of etcd."""
     if draft.settings is None:
         return
-    heartbeat, election = draft.settings.heartbeat_interval, draft.settings.election_timeout
-    key, value = "settings.election_timeout", format_duration(election)
+    heartbeat = draft.settings.heartbeat_interval
+    election = draft.settings.election_timeout
     if election < HEARTBEATS * heartbeat:
         yield Violation(
-            key=key,
-            value=value,
-            problem=f"is less than {HEARTBEATS} heartbeat intervals of {format_duration(heartbeat)}",
-            fix=f"write {format_duration(10 * heartbeat)} (ten of them), or shorten settings.heartbeat_interval",
+            key="settings.election_timeout",
+            value=format_duration(election),
+            problem=f"is less than {HEARTBEATS} heartbeat intervals "
+            f"of {format_duration(heartbeat)}",
+            fix=f"write {format_duration(10 * heartbeat)} (ten of them), "
+            "or shorten settings.heartbeat_interval",
         )
     if election > LONGEST_ELECTION:
+        longest = format_duration(LONGEST_ELECTION)
         yield Violation(
-            key=key,
-            value=value,
-            problem=f"is more than {format_duration(LONGEST_ELECTION)}, and etcd does not start with such a timeout",
-            fix=f"write {format_duration(LONGEST_ELECTION)} or less",
+            key="settings.election_timeout",
+            value=format_duration(election),
+            problem=f"is more than {longest}, and etcd does not start with such a timeout",
+            fix=f"write {longest} or less",
         )
 
 
-def large_quota(draft: Draft) -> Iterator[Violation]:
+def check_large_quota(draft: Draft) -> Iterator[Violation]:
     """A large database takes long to send to a new member and to start from."""
-    if (
-        draft.settings is not None
-        and draft.settings.quota > LARGE_QUOTA
-        and "large_quota" not in draft.allow
-    ):
+    if draft.settings is None:
+        return
+    if draft.settings.quota > LARGE_QUOTA and "large_quota" not in draft.allow:
+        largest = format_size(LARGE_QUOTA)
         yield Violation(
             key="settings.quota",
             value=format_size(draft.settings.quota),
-            problem=f"is more than {format_size(LARGE_QUOTA)}, the maximum that etcd recommends",
-            fix=f"write {format_size(LARGE_QUOTA)} or less, or add large_quota to the list `allow`",
+            problem=f"is more than {largest}, the maximum that etcd recommends",
+            fix=f"write {largest} or less, or add large_quota to the list `allow`",
         )
 
 
-def quota_on_disk(draft: Draft) -> Iterator[Violation]:
+def check_quota_on_disk(draft: Draft) -> Iterator[Violation]:
     """Defragmentation writes a second copy of the database, in addition to the write-ahead log."""
     if draft.settings is None or draft.machine is None or not draft.vm_members:
         return
-    quota, disk = draft.settings.quota, draft.machine.data_disk * SIZES["GiB"]
-    needed = (
-        2 * quota + (draft.settings.max_wals + 1) * SEGMENT + SNAPSHOTS
-    )  # etcd creates one more in advance
+    quota = draft.settings.quota
+    disk = draft.machine.data_disk * SIZES["GiB"]
+    log = (draft.settings.max_wals + 1) * SEGMENT  # etcd creates one more in advance
+    needed = 2 * quota + log + SNAPSHOTS
     if disk < needed:
-        whole = -(-needed // SIZES["GiB"])
+        needed_gibibytes = -(-needed // SIZES["GiB"])  # rounded up
         yield Violation(
             key="settings.quota",
             value=format_size(quota),
-            problem=f"needs {format_size(needed)} of disk space (twice the quota, and the write-ahead log), but "
-            f"machine.data_disk is {format_size(disk)}",
-            fix=f"set machine.data_disk to {whole}GiB or more, or write a smaller quota",
+            problem=f"needs {format_size(needed)} of disk space "
+            "(twice the quota, and the write-ahead log), "
+            f"but machine.data_disk is {format_size(disk)}",
+            fix=f"set machine.data_disk to {needed_gibibytes}GiB or more, or write a smaller quota",
         )
 
 
-def quota_in_memory(draft: Draft) -> Iterator[Violation]:
+def check_quota_in_memory(draft: Draft) -> Iterator[Violation]:
     """etcd maps the whole database into memory."""
     if draft.settings is None or draft.machine is None or "small_memory" in draft.allow:
         return
     for name, member in sorted(draft.vm_members.items()):
         memory = (member.memory or draft.machine.memory) * SIZES["MiB"]
         if memory < draft.settings.quota:
+            key = key_path(("members", name, "memory")) if member.memory else "machine.memory"
             yield Violation(
-                key=key_path(("members", name, "memory")) if member.memory else "machine.memory",
+                key=key,
                 value=format_size(memory),
-                problem=f"is less than settings.quota, {format_size(draft.settings.quota)}, but etcd keeps "
-                "the whole database in memory",
+                problem=f"is less than settings.quota, {format_size(draft.settings.quota)}, "
+                "but etcd keeps the whole database in memory",
                 fix="write more memory or a smaller quota, or add small_memory to the list `allow`",
             )
 
 
-def cipher_suites(draft: Draft) -> Iterator[Violation]:
+def check_cipher_suites(draft: Draft) -> Iterator[Violation]:
     """Cipher suites can be set only for TLS 1.2, and HTTP/2 requires one of them."""
     if draft.settings is None or not draft.settings.cipher_suites:
         return
-    key, value = "settings.cipher_suites", format_value(", ".join(draft.settings.cipher_suites))
+    suites = draft.settings.cipher_suites
     if draft.settings.tls_min_version == "TLS1.3":
-        yield Violation(
-            key=key,
-            value=value,
-            problem="cannot be set if settings.tls_min_version is TLS1.3",
-            fix="remove one of the two keys",
-        )
-    elif HTTP2_SUITE not in draft.settings.cipher_suites:
-        yield Violation(
-            key=key,
-            value=value,
-            problem="does not have the cipher suite that HTTP/2 requires",
-            fix=f"add {HTTP2_SUITE}",
-        )
+        problem = "cannot be set if settings.tls_min_version is TLS1.3"
+        fix = "remove one of the two keys"
+    elif HTTP2_SUITE not in suites:
+        problem = "does not have the cipher suite that HTTP/2 requires"
+        fix = f"add {HTTP2_SUITE}"
+    else:
+        return
+    value = format_value(", ".join(suites))
+    yield Violation(key="settings.cipher_suites", value=value, problem=problem, fix=fix)
 
 
-def reachable_metrics(draft: Draft) -> Iterator[Violation]:
+def check_reachable_metrics(draft: Draft) -> Iterator[Violation]:
     """Metrics are served on the address of a member if, and only if, a network can reach them."""
     if draft.settings is None:
         return
@@ -118,7 +118,8 @@ def reachable_metrics(draft: Draft) -> Iterator[Violation]:
         yield Violation(
             key="settings.metrics_listen",
             value="member",
-            problem="serves metrics on the address of the member, but the firewall allows no network to reach them",
+            problem="serves metrics on the address of the member, "
+            "but the firewall allows no network to reach them",
             fix="set metrics_networks, or set settings.metrics_listen to loopback",
         )
     if draft.has_metrics_networks and not on_member:
@@ -131,10 +132,10 @@ def reachable_metrics(draft: Draft) -> Iterator[Violation]:
 
 
 RULES = (
-    election_timeout,
-    large_quota,
-    quota_on_disk,
-    quota_in_memory,
-    cipher_suites,
-    reachable_metrics,
+    check_election_timeout,
+    check_large_quota,
+    check_quota_on_disk,
+    check_quota_in_memory,
+    check_cipher_suites,
+    check_reachable_metrics,
 )

@@ -34,7 +34,7 @@ BACKUP = {
 def test_what_is_too_long_is_refused_without_being_printed(change: dict[str, Any], key: str, message: str) -> None:
     with pytest.raises(InvalidConfigError, match=message) as caught:
         parse(changed(base(), change), secrets=["ssh", "backup"], files=FakeFiles())
-    assert [(one.key, one.value) for one in caught.value.refusals] == [(f"etcd-cluster:{key}", None)]
+    assert [(one.key, one.value) for one in caught.value.violations] == [(f"etcd-cluster:{key}", None)]
 
 
 @pytest.mark.parametrize(

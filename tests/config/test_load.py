@@ -42,7 +42,7 @@ def refused() -> InvalidConfigError:
 
 
 def problems() -> dict[str, str]:
-    return {one.key: one.problem for one in refused().refusals}
+    return {one.key: one.problem for one in refused().violations}
 
 
 def test_missing_files_are_errors_below_the_name_of_the_stack() -> None:

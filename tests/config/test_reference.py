@@ -1,6 +1,7 @@
 """docs/configuration.md matches the schema."""
 
-from etcd_cluster.config.reference import CONSENTS, reference
+from etcd_cluster.config.reference import CONSENTS, SHARED_TEXTS, reference
+from etcd_cluster.config.schema import Configuration
 from tests.config.fixtures import HERE
 
 ROOT = HERE.parent.parent
@@ -12,9 +13,19 @@ def test_the_reference_is_up_to_date() -> None:
 
 
 def test_the_reference_describes_each_value_of_allow() -> None:
-    assert [f"`{name}`" for name in CONSENTS] == [
-        word.strip() for word in _row("`allow`").split("|")[2].removeprefix(" list of: ").split(",")
-    ]
+    values = ", ".join(f"`{name}`" for name in CONSENTS)
+    assert f"\nType: list of: {values}. Default: " in reference().partition("## `etcd-cluster:allow`")[2]
+
+
+def test_the_description_of_a_top_level_key_stands_once() -> None:
+    page = reference()
+    for name, field in Configuration.model_fields.items():
+        assert page.count(str(field.description)) == 1, name
+
+
+def test_a_text_that_several_keys_share_stands_once() -> None:
+    for text in SHARED_TEXTS:
+        assert reference().count(text) == 1
 
 
 def test_the_optional_jump_host_has_a_row_above_its_required_keys() -> None:

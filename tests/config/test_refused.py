@@ -23,8 +23,8 @@ def refused(path: Path) -> tuple[InvalidConfigError, list[dict[str, str]]]:
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
 def test_exactly_the_expected_errors_are_reported(path: Path) -> None:
     error, want = refused(path)
-    assert [one.key for one in error.refusals] == sorted(f"etcd-cluster:{one['key']}" for one in want), str(error)
-    for one, expected in zip(error.refusals, sorted(want, key=lambda one: one["key"]), strict=True):
+    assert [one.key for one in error.violations] == sorted(f"etcd-cluster:{one['key']}" for one in want), str(error)
+    for one, expected in zip(error.violations, sorted(want, key=lambda one: one["key"]), strict=True):
         assert expected["text"] in str(one)
 
 
@@ -32,7 +32,7 @@ def test_exactly_the_expected_errors_are_reported(path: Path) -> None:
 def test_an_error_has_the_file_the_key_the_problem_and_the_fix_without_jargon(path: Path) -> None:
     error, _ = refused(path)
     assert str(error).startswith("Pulumi.dev.yaml has ")
-    for one in error.refusals:
+    for one in error.violations:
         assert one.key in str(error)
         assert one.problem
         assert one.fix
@@ -43,7 +43,7 @@ def test_a_key_with_nothing_behind_its_colon_has_no_value() -> None:
     raw = base() | {"settings": {"quota": None, "heartbeat_interval": None}, "name": None, "members": None}
     with pytest.raises(InvalidConfigError) as caught:
         parse(raw, files=FakeFiles())
-    assert {one.problem for one in caught.value.refusals} == {"has no value"}
+    assert {one.problem for one in caught.value.violations} == {"has no value"}
 
 
 def test_there_are_at_least_45_cases() -> None:

@@ -49,7 +49,7 @@ def test_any_value_of_any_key_is_valid_or_an_error_with_its_own_text(
     try:
         parse(put(FULL, place, value), files=FakeFiles())
     except InvalidConfigError as refused:
-        for one in refused.refusals:
+        for one in refused.violations:
             assert one.key.startswith("etcd-cluster:")
             assert one.problem != "cannot be used here", f"{one} has no text of its own"
 
