@@ -1,4 +1,7 @@
-"""The changes of a stack's configuration that make it run what another stack runs. Pure, except for checksum files."""
+"""The changes of a stack's configuration that make it run what another stack runs.
+
+Pure, except for checksum files.
+"""
 
 import json
 from collections.abc import Container, Iterator, Mapping
@@ -26,106 +29,137 @@ SOURCES = ("directory", "archive", "url")
 
 
 def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dict[str, str]:
-    """What a promotion takes from the values that the other stack runs: not its profile, but the values of it."""
+    """What a promotion takes from the other stack: not its profile, but the values of it."""
     of_profile = values.profile_settings(runs.get(PROFILE))
-    promoted = {
-        key: value
-        for key, value in (of_profile | dict(runs)).items()
-        if key != PROFILE and value != NOT_SET
-    }
-    if is_excepted(PROFILE, exceptions):
-        return {key: value for key, value in promoted.items() if value != of_profile.get(key)}
+    skips_profile = is_excepted(PROFILE, exceptions)
+    promoted = {}
+    for key, value in {**of_profile, **runs}.items():
+        if key == PROFILE or value == NOT_SET:
+            continue
+        if skips_profile and value == of_profile.get(key):
+            continue
+        promoted[key] = value
     return promoted
 
 
 def settings_changes(
-    now: Draft, runs: Mapping[str, str], exceptions: tuple[str, ...], profile: str | None = None
+    own: Draft, runs: Mapping[str, str], exceptions: tuple[str, ...], profile: str | None = None
 ) -> ConfigChanges:
-    """The changes of `settings`. `runs` has the values that the other stack runs, and `profile` is the own one."""
-    own = values.settings_values(now.settings) if now.settings else {}
-    wanted = {
-        key: value
-        for key, value in promoted_values(runs, exceptions).items()
-        if key.startswith(SETTINGS)
-    }
+    """The changes of `settings`.
+
+    `runs` has the values that the other stack runs. `profile` is the profile of the own stack.
+    """
+    current = values.settings_values(own.settings) if own.settings else {}
+    promoted = promoted_values(runs, exceptions)
+    wanted = {key: value for key, value in promoted.items() if key.startswith(SETTINGS)}
     for key in PROFILE_KEYS:
-        if own.get(key) == effective_values(runs)[key]:
-            wanted[key] = own[key]
+        if current.get(key) == effective_values(runs)[key]:
+            wanted[key] = current[key]
         elif wanted.get(key) == profile_value(key, profile):
             del wanted[key]
-    different = sorted(key for key in {*own, *wanted} if own.get(key) != wanted.get(key))
-    return {key: wanted.get(key) for key in different if not is_excepted(key, exceptions)}
+    changes: ConfigChanges = {}
+    for key in sorted({*current, *wanted}):
+        if current.get(key) != wanted.get(key) and not is_excepted(key, exceptions):
+            changes[key] = wanted.get(key)
+    return changes
 
 
 def release_changes(
-    now: Draft, other: Draft, runs: Mapping[str, str], files: Files
+    own: Draft, other: Draft, runs: Mapping[str, str], files: Files
 ) -> ConfigChanges:
-    """The changes of `release`. `other` is the configuration of the other stack, which may have changed since then."""
-    if _store(now.release, files) == runs[RELEASE]:
+    """The changes of `release`.
+
+    `other` is the configuration of the other stack, which may have changed since its last run.
+    """
+    if _release_id(own.release, files) == runs[RELEASE]:
         return {}
-    version, sha256 = runs[RELEASE].partition("-")[0], runs.get(RELEASE_SHA256)
-    kind, place = next(_places(now.release, other.release, runs, files), ("", ""))
-    if not kind:
-        written = f"version: {version}" + (f", sha256: {sha256}" if sha256 else "")
+    version = values.release_version(runs[RELEASE])
+    sha256 = runs.get(RELEASE_SHA256)
+    source = _own_source(own.release, runs) or _other_source(other.release, runs, files)
+    if source is None:
+        keys = f"version: {version}"
+        if sha256:
+            keys += f", sha256: {sha256}"
         raise OperationError(
-            f"the other stack runs etcd {version}, but no configuration has a source of this release. Write it into "
-            f"the configuration yourself: {written}, and its directory, archive or url"
+            f"the other stack runs etcd {version}, "
+            "but no configuration has a source of this release. "
+            f"Write it into the configuration yourself: {keys}, and its directory, archive or url"
         )
-    found: ConfigChanges = {
+    kind, place = source
+    changes: ConfigChanges = {
         "release.version": version,
         f"release.{kind}": place,
         "release.sha256": sha256,
     }
-    return found | {f"release.{name}": None for name in (*SOURCES, "downgrade") if name != kind}
+    for name in (*SOURCES, "downgrade"):
+        if name != kind:
+            changes[f"release.{name}"] = None
+    return changes
 
 
 def with_inherited(
-    changes: ConfigChanges, configuration: Mapping[str, object], own: Container[str]
+    changes: ConfigChanges, configuration: Mapping[str, object], own_keys: Container[str]
 ) -> ConfigChanges:
-    """The changes, and what a key has only in Pulumi.yaml: the same key in the stack's file replaces all of it.
+    """The changes, and the values that their top-level keys have only in Pulumi.yaml.
 
-    `configuration` has both files, and `own` the keys of the stack's file.
+    The same top-level key in the stack's file replaces all of these values.
+    `configuration` has both files, and `own_keys` the keys of the stack's file.
     """
-    missing = {name for name in (key.partition(".")[0] for key in changes) if name not in own}
-    inherited = dict(
-        leaf for name in sorted(missing) for leaf in _leaves(name, configuration.get(name))
-    )
-    found = {**inherited, **changes}
-    return {
-        key: value
-        for key, value in found.items()
-        if value is not None or key.partition(".")[0] not in missing
-    }
+    inherited_keys = {name for name in map(_top_key, changes) if name not in own_keys}
+    all_changes: ConfigChanges = {}
+    for name in sorted(inherited_keys):
+        all_changes.update(_leaves(name, configuration.get(name)))
+    for key, value in changes.items():
+        if value is None and _top_key(key) in inherited_keys:
+            all_changes.pop(key, None)  # the stack's file has nothing to remove
+        else:
+            all_changes[key] = value
+    return all_changes
+
+
+def _top_key(key: str) -> str:
+    return key.partition(".")[0]
 
 
 def _leaves(key: str, value: object) -> Iterator[tuple[str, str]]:
     if isinstance(value, Mapping):
-        for name, one in value.items():
-            yield from _leaves(f"{key}.{name}", one)
+        for name, inner in value.items():
+            yield from _leaves(f"{key}.{name}", inner)
     elif isinstance(value, list):
         yield key, ", ".join(map(str, value))
+    elif isinstance(value, str):
+        yield key, value
     elif value is not None:
-        yield key, value if isinstance(value, str) else json.dumps(value)
+        yield key, json.dumps(value)
 
 
-def _places(
-    now: ReleaseSource | None, other: ReleaseSource | None, runs: Mapping[str, str], files: Files
-) -> Iterator[tuple[str, str]]:
-    """Where the release can come from: first the own directory or mirror, then that of the other stack."""
-    version, former = runs[RELEASE].partition("-")[0], str(getattr(now, "version", ""))
+def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str, str] | None:
+    """The own directory or mirror with the new version in its name: one of SOURCES, and a value."""
+    new_version = values.release_version(runs[RELEASE])
+    own_version = str(getattr(own, "version", ""))  # a draft does not have values with errors
+    if own_version in {"", new_version}:
+        return None
+    kinds = ("archive", "url") if RELEASE_SHA256 in runs else ("directory",)
+    for kind in kinds:
+        place = getattr(own, kind, None) or ""
+        if own_version in place:
+            return kind, place.replace(own_version, new_version)
+    return None
+
+
+def _other_source(
+    other: ReleaseSource | None, runs: Mapping[str, str], files: Files
+) -> tuple[str, str] | None:
+    """The source in the configuration of the other stack, if that stack still runs it."""
+    if _release_id(other, files) != runs[RELEASE]:
+        return None
     for kind in SOURCES:
-        place = getattr(now, kind, None) or ""
-        if (
-            former not in {"", version}
-            and former in place
-            and (kind == "directory") == (RELEASE_SHA256 not in runs)
-        ):
-            yield kind, place.replace(former, version)
-    if other and _store(other, files) == runs[RELEASE]:
-        yield from ((kind, place) for kind in SOURCES if (place := getattr(other, kind)))
+        if place := getattr(other, kind, None):
+            return kind, place
+    return None
 
 
-def _store(release: ReleaseSource | None, files: Files) -> str:
+def _release_id(release: ReleaseSource | None, files: Files) -> str:
     """Identifies the release; empty if the configuration has none, or only a part of it."""
     try:
         return release_spec(release, files).store if release else ""
@@ -135,11 +169,13 @@ def _store(release: ReleaseSource | None, files: Files) -> str:
 
 def image_changes(other: Draft, runs: Mapping[str, str], files: Files) -> ConfigChanges:
     """The changes of `image`."""
-    if (
-        other.image is None
-        or not values.image_values(image_spec(other.image, files)).items() <= runs.items()
-    ):
+    if other.image is None or not _is_running(other.image, runs, files):
         raise OperationError(
             "the configuration of the other stack does not have the image that its VMs run"
         )
     return {f"image.{name}": getattr(other.image, name) for name in Image.model_fields}
+
+
+def _is_running(image: Image, runs: Mapping[str, str], files: Files) -> bool:
+    configured = values.image_values(image_spec(image, files))
+    return configured.items() <= runs.items()

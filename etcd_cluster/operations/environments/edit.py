@@ -1,164 +1,222 @@
-"""Changes single values in the text of a YAML file. Every other character stays: comments, order, quotes, line ends."""
+"""Changes single values in the text of a YAML file. Every other character stays.
+
+`pulumi config set --path` needs no passphrase and keeps comments and quotes. But it writes the
+whole file again, and `promote` has to give a difference that people can review. Pulumi 3.250:
+- removes empty lines, and changes indentation and the blanks before comments;
+- turns CRLF into LF and UTF-16 into UTF-8, and drops a byte order mark;
+- expands aliases and merge keys, also below other keys, and adds a time to dates without quotes;
+- leaves `{}` when it removes the last key of a mapping, and `auto_compaction: {}` is not valid;
+- needs one command to set keys and another to remove keys, and overwrites the file in place,
+  so an interrupted promotion leaves a part of the change.
+"""
 
 import json
 import re
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 import yaml
 from yaml.nodes import CollectionNode, MappingNode, Node, ScalarNode
 
-Path = tuple[str, ...]  # the keys from the top of the file
-PLAIN = re.compile(r"[\w./][\w./+@%:-]*[\w./+@%-]|\w")
-BLOCKS = {"|", ">"}
+KeyPath = tuple[str, ...]  # the keys from the top of the file
+NEEDS_NO_QUOTES = re.compile(r"[\w./][\w./+@%:-]*[\w./+@%-]|\w")
 LIKE_A_NUMBER = re.compile(r"[\d_]{19,}|[\d_.]+[eE][-+]?\d+|0\w+")  # programs read different values
+BLOCK_STYLES = {"|", ">"}
+MISSING = -1
 
 
 class NotEditableError(Exception):
     """The file has a form in which a value cannot be changed alone."""
 
 
-def edit_yaml(text: str, changes: Mapping[Path, str | None]) -> str:
-    """The text with these values, where None removes a key; NotEditableError if this would change anything else."""
+class _Entry(NamedTuple):
+    """A mapping of the file, and the position of a key in it."""
+
+    mapping: MappingNode
+    position: int  # MISSING if the mapping does not have the key
+
+
+def edit_yaml(text: str, changes: Mapping[KeyPath, str | None]) -> str:
+    """The text with these values, where None removes a key.
+
+    NotEditableError if this would change anything else.
+    """
     try:
-        new, wanted = text, _data(yaml.safe_load(text) or {})
+        expected = _load_data(text)
         for path, value in changes.items():
-            if _at(wanted, path) != value:
-                new = _removed(new, path) if value is None else _set(new, path, value)
-                _expect(wanted, path, value)
-        if (
-            _data(yaml.safe_load(new) or {}) == wanted
-        ):  # it is not if places share a value: an alias, or a merge key
-            return new
+            if _value_at(expected, path) == value:
+                continue
+            if value is None:
+                text = _remove_key(text, path)
+                _remove_from_data(expected, path)
+            else:
+                text = _set_value(text, path, value)
+                _set_in_data(expected, path, value)
+        actual = _load_data(text)
     except yaml.YAMLError:
-        pass
-    raise NotEditableError
+        raise NotEditableError from None
+    if actual != expected:  # places share a value: an alias, or a merge key
+        raise NotEditableError
+    return text
 
 
-def _data(loaded: object) -> Any:  # noqa: ANN401  mappings, lists and texts
+# The same changes in the data of the file. They show that the new text is correct.
+
+
+def _load_data(text: str) -> Any:  # noqa: ANN401  mappings, lists and texts
+    return _copy_with_texts(yaml.safe_load(text) or {})
+
+
+def _copy_with_texts(loaded: object) -> object:
     """What was loaded, with numbers as text, and nothing in two places."""
     if isinstance(loaded, dict):
-        return {str(key): _data(value) for key, value in loaded.items()}
+        return {str(key): _copy_with_texts(value) for key, value in loaded.items()}
     if isinstance(loaded, list):
-        return [_data(value) for value in loaded]
-    return json.dumps(loaded) if isinstance(loaded, bool) else str(loaded)
+        return [_copy_with_texts(value) for value in loaded]
+    if isinstance(loaded, bool):
+        return json.dumps(loaded)
+    return str(loaded)
 
 
-def _at(data: Any, path: Path) -> Any:  # noqa: ANN401  a part of the data
+def _value_at(data: object, path: KeyPath) -> object:
     """The part of the data at this path; None if there is none."""
     for key in path:
-        data = data.get(key) if isinstance(data, dict) else None
+        if not isinstance(data, dict):
+            return None
+        data = data.get(key)
     return data
 
 
-def _expect(data: dict[str, Any], path: Path, value: str | None) -> None:
-    """Makes the same change in the data of the file."""
-    *above, last = path
-    chain = [data]
-    for key in above:
-        if not isinstance(chain[-1].get(key), dict):
-            chain[-1][key] = {}
-        chain.append(chain[-1][key])
-    if value is not None:
-        chain[-1][last] = value
-        return
-    for mapping, key in zip(reversed(chain), (last, *reversed(above)), strict=True):
-        mapping.pop(key, None)
-        if mapping:
-            return
+def _set_in_data(data: dict[str, Any], path: KeyPath, value: str) -> None:
+    *parents, last = path
+    for key in parents:
+        if not isinstance(data.get(key), dict):
+            data[key] = {}
+        data = data[key]
+    data[last] = value
 
 
-def _find(text: str, path: Path) -> list[tuple[MappingNode, int]]:
-    """The mappings on the way to the path, each with the place of the next key in it. Ends where a key is missing."""
-    found: list[tuple[MappingNode, int]] = []
+def _remove_from_data(data: dict[str, Any], path: KeyPath) -> None:
+    """Removes a key that exists, and the mappings above it that have no other key."""
+    key, rest = path[0], path[1:]
+    if rest:
+        _remove_from_data(data[key], rest)
+    if not rest or not data[key]:
+        del data[key]
+
+
+# The changes in the text.
+
+
+def _entries_on_path(text: str, path: KeyPath) -> list[_Entry]:
+    """An entry for each key of the path. The list ends where a key or a mapping is missing."""
+    entries = []
     node: Node | None = yaml.compose(text, Loader=yaml.SafeLoader)
     for key in path:
         if not isinstance(node, MappingNode):
             break
-        place = next((n for n, (one, _) in enumerate(node.value) if one.value == key), -1)
-        found.append((node, place))
-        if place < 0:
+        keys = [key_node.value for key_node, _ in node.value]
+        if key not in keys:
+            entries.append(_Entry(node, MISSING))
             break
-        node = node.value[place][1]
-    return found
+        position = keys.index(key)
+        entries.append(_Entry(node, position))
+        node = node.value[position][1]
+    return entries
 
 
-def _set(text: str, path: Path, value: str) -> str:
-    found = _find(text, path)
-    if not found:
+def _set_value(text: str, path: KeyPath, value: str) -> str:
+    entries = _entries_on_path(text, path)
+    if not entries:
         raise NotEditableError
-    mapping, place = found[-1]
-    if place < 0:
-        return _added(text, mapping, path[len(found) - 1 :], value)
-    key, node = mapping.value[place]
-    rest = path[len(found) :]
+    mapping, position = entries[-1]
+    if position == MISSING:
+        return _append_key(text, mapping, path[len(entries) - 1 :], value)
+    key, node = mapping.value[position]
+    missing_keys = path[len(entries) :]
     start, end = node.start_mark.index, node.end_mark.index
-    if isinstance(node, ScalarNode) and node.style not in BLOCKS and start < end:
-        return f"{text[:start]}{_flow(rest, value) if rest else _scalar(value, node.style)}{text[end:]}"
+    if isinstance(node, ScalarNode) and node.style not in BLOCK_STYLES and start < end:
+        style = None if missing_keys else node.style
+        return text[:start] + _format_value(missing_keys, value, style) + text[end:]
     # The value is missing, or it has lines of its own.
-    end = _end(node)
-    line = "\n" if text[end - 1] == "\n" else ""
-    return f"{text[: key.end_mark.index]}: {_flow(rest, value)}{line}{text[end:]}"
+    end = _value_end(node)
+    replacement = f": {_format_value(missing_keys, value)}"
+    if text[end - 1] == "\n":
+        replacement += "\n"
+    return text[: key.end_mark.index] + replacement + text[end:]
 
 
-def _added(text: str, mapping: MappingNode, path: Path, value: str) -> str:
+def _append_key(text: str, mapping: MappingNode, path: KeyPath, value: str) -> str:
     """The text with a new last key in this mapping."""
-    key, *rest = path
-    entry = f"{_scalar(key, None)}: {_flow(rest, value)}"
+    entry = f"{_format_scalar(path[0])}: {_format_value(path[1:], value)}"
     if not mapping.value:  # {}
-        return f"{text[: mapping.start_mark.index]}{{{entry}}}{text[mapping.end_mark.index :]}"
-    end = _end(mapping.value[-1][1])
+        start, end = mapping.start_mark.index, mapping.end_mark.index
+        return f"{text[:start]}{{{entry}}}{text[end:]}"
+    end = _value_end(mapping.value[-1][1])
     if mapping.flow_style:
         return f"{text[:end]}, {entry}{text[end:]}"
+    end = _last_line_end(text, end)
+    if text[end - 1] == "\r":
+        end -= 1
     newline = "\r\n" if "\r\n" in text else "\n"
-    end = end - 1 if text[end - 1] == "\n" else _line_end(text, end)
-    end -= text[end - 1] == "\r"
-    return f"{text[:end]}{newline}{' ' * mapping.value[0][0].start_mark.column}{entry}{text[end:]}"
+    first_key = mapping.value[0][0]
+    indentation = " " * first_key.start_mark.column
+    return f"{text[:end]}{newline}{indentation}{entry}{text[end:]}"
 
 
-def _removed(text: str, path: Path) -> str:
-    found = _find(text, path)
-    if len(found) < len(path) or found[-1][1] < 0:
+def _remove_key(text: str, path: KeyPath) -> str:
+    entries = _entries_on_path(text, path)
+    if len(entries) < len(path) or entries[-1].position == MISSING:
         return text
-    while len(found) > 1 and len(found[-1][0].value) == 1:  # a mapping without keys has no meaning
-        found.pop()
-    mapping, place = found[-1]
-    key, value = mapping.value[place]
-    start, end = key.start_mark.index, _end(value)
-    if mapping.flow_style:
-        if place + 1 < len(mapping.value):
-            end = mapping.value[place + 1][0].start_mark.index
-        elif place:
-            start = _end(mapping.value[place - 1][1])
-    else:
+    # A mapping without keys has no meaning, so it is removed with its last key.
+    while len(entries) > 1 and len(entries[-1].mapping.value) == 1:
+        entries.pop()
+    mapping, position = entries[-1]
+    key, value = mapping.value[position]
+    start, end = key.start_mark.index, _value_end(value)
+    if not mapping.flow_style:
         start -= key.start_mark.column
-        end = end if text[end - 1] == "\n" else _line_end(text, end) + 1
+        end = _last_line_end(text, end) + 1
+    elif position + 1 < len(mapping.value):  # with the comma after it
+        end = mapping.value[position + 1][0].start_mark.index
+    elif position > 0:  # with the comma before it
+        start = _value_end(mapping.value[position - 1][1])
     return text[:start] + text[end:]
 
 
-def _end(node: Node) -> int:
-    """Where the last value ends. PyYAML ends a mapping with indentation only at the next key, after comments."""
-    if isinstance(node, CollectionNode) and not node.flow_style and node.value:
-        last = node.value[-1]
-        return _end(last[1] if isinstance(node, MappingNode) else last)
-    return int(node.end_mark.index)
+def _value_end(node: Node) -> int:
+    """Where the last value ends. PyYAML ends an indented mapping only after the next comments."""
+    if not isinstance(node, CollectionNode) or node.flow_style or not node.value:
+        return int(node.end_mark.index)
+    if isinstance(node, MappingNode):
+        return _value_end(node.value[-1][1])
+    return _value_end(node.value[-1])
 
 
-def _line_end(text: str, index: int) -> int:
-    end = text.find("\n", index)
-    return len(text) if end < 0 else end
+def _last_line_end(text: str, value_end: int) -> int:
+    """The index of the line break after a value. A block of text includes its line break."""
+    index = text.find("\n", value_end - 1)
+    return len(text) if index < 0 else index
 
 
-def _flow(keys: Sequence[str], value: str) -> str:
+def _format_value(keys: Sequence[str], value: str, style: str | None = None) -> str:
     """The value, in a mapping for each of these keys."""
-    if not keys:
-        return _scalar(value, None)
-    return f"{{{_scalar(keys[0], None)}: {_flow(keys[1:], value)}}}"
+    text = _format_scalar(value, style)
+    for key in reversed(keys):
+        text = f"{{{_format_scalar(key)}: {text}}}"
+    return text
 
 
-def _scalar(value: str, style: str | None) -> str:
+def _format_scalar(value: str, style: str | None = None) -> str:
+    """The value in the quotes of `style`. Without a style, it has quotes only if it needs them."""
     if style == "'":
         return "'" + value.replace("'", "''") + "'"
-    plain = PLAIN.fullmatch(value) and not LIKE_A_NUMBER.fullmatch(value)
-    plain = plain and isinstance(yaml.safe_load(value), str | int)  # no date, for example
-    return value if style != '"' and plain else json.dumps(value, ensure_ascii=False)
+    if _is_ambiguous(value) or style == '"':
+        return json.dumps(value, ensure_ascii=False)
+    return value
+
+
+def _is_ambiguous(value: str) -> bool:
+    if not NEEDS_NO_QUOTES.fullmatch(value) or LIKE_A_NUMBER.fullmatch(value):
+        return True
+    return not isinstance(yaml.safe_load(value), str | int)  # a date, for example

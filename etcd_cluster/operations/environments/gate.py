@@ -4,6 +4,7 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
+from itertools import pairwise
 
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.stack_names import is_outputs_file
@@ -40,25 +41,24 @@ class Change:
     key: str
     former: str
     value: str
-    settings: tuple[
-        "Change", ...
-    ] = ()  # of a profile: what it changes. These are checked instead of its name
+    # Of a profile: the settings that it changes. These are checked instead of its name.
+    settings: tuple["Change", ...] = ()
 
     def __str__(self) -> str:
         """The key with both values."""
-        return f"{self.key}: {' -> '.join(format_pair(self.key, self.former, self.value))}"
+        former, value = format_pair(self.key, self.former, self.value)
+        return f"{self.key}: {former} -> {value}"
 
 
 def is_gated(key: str, exceptions: Iterable[str] = ()) -> bool:
     """Whether changes of this key wait for the other stack."""
-    return (key in {RELEASE, PROFILE} or key.startswith(SETTINGS)) and not is_excepted(
-        key, exceptions
-    )
+    is_promoted = key in {RELEASE, PROFILE} or key.startswith(SETTINGS)
+    return is_promoted and not is_excepted(key, exceptions)
 
 
 def is_excepted(key: str, exceptions: Iterable[str]) -> bool:
     """Whether the key, or a key above it, is one of the exceptions."""
-    return any(f"{key}.".startswith(f"{one}.") for one in exceptions)
+    return any(f"{key}.".startswith(f"{exception}.") for exception in exceptions)
 
 
 def gated_changes(
@@ -68,20 +68,31 @@ def gated_changes(
 
     A return to an earlier value of this stack does not wait.
     """
-    own, values, exceptions = effective_history(own), effective_values(values), tuple(exceptions)
-    now = running_values(own)
-    found = {
-        key: Change(key, now.get(key, DEFAULT), values.get(key, DEFAULT))
-        for key in changed_keys(own, values)
-    }
-    profile = found.pop(PROFILE, None)
-    new = [one for one in found.values() if one.value not in own.get(one.key, {}).values()]
-    by_profile = [one for one in new if profile and _is_caused_by(one, profile)]
-    direct = [one for one in new if one not in by_profile]
+    own = effective_history(own)
+    exceptions = tuple(exceptions)
+    changes = _changes_by_key(own, effective_values(values))
+    profile = changes.pop(PROFILE, None)
+    direct: list[Change] = []
+    by_profile: list[Change] = []
+    for change in changes.values():
+        if change.value in own.get(change.key, {}).values():
+            continue
+        if profile and _is_caused_by(change, profile):
+            by_profile.append(change)
+        else:
+            direct.append(change)
     if profile and by_profile:
-        checked = tuple(one for one in by_profile if is_gated(one.key, exceptions))
-        direct.insert(0, replace(profile, settings=checked))
-    return [one for one in direct if is_gated(one.key, exceptions)]
+        settings = tuple(change for change in by_profile if is_gated(change.key, exceptions))
+        direct.insert(0, replace(profile, settings=settings))
+    return [change for change in direct if is_gated(change.key, exceptions)]
+
+
+def _changes_by_key(history: History, values: Mapping[str, str]) -> dict[str, Change]:
+    running = running_values(history)
+    return {
+        key: Change(key, running.get(key, DEFAULT), values.get(key, DEFAULT))
+        for key in changed_keys(history, values)
+    }
 
 
 def _is_caused_by(change: Change, profile: Change) -> bool:
@@ -100,87 +111,117 @@ def describe_source(source: str) -> str:
 def reasons_to_wait(
     changes: Iterable[Change], promotion: Promotion, history: History, now: datetime
 ) -> list[str]:
-    """The changes that have to wait for the other stack, which has this history. Each has the reason below it."""
-    history, found = effective_history(history), []
+    """The changes that have to wait, each with the reason below it.
+
+    `history` is that of the other stack.
+    """
+    history = effective_history(history)
+    texts = []
     for change in changes:
         reasons = []
         for part in change.settings or (change,):
-            if reason := reason_to_wait(
-                part, promotion.source, history, promotion.healthy_for, now
-            ):
+            reason = reason_to_wait(part, promotion.source, history, promotion.healthy_for, now)
+            if reason:
                 reasons.append(reason if part is change else f"{part}: {reason}")
         if reasons:
-            found.append("\n    ".join([str(change), *reasons]))
-    return found
+            texts.append("\n    ".join([str(change), *reasons]))
+    return texts
 
 
 def reason_to_wait(
     change: Change, source: str, history: History, healthy_for: timedelta, now: datetime
 ) -> str:
-    """Why the change has to wait for the other stack, which has this history; empty if it need not wait."""
-    other, ran = describe_source(source), periods(history, change.key)
-    times = [ran[place][1:] for place in _places(ran, change.value) if not _taken_back(ran, place)]
-    if any((end or now) - start >= healthy_for for start, end in times):
+    """Why the change has to wait for the other stack, which has this history; else empty."""
+    other = describe_source(source)
+    all_periods = periods(history, change.key)
+    counted = _periods_that_count(all_periods, change.value)
+    if any((period.end or now) - period.start >= healthy_for for period in counted):
         return ""
-    needed = format_duration(healthy_for)
-    then = f", write {source} again" if is_outputs_file(source) else ""
-    then += f", then wait for {needed}" if healthy_for else ""
-    if not times:
-        return _absent(change, other, ran, then)
-    start, end = times[-1]
-    if end:
-        until = f"{format_time(start)} to {format_time(end)}"
-        return f"{other} ran this value only from {until}; make this change in {other} again{then}"
-    if start > now:
+    next_steps = _next_steps(source, healthy_for)
+    if not counted:
+        return _why_no_period_counts(change, other, all_periods, next_steps)
+    last = counted[-1]
+    since = format_time(last.start)
+    if last.end:
         return (
-            f"{other} has run this value since {format_time(start)}, but the clock of this machine shows {format_time(now)}; "
-            f"correct the clock. If the clock was wrong when {other} changed, the next change of {other} corrects this "
-            "time"
+            f"{other} ran this value only from {since} to {format_time(last.end)}; "
+            f"make this change in {other} again{next_steps}"
         )
-    allowed = format_time(start + healthy_for + ALMOST_A_MINUTE)
+    if last.start > now:
+        return (
+            f"{other} has run this value since {since}, "
+            f"but the clock of this machine shows {format_time(now)}; correct the clock. "
+            f"If the clock was wrong when {other} changed, "
+            f"the next change of {other} corrects this time"
+        )
+    allowed = format_time(last.start + healthy_for + ALMOST_A_MINUTE)
     return (
-        f"{other} has run this value since {format_time(start)}, and healthy_for is {needed}; the change is allowed after "
-        f"{allowed}"
+        f"{other} has run this value since {since}, "
+        f"and healthy_for is {format_duration(healthy_for)}; the change is allowed after {allowed}"
     )
 
 
-def _places(ran: Sequence[Period], value: str) -> list[int]:
-    return [place for place, (one, *_) in enumerate(ran) if one == value]
+def _next_steps(source: str, healthy_for: timedelta) -> str:
+    """The end of a fix: what follows a change of the other stack."""
+    text = ""
+    if is_outputs_file(source):
+        text += f", write {source} again"
+    if healthy_for:
+        text += f", then wait for {format_duration(healthy_for)}"
+    return text
 
 
-def _taken_back(ran: Sequence[Period], place: int) -> bool:
+def _periods_that_count(all_periods: Sequence[Period], value: str) -> list[Period]:
+    return [
+        period
+        for index, period in enumerate(all_periods)
+        if period.value == value and not _is_taken_back(all_periods, index)
+    ]
+
+
+def _is_taken_back(all_periods: Sequence[Period], index: int) -> bool:
     """Whether the stack returned to an earlier value after this one: maybe this one was bad."""
-    return place + 1 < len(ran) and bool(_places(ran[:place], ran[place + 1][0]))
+    if index + 1 == len(all_periods):
+        return False
+    next_value = all_periods[index + 1].value
+    return any(period.value == next_value for period in all_periods[:index])
 
 
-def _absent(change: Change, other: str, ran: Sequence[Period], then: str) -> str:
-    """Why no time counts for the new value."""
-    runs, wanted = format_pair(change.key, ran[-1][0], change.value)
-    if places := _places(ran, change.value):
-        former, _ = format_pair(change.key, ran[places[-1] + 1][0], change.value)
-        returned = (
-            f"{other} returned from this value to {former} on {format_time(ran[places[-1] + 1][1])}"
+def _why_no_period_counts(
+    change: Change, other: str, all_periods: Sequence[Period], next_steps: str
+) -> str:
+    successors = [after for period, after in pairwise(all_periods) if period.value == change.value]
+    if successors:
+        former, _ = format_pair(change.key, successors[-1].value, change.value)
+        return (
+            f"{other} returned from this value to {former} on {format_time(successors[-1].start)}; "
+            f"if the value is good, make this change in {other} again{next_steps}"
         )
-        return f"{returned}; if the value is good, make this change in {other} again{then}"
+    runs, wanted = format_pair(change.key, all_periods[-1].value, change.value)
     if change.key == RELEASE and is_same_version(runs, wanted):
         return (
-            f"{other} runs this version from other files: {runs}, not {wanted}; use the same directory, archive or URL "
-            "in both stacks"
+            f"{other} runs this version from other files: {runs}, not {wanted}; "
+            "use the same directory, archive or URL in both stacks"
         )
-    return f"{other} runs {runs}, and has never run the new value; make this change in {other} first{then}"
+    return (
+        f"{other} runs {runs}, and has never run the new value; "
+        f"make this change in {other} first{next_steps}"
+    )
 
 
 def refusal_text(stack: str, source: str, reasons: Iterable[str], override: str) -> str:
     """The message for changes that have to wait."""
-    lines = [f"  {reason}" for reason in reasons]
-    former = f". {json.dumps(override)} was written for an earlier change" if override else ""
-    return "\n".join(
-        [
-            f"nothing was changed, because this change of {stack} has to wait for {describe_source(source)}:",
-            *lines,
-            f"If the change cannot wait, write {'a new' if override else 'the'} reason into promotion.override{former}",
-        ]
-    )
+    other = describe_source(source)
+    lines = [f"nothing was changed, because this change of {stack} has to wait for {other}:"]
+    lines += [f"  {reason}" for reason in reasons]
+    if override:
+        lines.append(
+            "If the change cannot wait, write a new reason into promotion.override. "
+            f"{json.dumps(override)} was written for an earlier change"
+        )
+    else:
+        lines.append("If the change cannot wait, write the reason into promotion.override")
+    return "\n".join(lines)
 
 
 def format_time(time: datetime) -> str:

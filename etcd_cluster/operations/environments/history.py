@@ -1,54 +1,63 @@
-"""The values that a cluster ran, each with the time of its first health check. They are an output of its stack."""
+"""The values that a cluster ran, each with the time of its first health check.
+
+They are an output of its stack.
+"""
 
 from collections.abc import Mapping
 from datetime import UTC, datetime
-from typing import Any
+from typing import Any, NamedTuple
 
 from etcd_cluster.config.stack_names import is_outputs_file
 from etcd_cluster.operations.environments.values import DEFAULT
 from etcd_cluster.operations.errors import OperationError
 
 History = Mapping[str, Mapping[str, str]]  # key -> time -> the value since then
-Period = tuple[
-    str, datetime, datetime | None
-]  # a value, since when, and until when; None: until now
 
 OUTPUT = "healthy_since"
 KEPT = 10  # values of each key
-FORM = "%Y-%m-%dT%H:%M:%SZ"  # sorted as text, such times are in their order
+TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"  # sorted as text, such times are in their order
+
+
+class Period(NamedTuple):
+    """A value, and the time in which the cluster ran it."""
+
+    value: str
+    start: datetime
+    end: datetime | None  # None: the cluster still runs it
 
 
 def history_from_outputs(stack: str, outputs: Mapping[str, Any]) -> History:
-    """The history in these outputs of the stack, or of the file with this name; OperationError if there is none."""
-    found: History = outputs.get(OUTPUT) or {}
-    if found and _valid(found):
-        return found
+    """The history in the outputs of this stack or file; OperationError if there is none."""
+    history: History = outputs.get(OUTPUT) or {}
+    if history and _is_valid(history):
+        return history
     if is_outputs_file(stack):
         raise OperationError(
-            f"the file {stack} does not have a valid output {OUTPUT}; run 'pulumi up' for its stack, then write the "
-            "file again"
+            f"the file {stack} does not have a valid output {OUTPUT}; "
+            "run 'pulumi up' for its stack, then write the file again"
         )
     if outputs.get("cluster_id"):
         raise OperationError(
-            f"{stack} does not have the output {OUTPUT}, because an earlier version of this program changed it last; "
+            f"{stack} does not have the output {OUTPUT}, "
+            "because an earlier version of this program changed it last; "
             f"run 'pulumi up' for {stack}"
         )
     raise OperationError(f"{stack} has no cluster; run 'pulumi up' for {stack}")
 
 
-def _valid(history: History) -> bool:
+def _is_valid(history: History) -> bool:
     """Whether all times and values have their form: a file can have been edited."""
     try:
-        return all(
-            times
-            and all(
-                datetime.strptime(at, FORM) and isinstance(value, str)
-                for at, value in times.items()
-            )
-            for times in history.values()
-        )
+        for times in history.values():
+            if not times:
+                return False
+            for time, value in times.items():
+                datetime.strptime(time, TIME_FORMAT)
+                if not isinstance(value, str):
+                    return False
     except (AttributeError, TypeError, ValueError):
         return False
+    return True
 
 
 def running_values(history: History) -> dict[str, str]:
@@ -59,31 +68,38 @@ def running_values(history: History) -> dict[str, str]:
 
 def changed_keys(history: History, values: Mapping[str, str]) -> tuple[str, ...]:
     """The keys whose value is not the one that the cluster runs now."""
-    now = running_values(history)
-    return tuple(sorted(key for key in {*now, *values} if now.get(key) != values.get(key)))
+    running = running_values(history)
+    keys = sorted({*running, *values})
+    return tuple(key for key in keys if running.get(key) != values.get(key))
 
 
 def with_health_check(history: History, values: Mapping[str, str], now: datetime) -> History:
     """The history after a health check with these values. It stays the same if no value changed."""
-    different = changed_keys(history, values)
-    if not different:
+    keys = changed_keys(history, values)
+    if not keys:
         return history
-    at = timestamp(now)
-    # If the clock went back, later times were wrong, or this one is: no value has run for longer than it shows.
-    past = {
-        key: {min(time, at): times[time] for time in sorted(times)}
-        for key, times in history.items()
-    }
-    first = first_timestamp(past)
-    for key in different:
-        former = past.get(key, {first: DEFAULT} if first else {})
-        past[key] = dict(sorted({**former, at: values.get(key, DEFAULT)}.items())[-KEPT:])
-    return past
+    checked_at = timestamp(now)
+    updated = {key: _not_later_than(checked_at, times) for key, times in history.items()}
+    first = first_timestamp(updated)
+    default_since_first = {first: DEFAULT} if first else {}
+    for key in keys:
+        times = {**updated.get(key, default_since_first), checked_at: values.get(key, DEFAULT)}
+        updated[key] = dict(sorted(times.items())[-KEPT:])
+    return updated
+
+
+def _not_later_than(latest: str, times: Mapping[str, str]) -> dict[str, str]:
+    """The values, with `latest` instead of later times.
+
+    If the clock went back, later times were wrong, or this one is.
+    In both cases, no value has run for longer than the result shows.
+    """
+    return {min(time, latest): times[time] for time in sorted(times)}
 
 
 def timestamp(time: datetime) -> str:
     """The time in the form of a history."""
-    return time.astimezone(UTC).strftime(FORM)
+    return time.astimezone(UTC).strftime(TIME_FORMAT)
 
 
 def first_timestamp(history: History) -> str:
@@ -92,11 +108,9 @@ def first_timestamp(history: History) -> str:
 
 
 def periods(history: History, key: str) -> list[Period]:
-    """Each value of the key, with the time since when and until when the cluster ran it. None: it still does."""
+    """Each value of the key, with the time in which the cluster ran it. The oldest comes first."""
     times = history.get(key) or {first_timestamp(history): DEFAULT}
-    starts = sorted(times)
-    ends = [*map(datetime.fromisoformat, starts[1:]), None]
-    return [
-        (times[start], datetime.fromisoformat(start), end)
-        for start, end in zip(starts, ends, strict=True)
-    ]
+    values = [times[time] for time in sorted(times)]
+    starts = [datetime.fromisoformat(time) for time in sorted(times)]
+    ends = [*starts[1:], None]
+    return list(map(Period, values, starts, ends))

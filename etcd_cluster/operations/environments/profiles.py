@@ -1,7 +1,8 @@
 """The effective values of the settings that profiles set. Pure.
 
-A stack records such a setting if its configuration or its profile sets it. Version 0.2.0 recorded only the name of the
-profile. So a missing value means the value of the profile that the stack had at that time.
+A stack records such a setting if its configuration or its profile sets it.
+Version 0.2.0 recorded only the name of the profile.
+So a missing value means the value of the profile that the stack had at that time.
 """
 
 from collections.abc import Mapping
@@ -24,25 +25,27 @@ def profile_value(key: str, profile: str | None) -> str:
 
 def effective_values(values: Mapping[str, str]) -> dict[str, str]:
     """The values, with a value for each of PROFILE_KEYS."""
-    return {key: profile_value(key, values.get(PROFILE)) for key in PROFILE_KEYS} | dict(values)
+    of_profile = {key: profile_value(key, values.get(PROFILE)) for key in PROFILE_KEYS}
+    return {**of_profile, **values}
 
 
 def effective_history(history: History) -> History:
     """The history, with the values that each of PROFILE_KEYS really had."""
     if not history:
         return history
-    return {**history, **{key: _effective_times(history, key) for key in PROFILE_KEYS}}
+    effective = {key: _effective_times(history, key) for key in PROFILE_KEYS}
+    return {**history, **effective}
 
 
 def _effective_times(history: History, key: str) -> dict[str, str]:
-    written = history.get(key) or {first_timestamp(history): DEFAULT}
+    recorded_times = history.get(key) or {first_timestamp(history): DEFAULT}
     profiles = history.get(PROFILE, {})
     times: dict[str, str] = {}
     former = None
-    for time in sorted({*written, *profiles}):
-        if time < min(written):
+    for time in sorted({*recorded_times, *profiles}):
+        if time < min(recorded_times):
             continue  # the history no longer has the value of that time
-        value = _value_at(written, time)
+        value = _value_at(recorded_times, time)
         if value == DEFAULT:
             value = profile_value(key, _value_at(profiles, time))
         if value != former:

@@ -1,4 +1,4 @@
-"""The values of a stack that are compared with those of another stack: never members, names, addresses or secrets."""
+"""The values that are compared between stacks: never members, names, addresses or secrets."""
 
 from collections.abc import Iterator, Mapping
 from urllib.parse import urlsplit
@@ -19,32 +19,34 @@ SETTINGS = "settings."
 PROFILE_KEYS = tuple(
     sorted({f"{SETTINGS}{name}" for profile in PROFILE_VALUES.values() for name in profile})
 )
-OF_VMS = ("image.", "machine.")
-SIZES = ("vcpus", "memory", "root_disk", "data_disk")
+VM_PREFIXES = ("image.", "machine.")
+MACHINE_SIZES = ("vcpus", "memory", "root_disk", "data_disk")
 
 
 def comparable_values(spec: ClusterSpec) -> dict[str, str]:
-    """The values by their keys, as text. A setting that neither the profile nor the configuration sets has no key."""
-    found = {RELEASE: spec.release.store}
+    """The values by their keys, as text.
+
+    A setting that neither the profile nor the configuration sets has no key.
+    """
+    values = {RELEASE: spec.release.store}
     if spec.release.sha256:
-        found[RELEASE_SHA256] = spec.release.sha256
-    found |= settings_values(spec.etcd_settings)
+        values[RELEASE_SHA256] = spec.release.sha256
+    values.update(settings_values(spec.etcd_settings))
     if PROFILE_VALUES.get(spec.profile or ""):
-        found[PROFILE] = str(spec.profile)
+        values[PROFILE] = str(spec.profile)
     if spec.image and spec.used_hypervisors:
-        sizes = {name: as_text(spec.machine, name) for name in SIZES}
-        found |= image_values(spec.image) | {
-            f"machine.{name}": size for name, size in sizes.items()
-        }
-    return found
+        values.update(image_values(spec.image))
+        for name in MACHINE_SIZES:
+            values[f"machine.{name}"] = as_text(spec.machine, name)
+    return values
 
 
 def settings_values(model: BaseModel) -> dict[str, str]:
-    """The settings of etcd that differ from their default, and those of PROFILE_KEYS that are set to their default.
+    """The settings of etcd that differ from their default, and those of PROFILE_KEYS that are set.
 
     Attributes that a draft does not have are left out.
     """
-    return dict(_set(model, SETTINGS))
+    return dict(_set_values(model, SETTINGS))
 
 
 def profile_settings(profile: str | None) -> dict[str, str]:
@@ -52,51 +54,53 @@ def profile_settings(profile: str | None) -> dict[str, str]:
     return settings_values(Settings().model_copy(update=PROFILE_VALUES.get(profile or "", {})))
 
 
-def _set(model: BaseModel, prefix: str) -> Iterator[tuple[str, str]]:
+def _set_values(model: BaseModel, prefix: str) -> Iterator[tuple[str, str]]:
     for name, field in type(model).model_fields.items():
-        value = getattr(model, name, None)
+        if not hasattr(model, name):
+            continue
+        key = f"{prefix}{name}"
+        value = getattr(model, name)
         if isinstance(value, BaseModel):
-            yield from _set(value, f"{prefix}{name}.")
+            yield from _set_values(value, f"{key}.")
         elif value is not None and value != field.get_default():
-            yield f"{prefix}{name}", as_text(model, name)
-        elif (
-            f"{prefix}{name}" in PROFILE_KEYS
-            and name in model.model_fields_set
-            and hasattr(model, name)
-        ):
-            yield f"{prefix}{name}", NOT_SET if value is None else as_text(model, name)
+            yield key, as_text(model, name)
+        elif key in PROFILE_KEYS and name in model.model_fields_set:
+            yield key, NOT_SET if value is None else as_text(model, name)
 
 
-def differing_keys(one: Mapping[str, str], other: Mapping[str, str]) -> list[str]:
-    """The keys with different effective values. VMs are only compared if both clusters have some."""
-    virtual = all(any(key.startswith(OF_VMS) for key in side) for side in (one, other))
-    keys = {*one, *other} - {RELEASE_SHA256}  # the release already has a digest of it
-    if all(one.get(key) == other.get(key) for key in PROFILE_KEYS):
+def differing_keys(first: Mapping[str, str], second: Mapping[str, str]) -> list[str]:
+    """The keys with different effective values. VMs are compared if both clusters have some."""
+    keys = {key for key in {*first, *second} if first.get(key) != second.get(key)}
+    keys.discard(RELEASE_SHA256)  # the release already has a digest of it
+    if keys.isdisjoint(PROFILE_KEYS):
         keys.discard(PROFILE)
-    return sorted(
-        key
-        for key in keys
-        if one.get(key) != other.get(key) and (virtual or not key.startswith(OF_VMS))
-    )
+    if not (_has_vms(first) and _has_vms(second)):
+        keys = {key for key in keys if not key.startswith(VM_PREFIXES)}
+    return sorted(keys)
 
 
-def format_pair(key: str, one: str | None, other: str | None) -> tuple[str, str]:
-    """Two different values of a key, as people read them: with the default, and without what both have."""
-    if key == RELEASE and one and other and not is_same_version(one, other):
-        return _version(one), _version(other)
-    return _with_default(key, one), _with_default(key, other)
+def _has_vms(values: Mapping[str, str]) -> bool:
+    return any(key.startswith(VM_PREFIXES) for key in values)
 
 
-def is_same_version(one: str, other: str) -> bool:
+def format_pair(key: str, first: str | None, second: str | None) -> tuple[str, str]:
+    """Two different values of a key, for people: with the default, and without needless digests."""
+    if key == RELEASE and first and second and not is_same_version(first, second):
+        return release_version(first), release_version(second)
+    return _format_with_default(key, first), _format_with_default(key, second)
+
+
+def is_same_version(first: str, second: str) -> bool:
     """Whether two releases have the same version; their files can differ."""
-    return _version(one) == _version(other)
+    return release_version(first) == release_version(second)
 
 
-def _version(release: str) -> str:
+def release_version(release: str) -> str:
+    """The version in a value of RELEASE."""
     return release.partition("-")[0]
 
 
-def _with_default(key: str, value: str | None) -> str:
+def _format_with_default(key: str, value: str | None) -> str:
     if value not in {None, DEFAULT}:
         return str(value)
     default = effective_value(key, value)
@@ -104,27 +108,24 @@ def _with_default(key: str, value: str | None) -> str:
 
 
 def effective_value(key: str, value: str | None) -> str | None:
-    """The value that applies: that of the program if the key is not set, or None if the program has none."""
+    """The value that applies. If the key is not set: the default, or None if there is none."""
     name = key.removeprefix(SETTINGS)
     if name == PROFILE:
         return "etcd" if value in {None, DEFAULT} else value
     if value not in {None, DEFAULT, NOT_SET} or name not in Settings.model_fields:
         return value
-    return (
-        as_text(Settings(), name) if Settings.model_fields[name].get_default() is not None else None
-    )
+    if Settings.model_fields[name].get_default() is None:
+        return None
+    return as_text(Settings(), name)
 
 
 def image_values(spec: ImageSpec) -> dict[str, str]:
     """The image of the VMs, without the rest of its URL, which can have a token."""
-    checksums = {
+    texts = {
+        "source": urlsplit(spec.source).path.rpartition("/")[2],
         "sha256": spec.checksum,
         "kernel_sha256": spec.kernel_checksum,
         "initrd_sha256": spec.initrd_checksum,
-    }
-    texts = {
-        "source": urlsplit(spec.source).path.rpartition("/")[2],
-        **checksums,
         "cmdline": spec.cmdline,
     }
     return {f"image.{name}": text for name, text in texts.items() if text}
@@ -132,9 +133,10 @@ def image_values(spec: ImageSpec) -> dict[str, str]:
 
 def as_text(model: BaseModel, name: str) -> str:
     """The value of this field as a configuration file has it."""
-    value, kind = getattr(model, name), kind_of(type(model).model_fields[name])
+    value = getattr(model, name)
     if isinstance(value, tuple):
         return ", ".join(map(str, value))
     if isinstance(value, bool):
         return str(value).lower()
+    kind = kind_of(type(model).model_fields[name])
     return kind.write(value) if kind else str(value)
