@@ -1,4 +1,4 @@
-"""Results that commands of one `pulumi up` share, so that only one of them has to connect to the hosts.
+"""Results that commands of one `pulumi up` share, so that only one of them connects to the hosts.
 
 This module imports nothing slow, so a command that finds its result here ends at once.
 """
@@ -14,10 +14,12 @@ from etcd_cluster.operations.stack import local_notes
 from etcd_cluster.operations.stack.lock import stack_lock
 
 STARTED_AT = time.time()
-# Seconds that a result is valid for commands that start after it. Pulumi runs only some commands at the same time, and
-# starts the last ones when the first result is complete. No machine can be recreated and boot in this time.
-RECENT = 3.0
-WAIT_SECONDS = 3600.0  # seconds to wait for another command: it has its own limits, and its lock ends when it dies
+# How long a result is valid for commands that start after it. Pulumi runs only some commands at
+# the same time, and starts the last ones when the first result is complete.
+# No machine can be recreated and boot in this time.
+VALID_SECONDS = 3.0
+# How long to wait for another command. It has its own limits, and its lock ends when it dies.
+WAIT_SECONDS = 3600.0
 WAITING = "waiting: another preflight checks the hosts"
 
 
@@ -28,33 +30,34 @@ class SharedResult(NamedTuple):
     text: str  # standard output
 
 
-Find = Callable[[], dict[str, SharedResult]]
+FindResults = Callable[[], dict[str, SharedResult]]
 
 
-def shared_result(question: str, wanted: str, member: str, find: Find) -> SharedResult | None:
-    """The result for the member, from `find` or from a command that has just ended; None if there is no result.
+def shared_result(
+    question: str, desired_json: str, member: str, find: FindResults
+) -> SharedResult | None:
+    """The member's result, from `find` or from a command that has just ended; None without one.
 
     Only good results are shared. An administrator may have repaired a bad one since then.
     """
     try:
-        stack = str(json.loads(wanted)["stack"])
+        stack = str(json.loads(desired_json)["stack"])
     except (ValueError, KeyError, TypeError):
         return None  # the command itself reports what is not valid
-    key = hashlib.sha256(f"{question}\n{wanted}".encode()).hexdigest()
+    key = hashlib.sha256(f"{question}\n{desired_json}".encode()).hexdigest()
     topic = f"{stack} shared {question}"  # a separate lock, because `find` may take others
     with stack_lock(topic, question, WAIT_SECONDS, WAITING):
-        results = _read(topic, key)
+        results = _read_results(topic, key)
         if results is None:
             results = find()
-            local_notes.write_note(
-                topic, json.dumps({"key": key, "ended": time.time(), "results": results})
-            )
+            note = {"key": key, "ended": time.time(), "results": results}
+            local_notes.write_note(topic, json.dumps(note))
     return results.get(member)
 
 
-def _read(topic: str, key: str) -> dict[str, SharedResult] | None:
+def _read_results(topic: str, key: str) -> dict[str, SharedResult] | None:
     with suppress(ValueError, KeyError, TypeError):
-        known = json.loads(local_notes.read_note(topic))
-        if known["key"] == key and known["ended"] >= STARTED_AT - RECENT:
-            return {name: SharedResult(*result) for name, result in known["results"].items()}
+        note = json.loads(local_notes.read_note(topic))
+        if note["key"] == key and note["ended"] >= STARTED_AT - VALID_SECONDS:
+            return {name: SharedResult(*result) for name, result in note["results"].items()}
     return None

@@ -10,6 +10,6 @@ OUTPUT = "etcd_cluster_profile"
 
 
 def default_profile(outputs: Mapping[str, Any]) -> Profile | None:
-    """The default profile of the stack with these outputs; None if a version without profiles created its cluster."""
-    is_new = not {"cluster_id", version.OUTPUT} & outputs.keys()
+    """The default profile of this stack; None if a version without profiles created its cluster."""
+    is_new = "cluster_id" not in outputs and version.OUTPUT not in outputs
     return KUBERNETES if is_new else outputs.get(OUTPUT)

@@ -1,4 +1,4 @@
-"""Reads the desired state and the cluster ID from `pulumi stack export`, for commands with --stack."""
+"""Reads the desired state and the cluster ID from `pulumi stack export`."""
 
 import json
 import subprocess
@@ -9,159 +9,185 @@ from pydantic import ValidationError
 
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import version
-from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT as COPIES
+from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, way
 
-ROOT = "::pulumi:pulumi:Stack::"  # in the URN of the stack itself
-COMMAND = "etcd:cluster:Cluster$command:local:Command::"  # in the URN; users may have other local commands
-CLIENT = "etcd:pki:Pki$etcd:pki:Leaf$tls:index/locallySignedCert:LocallySignedCert::"  # the certificate of a client
-NO_PULUMI = "the stack {} cannot be read: the program pulumi is not on PATH. Install Pulumi, or correct PATH"
-NOUNS = (
-    "-rollout",
-    "-membership",
-)  # endings of the resources whose input is the whole desired state
+Resource = dict[str, Any]  # as `pulumi stack export` prints it
+
+# Parts of URNs. COMMAND includes the parent, because users may have other local commands.
+ROOT = "::pulumi:pulumi:Stack::"
+COMMAND = "etcd:cluster:Cluster$command:local:Command::"
+CLIENT_CERTIFICATE = "etcd:pki:Pki$etcd:pki:Leaf$tls:index/locallySignedCert:LocallySignedCert::"
+# The endings of the commands whose input is the whole desired state.
+ROLLOUT = "-rollout"
+MEMBERSHIP = "-membership"
+
+NO_PULUMI = (
+    "the stack {} cannot be read: the program pulumi is not on PATH. "
+    "Install Pulumi, or correct PATH"
+)
 
 
 def read_desired(stack: str) -> Desired:
-    """The desired state of the last run of the stack; OperationError if there is none.
-
-    Secrets are read from a pipe, so they are never in an argument, an environment variable or a file.
-    """
+    """The desired state of the last run of the stack; OperationError if there is none."""
     return require_desired(stack, export_stack(stack))
 
 
 def read_cluster_id(stack: str) -> str:
     """The ID of the stack's cluster; empty if no run has bootstrapped one."""
-    resources = export_stack(stack).get("deployment", {}).get("resources") or []
-    rollouts = [one for one in resources if COMMAND in one["urn"] and one["urn"].endswith(NOUNS[0])]
-    return next(map(_cluster_id, rollouts), "")
+    return _cluster_id(stack_resources(export_stack(stack)))
 
 
 def export_stack(stack: str, *, secrets: bool = True) -> dict[str, Any]:
-    """The output of `pulumi stack export --show-secrets`; OperationError if the stack cannot be read.
+    """The output of `pulumi stack export`; OperationError if the stack cannot be read.
 
+    Secrets are read from a pipe: they are never in an argument, an environment variable or a file.
     Without `secrets`, it needs no passphrase.
     """
-    argv = [
-        "pulumi",
-        "stack",
-        "export",
-        *(["--show-secrets"] if secrets else []),
-        "--non-interactive",
-        "--stack",
-        stack,
-    ]
+    argv = ["pulumi", "stack", "export"]
+    if secrets:
+        argv.append("--show-secrets")
+    argv += ["--non-interactive", "--stack", stack]
     try:
-        done = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+        process = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
     except FileNotFoundError:
         raise OperationError(NO_PULUMI.format(stack)) from None
-    if done.returncode != 0:
-        raise OperationError(
-            f"the stack {stack} cannot be read: {done.stderr.strip() or done.stdout.strip()}"
-        )
-    printed: dict[str, Any] = json.loads(done.stdout)
-    if refusal := version.version_refusal(stack, stack_outputs(printed)):
+    if process.returncode != 0:
+        reason = process.stderr.strip() or process.stdout.strip()
+        raise OperationError(f"the stack {stack} cannot be read: {reason}")
+    exported: dict[str, Any] = json.loads(process.stdout)
+    if refusal := version.version_refusal(stack, stack_outputs(exported)):
         raise refusal
-    return printed
+    return exported
+
+
+def stack_resources(exported: dict[str, Any]) -> list[Resource]:
+    """All resources in the state of the stack."""
+    return exported.get("deployment", {}).get("resources") or []
+
+
+def modified_at(resource: Resource) -> str:
+    """When the resource was last changed, as text that sorts by time."""
+    return str(resource.get("modified", ""))
 
 
 def stack_outputs(exported: dict[str, Any]) -> dict[str, Any]:
     """The outputs of the stack itself."""
-    resources = exported.get("deployment", {}).get("resources") or []
-    return next((one.get("outputs") or {} for one in resources if ROOT in one["urn"]), {})
+    for resource in stack_resources(exported):
+        if ROOT in resource["urn"]:
+            return resource.get("outputs") or {}
+    return {}
 
 
 def resource_ids(exported: dict[str, Any]) -> frozenset[str]:
     """The IDs of all resources in the state of the stack."""
-    return frozenset(
-        str(one["id"])
-        for one in exported.get("deployment", {}).get("resources") or []
-        if one.get("id")
-    )
+    resources = stack_resources(exported)
+    return frozenset(str(resource["id"]) for resource in resources if resource.get("id"))
 
 
 def require_desired(stack: str, exported: dict[str, Any]) -> Desired:
-    """The newest desired state in this output of `pulumi stack export --show-secrets`; OperationError if none."""
-    wanted = newest_desired(exported)
-    if wanted is None:
+    """The newest desired state in this export with secrets; OperationError if there is none."""
+    desired = newest_desired(exported)
+    if desired is None:
         raise OperationError(f"the stack {stack} has no cluster yet.", way(UP))
-    return wanted
+    return desired
 
 
 def newest_desired(exported: dict[str, Any]) -> Desired | None:
-    """The newest desired state in this output; None if no run has reached the cluster yet."""
-    resources = exported.get("deployment", {}).get("resources") or []
-    targets = [one for one in resources if COMMAND in one["urn"] and one["urn"].endswith(NOUNS)]
-    if not targets:
+    """The newest desired state in this export; None if no run has reached the cluster yet."""
+    resources = stack_resources(exported)
+    commands = desired_state_commands(resources)
+    if not commands:
         return None
     # After a run that was interrupted or failed, only some of them have the newest desired state.
-    last = max(targets, key=lambda one: str(one.get("modified", "")))
-    desired = parse_desired(_plain(last["inputs"]["stdin"]))
-    cluster_ids = [_cluster_id(one) for one in targets if one["urn"].endswith(NOUNS[0])]
-    known = {
-        "known_cluster": next(iter(cluster_ids), ""),
-        "clients": _clients(desired.cluster, resources),
-    }
+    desired = recorded_desired(max(commands, key=modified_at))
+    certificates = [resource for resource in resources if CLIENT_CERTIFICATE in resource["urn"]]
     return desired.model_copy(
-        update=known | {"client_copies": _copies(exported), "renew_clients": _renew(resources)}
+        update={
+            "known_cluster": _cluster_id(resources),
+            "clients": _client_expiries(desired.cluster, certificates),
+            "client_copies": _copy_expiries(exported),
+            "renew_clients": _renewal_window(certificates),
+        }
     )
 
 
-def _copies(exported: dict[str, Any]) -> dict[str, datetime]:
+def desired_state_commands(resources: list[Resource]) -> list[Resource]:
+    """The commands whose input is the whole desired state."""
+    return [resource for resource in resources if _is_command(resource, ROLLOUT, MEMBERSHIP)]
+
+
+def recorded_desired(command: Resource) -> Desired:
+    """The desired state that this command last ran with."""
+    return parse_desired(_plain_text(command["inputs"]["stdin"]))
+
+
+def _is_command(resource: Resource, *endings: str) -> bool:
+    urn: str = resource["urn"]
+    return COMMAND in urn and urn.endswith(endings)
+
+
+def _copy_expiries(exported: dict[str, Any]) -> dict[str, datetime]:
     """When the first certificate of each client expires that may be in use."""
-    known = stack_outputs(exported).get(COPIES, {})
-    return {
-        client: min(map(datetime.fromisoformat, ends.values())) for client, ends in known.items()
-    }
+    expiries = {}
+    for client, ends in stack_outputs(exported).get(COPIES_OUTPUT, {}).items():
+        expiries[client] = min(map(datetime.fromisoformat, ends.values()))
+    return expiries
 
 
-def _renew(resources: list[dict[str, Any]]) -> timedelta:
-    hours = [
-        (one.get("inputs") or {}).get("earlyRenewalHours", 0)
-        for one in resources
-        if CLIENT in one["urn"]
-    ]
+def _renewal_window(certificates: list[Resource]) -> timedelta:
+    """The time before expiry in which `pulumi up` renews every one of these certificates."""
+    hours = []
+    for certificate in certificates:
+        inputs = certificate.get("inputs") or {}
+        hours.append(inputs.get("earlyRenewalHours", 0))
     return timedelta(hours=min(hours, default=0))
 
 
-def _clients(cluster: str, resources: list[dict[str, Any]]) -> dict[str, datetime]:
+def _client_expiries(cluster: str, certificates: list[Resource]) -> dict[str, datetime]:
     """When the certificate of each client expires."""
-    ends = {
-        one["urn"].rpartition("::")[2]: str((one.get("outputs") or {}).get("validityEndTime"))
-        for one in resources
-        if CLIENT in one["urn"] and not one.get("delete")
-    }
-    return {
-        name.removeprefix(f"{cluster}-client-").removesuffix(
-            "-certificate"
-        ): datetime.fromisoformat(end)
-        for name, end in ends.items()
-    }
+    expiries = {}
+    for certificate in certificates:
+        if certificate.get("delete"):
+            continue
+        name = certificate["urn"].rpartition("::")[2]
+        client = name.removeprefix(f"{cluster}-client-").removesuffix("-certificate")
+        outputs = certificate.get("outputs") or {}
+        expiries[client] = datetime.fromisoformat(str(outputs.get("validityEndTime")))
+    return expiries
 
 
-def parse_desired(wanted: str) -> Desired:
-    """The desired state in this JSON; InvalidInputError without any value, because some values are private keys."""
-    if not wanted.strip():
+def parse_desired(desired_json: str) -> Desired:
+    """The desired state in this JSON. InvalidInputError shows no value: some are private keys."""
+    if not desired_json.strip():
         raise InvalidInputError(
             "there is no desired state on standard input: name the stack with --stack NAME"
         )
     try:
-        return Desired.model_validate_json(wanted)
+        return Desired.model_validate_json(desired_json)
     except ValidationError as error:
-        faults = [
-            ": ".join(filter(None, [".".join(map(str, fault["loc"])), fault["msg"]]))
-            for fault in error.errors(include_input=False)
-        ]
+        faults = []
+        for detail in error.errors(include_input=False):
+            key = ".".join(map(str, detail["loc"]))
+            faults.append(f"{key}: {detail['msg']}" if key else detail["msg"])
         raise InvalidInputError(f"the desired state is not valid: {'; '.join(faults)}") from None
 
 
-def _cluster_id(rollout: dict[str, Any]) -> str:
+def _cluster_id(resources: list[Resource]) -> str:
+    """The ID that the rollout printed; empty if it printed none."""
+    rollouts = [resource for resource in resources if _is_command(resource, ROLLOUT)]
+    if not rollouts:
+        return ""
     try:
-        return str(json.loads(_plain(rollout["outputs"]["stdout"]))["cluster_id"])
+        stdout = _plain_text(rollouts[0]["outputs"]["stdout"])
+        return str(json.loads(stdout)["cluster_id"])
     except (ValueError, KeyError, TypeError):
         return ""
 
 
-def _plain(value: Any) -> str:  # noqa: ANN401  Pulumi writes text, or a secret in an object
-    return str(json.loads(value["plaintext"])) if isinstance(value, dict) else str(value)
+def _plain_text(value: object) -> str:
+    """The text of a value. Pulumi writes a secret as JSON inside an object."""
+    if isinstance(value, dict):
+        return str(json.loads(value["plaintext"]))
+    return str(value)

@@ -1,9 +1,13 @@
-"""The hosts of members that have left the configuration. `converge` stops etcd there before it removes the members."""
+"""The hosts of members that have left the configuration.
+
+`converge` stops etcd there before it removes the members.
+"""
 
 from typing import Any
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.logins import with_configured_login
 from etcd_cluster.operations.stack.previous_output import previous_value
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
@@ -13,32 +17,38 @@ def former_members(desired: Desired) -> tuple[DesiredMember, ...]:
 
     Reads the stack only if a member may have left since the last run.
     """
-    names = {target.name for target in desired.members}
-    last = previous_value("members")
-    if not desired.known_cluster or (last is not None and names.issuperset(last)):
+    if not desired.known_cluster:
         return ()
+    names = {member.name for member in desired.members}
+    previous_names = previous_value("members")
+    if previous_names is not None and names.issuperset(previous_names):
+        return ()
+    members = read_other_members(desired.stack, names)
+    if not members:
+        return ()
+    # The schema of the configuration is slow to import.
+    from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415
+
+    spec = read_spec(desired.stack, desired.cluster)
+    if spec is None:
+        return members
+    return tuple(with_configured_login(member, spec) for member in members)
+
+
+def read_other_members(stack: str, names: set[str]) -> tuple[DesiredMember, ...]:
+    """The recorded members without one of these names; none if the stack cannot be read."""
     try:
-        there = other_recorded_members(names, export.export_stack(desired.stack))
+        return other_recorded_members(names, export.export_stack(stack))
     except OperationError:
         return ()
-    from etcd_cluster.operations.stack.current_config import configured_login, read_spec  # noqa: PLC0415  its schema is slow to import
-
-    spec = read_spec(desired.stack, desired.cluster) if there else None
-    return tuple(
-        target.model_copy(update={"host": configured_login(target, spec)}) if spec else target
-        for target in there
-    )
 
 
 def other_recorded_members(names: set[str], exported: dict[str, Any]) -> tuple[DesiredMember, ...]:
-    """The newest record of each member without one of these names, in the output of `pulumi stack export`."""
-    resources = exported.get("deployment", {}).get("resources") or []
-    found: dict[str, DesiredMember] = {}
-    for resource in sorted(resources, key=lambda one: str(one.get("modified", ""))):
-        then = export.newest_desired({"deployment": {"resources": [resource]}})
-        found |= (
-            {target.name: target for target in then.members if target.name not in names}
-            if then
-            else {}
-        )
-    return tuple(found.values())
+    """The newest record of each member without one of these names, in this export."""
+    commands = export.desired_state_commands(export.stack_resources(exported))
+    others = {}
+    for command in sorted(commands, key=export.modified_at):
+        for member in export.recorded_desired(command).members:
+            if member.name not in names:
+                others[member.name] = member
+    return tuple(others.values())

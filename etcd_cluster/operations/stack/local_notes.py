@@ -1,6 +1,10 @@
-"""Small results of commands, as files beside the locks of a stack. A file that cannot be read counts as missing."""
+"""Small results of commands, as files beside the locks of a stack.
+
+A file that cannot be read counts as missing.
+"""
 
 from contextlib import suppress
+from pathlib import Path
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack.lock import REPAIR_FILE, lock_path
@@ -9,13 +13,13 @@ from etcd_cluster.operations.stack.lock import REPAIR_FILE, lock_path
 def read_note(topic: str) -> str:
     """The text of this topic; empty if there is none."""
     with suppress(OSError, ValueError):
-        return lock_path(topic).with_suffix(".json").read_text()
+        return _note_path(topic).read_text()
     return ""
 
 
 def write_note(topic: str, text: str) -> None:
     """Replaces the text of this topic."""
-    path = lock_path(topic).with_suffix(".json")
+    path = _note_path(topic)
     try:
         path.write_text(text)
     except OSError as error:
@@ -24,4 +28,8 @@ def write_note(topic: str, text: str) -> None:
 
 def delete_note(topic: str) -> None:
     """Deletes the text of this topic."""
-    lock_path(topic).with_suffix(".json").unlink(missing_ok=True)
+    _note_path(topic).unlink(missing_ok=True)
+
+
+def _note_path(topic: str) -> Path:
+    return lock_path(topic).with_suffix(".json")

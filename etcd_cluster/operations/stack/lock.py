@@ -1,7 +1,10 @@
-"""Locks a stack on the operator's machine: one change at a time. The kernel releases the lock of a dead process.
+"""Locks a stack on the operator's machine: one change at a time.
 
-Every command takes its locks in this order, so commands cannot wait for each other: the stack, then the hosts in the
-order of their names (`ssh/host_lock.py`), then in each script the lock of its host (`lock` in `ssh/scripts/lib.sh`).
+The kernel releases the lock of a dead process. Every command takes its locks in this order,
+so commands cannot wait for each other:
+1. the stack;
+2. the hosts, in the order of their names (`ssh/host_lock.py`);
+3. in each script, the lock of its host (`lock` in the shell library).
 """
 
 import fcntl
@@ -21,10 +24,11 @@ from etcd_cluster.operations.progress import print_progress
 
 PAUSE = 0.05  # seconds between two attempts
 TURN = 1.0  # seconds that other commands of the same run have to take the lock
-MOST = 9  # different reasons to wait for: otherwise reasons that always change could block a command for ever
+# Different reasons to wait for. Without a limit, reasons that always change could block for ever.
+MOST_REASONS = 9
 REPAIR_FILE = "Correct the permissions, or free up space, then run the command again"
 
-Answer = TypeVar("Answer")
+T = TypeVar("T")
 
 
 def run_signature(command: str, stack: str) -> str:
@@ -33,8 +37,9 @@ def run_signature(command: str, stack: str) -> str:
         user = getpass.getuser()
     except (OSError, KeyError):  # the user ID has no name
         user = str(os.getuid())
+    account = f"{user}@{socket.gethostname()}"
     since = f"{datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC"
-    return f"'{command}' of {user}@{socket.gethostname()}, stack {stack}, process {os.getpid()}, since {since}"
+    return f"'{command}' of {account}, stack {stack}, process {os.getpid()}, since {since}"
 
 
 def lock_path(stack: str) -> Path:
@@ -43,50 +48,53 @@ def lock_path(stack: str) -> Path:
     return state / "etcd-cluster" / "locks" / hashlib.sha256(stack.encode()).hexdigest()[:16]
 
 
-def change_under_lock(
-    stack: str, verb: str, seconds: float, change: Callable[[], Answer]
-) -> Answer:
+def change_under_lock(stack: str, verb: str, seconds: float, change: Callable[[], T]) -> T:
     """Makes the change with the stack's lock and returns its result.
 
-    Members leave and join again one at a time. If another member has left and has to join first, this releases the lock
-    and tries the change again later. The time limit starts again with each new reason to wait.
+    Members leave and join again one at a time. If another member has left and has to join first,
+    this releases the lock and tries the change again later.
+    The time limit starts again with each new reason to wait.
     """
-    until, reasons = time.monotonic() + seconds, set[str]()
+    deadline = time.monotonic() + seconds
+    reasons: set[str] = set()
     while True:
         try:
             with stack_lock(stack, verb, seconds):
                 return change()
         except RefusalError as error:
-            new = str(error) not in reasons and len(reasons) < MOST
-            if not error.retryable or (time.monotonic() > until and not (reasons and new)):
+            if not error.retryable:
                 raise
-            if new:
+            is_new_reason = str(error) not in reasons and len(reasons) < MOST_REASONS
+            has_reason_changed = bool(reasons) and is_new_reason
+            if time.monotonic() > deadline and not has_reason_changed:
+                raise
+            if is_new_reason:
                 print_progress(f"waiting: {error}")
-                until = time.monotonic() + seconds
+                deadline = time.monotonic() + seconds
                 reasons.add(str(error))
         time.sleep(TURN)
 
 
 @contextmanager
 def stack_lock(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator[None]:
-    """Locks the stack. RefusalError with the signature of another run if that run has the lock for so many seconds.
+    """Locks the stack. RefusalError if another run has the lock for so many seconds.
 
-    While it waits, it prints `waiting`, or else that signature.
+    While it waits, it prints `waiting`, or else the signature of that run.
     """
     path = lock_path(stack)
-    with _explained(path, stack):
+    with _explain_errors(path, stack):
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         opened = path.open("ab", buffering=0)
     with opened as file:
-        _take(file.fileno(), path, stack, seconds, waiting)
-        with _explained(path, stack):
+        _wait_for_lock(file.fileno(), path, stack, seconds, waiting)
+        with _explain_errors(path, stack):
             file.truncate(0)
             file.write(run_signature(verb, stack).encode())
         yield
 
 
 @contextmanager
-def _explained(path: Path, stack: str) -> Iterator[None]:
+def _explain_errors(path: Path, stack: str) -> Iterator[None]:
     """Adds the path and the fix to an error of the lock file."""
     try:
         yield
@@ -96,20 +104,27 @@ def _explained(path: Path, stack: str) -> Iterator[None]:
         ) from None
 
 
-def _take(descriptor: int, path: Path, stack: str, seconds: float, waiting: str) -> None:
-    until, reported = time.monotonic() + seconds, ""
-    while True:
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            holder = path.read_text() or "another run"
-            if time.monotonic() > until and reported in {"", holder}:
-                from etcd_cluster.operations.state.fixes import AFTER_THAT_RUN  # noqa: PLC0415  slow to import
+def _wait_for_lock(descriptor: int, path: Path, stack: str, seconds: float, waiting: str) -> None:
+    """Takes the lock. The time limit starts again with each new holder."""
+    deadline = time.monotonic() + seconds
+    reported_holder = ""
+    while not _try_lock(descriptor):
+        holder = path.read_text() or "another run"
+        if time.monotonic() > deadline and reported_holder in {"", holder}:
+            # The fixes are slow to import.
+            from etcd_cluster.operations.state.fixes import AFTER_THAT_RUN  # noqa: PLC0415
 
-                raise RefusalError(f"{stack} is locked by {holder}.", AFTER_THAT_RUN) from None
-            if reported != holder:
-                print_progress(waiting or f"waiting: {stack} is locked by {holder}")
-                until, reported = time.monotonic() + seconds, holder
-            time.sleep(PAUSE)
-        else:
-            return
+            raise RefusalError(f"{stack} is locked by {holder}.", AFTER_THAT_RUN)
+        if holder != reported_holder:
+            print_progress(waiting or f"waiting: {stack} is locked by {holder}")
+            deadline = time.monotonic() + seconds
+            reported_holder = holder
+        time.sleep(PAUSE)
+
+
+def _try_lock(descriptor: int) -> bool:
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True

@@ -1,4 +1,4 @@
-"""The outputs of another stack, from its backend or from a file that `pulumi stack output --json` wrote."""
+"""The outputs of another stack, from its backend or from a file of `pulumi stack output --json`."""
 
 import json
 from collections.abc import Mapping
@@ -13,22 +13,21 @@ from etcd_cluster.operations.stack.text_file import read_text_file
 
 def read_outputs(source: str) -> Mapping[str, Any]:
     """The outputs of this stack, or in this file. Needs no passphrase."""
-    return (
-        read_outputs_file(source)
-        if is_outputs_file(source)
-        else export.stack_outputs(export.export_stack(source, secrets=False))
-    )
+    if is_outputs_file(source):
+        return read_outputs_file(source)
+    return export.stack_outputs(export.export_stack(source, secrets=False))
 
 
 def read_outputs_file(name: str) -> Mapping[str, Any]:
     """The outputs in this file."""
     try:
-        content = json.loads(read_text_file(Path(name))[0].removeprefix("\ufeff"))
+        text, _ = read_text_file(Path(name))
+        content = json.loads(text.removeprefix("\ufeff"))
     except ValueError:
         content = None
     if not isinstance(content, dict):
         raise OperationError(
-            f"{name} does not have the outputs of a stack as JSON. Write it where the "
-            f"stack can be reached: pulumi stack output --json > {name}"
+            f"{name} does not have the outputs of a stack as JSON. "
+            f"Write it where the stack can be reached: pulumi stack output --json > {name}"
         )
     return content

@@ -1,4 +1,4 @@
-"""The previous output of a Pulumi command, one line of JSON, which Pulumi gives to the next run of the same command."""
+"""The previous output of a command: one line of JSON, which Pulumi gives to its next run."""
 
 import json
 import os
@@ -23,5 +23,5 @@ def previous_text(key: str) -> str:
 
 
 def join_output(machine: str) -> str:
-    """The output of `join`: the machine, and the time. The time makes every output different, so the rollout runs."""
+    """The output of `join`. The time makes every output different, so the rollout runs."""
     return json.dumps({"machine": machine, "at": time.time_ns()})

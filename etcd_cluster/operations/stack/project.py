@@ -1,4 +1,10 @@
-"""The Pulumi project of this folder: the configuration files of its stacks."""
+"""The Pulumi project of this folder: the configuration files of its stacks.
+
+`current_config.py` asks Pulumi for values. This module reads files for what Pulumi does not print:
+the path of a stack's file, and which keys are in it rather than in Pulumi.yaml.
+The search for a circle also reads files: it is part of each preview, and would start Pulumi once
+for each stack.
+"""
 
 from pathlib import Path
 from typing import Any
@@ -8,68 +14,70 @@ import yaml
 from etcd_cluster.config.stack_names import full_name
 from etcd_cluster.operations.errors import OperationError
 
-NAMES = ("Pulumi.yaml", "Pulumi.yml")
+PROJECT_FILES = ("Pulumi.yaml", "Pulumi.yml")
 
 
 def configuration_file(stack: str) -> Path:
     """The path of the stack's configuration file, which need not exist."""
-    here = Path.cwd()
-    found = (
-        folder / name
-        for folder in (here, *here.parents)
-        for name in NAMES
-        if (folder / name).is_file()
-    )
-    project = next(found, None)
-    if project is None:
-        raise OperationError(
-            f"{here} is not in a Pulumi project: change to the folder of Pulumi.yaml"
-        )
+    project = _project_file()
     settings = read_yaml_mapping(project)
     *qualifiers, name = stack.split("/")  # organization/project/stack, organization/stack or stack
     if len(qualifiers) > 1 and qualifiers[-1] != settings.get("name"):
         raise OperationError(
-            f"{stack} is no stack of the project in {project.parent}: change to the folder of that project"
+            f"{stack} is no stack of the project in {project.parent}: "
+            "change to the folder of that project"
         )
-    return (
-        project.parent
-        / str(settings.get("stackConfigDir") or "")
-        / f"Pulumi.{name}{project.suffix}"
-    )
+    folder = project.parent / str(settings.get("stackConfigDir") or "")
+    return folder / f"Pulumi.{name}{project.suffix}"
+
+
+def _project_file() -> Path:
+    here = Path.cwd()
+    for folder in (here, *here.parents):
+        for name in PROJECT_FILES:
+            if (folder / name).is_file():
+                return folder / name
+    raise OperationError(f"{here} is not in a Pulumi project: change to the folder of Pulumi.yaml")
 
 
 def promotion_circle(own: str, source: str) -> tuple[str, ...]:
-    """The stacks that follow each other in a circle, if the stack with the full name `own` follows `source`.
+    """The stacks that wait for each other in a circle; empty if there is none.
 
-    Empty if there is no circle.
+    `own` is the full name of a stack that waits for `source`.
     """
-    seen = [own]
+    chain = [own]
     while source:
-        stack = full_name(source, seen[-1])
-        if stack in seen:
-            neighbours = f"{own.rpartition('/')[0]}/"
-            return tuple(name.removeprefix(neighbours) for name in [*seen, stack])
-        seen.append(stack)
-        source = _followed(stack, own)
+        stack = full_name(source, chain[-1])
+        if stack in chain:
+            prefix = f"{_project_of(own)}/"
+            return tuple(name.removeprefix(prefix) for name in [*chain, stack])
+        chain.append(stack)
+        source = _promotion_source(stack, own)
     return ()
 
 
-def _followed(stack: str, own: str) -> str:
-    """What this stack follows, as the files of this project have it; empty if they do not show it."""
-    if stack.rpartition("/")[0] != own.rpartition("/")[0]:
+def _project_of(stack: str) -> str:
+    """The organization and the project in the full name of a stack."""
+    return stack.rpartition("/")[0]
+
+
+def _promotion_source(stack: str, own: str) -> str:
+    """The stack that this one waits for; empty if the files of this project do not show it."""
+    if _project_of(stack) != _project_of(own):
         return ""  # a file with the name of this stack belongs to the own organization and project
     try:
-        configuration = read_yaml_mapping(configuration_file(stack)).get("config")
+        path = configuration_file(stack)
     except OperationError:
         return ""
-    promotion = (
-        configuration.get("etcd-cluster:promotion") if isinstance(configuration, dict) else None
-    )
-    return str(promotion.get("from") or "").strip() if isinstance(promotion, dict) else ""
+    match read_yaml_mapping(path):
+        case {"config": {"etcd-cluster:promotion": {"from": source}}} if source:
+            return str(source).strip()
+        case _:
+            return ""
 
 
 def read_yaml_mapping(path: Path) -> dict[str, Any]:
-    """The content of a YAML file; empty if it cannot be read. Pulumi itself reports what is wrong with it."""
+    """The content of a YAML file; empty if it cannot be read. Pulumi reports what is wrong."""
     try:
         content = yaml.safe_load(path.read_bytes())
     except (OSError, yaml.YAMLError):

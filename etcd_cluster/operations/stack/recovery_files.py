@@ -14,7 +14,7 @@ from typing import BinaryIO
 from etcd_cluster.operations.errors import OperationError
 
 ROOT = Path(".recovery")
-CHECKSUM = 32  # bytes: a snapshot ends with the SHA-256 of everything before
+CHECKSUM_BYTES = 32  # a snapshot ends with the SHA-256 of everything before
 DAMAGED = "the snapshot was damaged on its way to this machine. Run the command again"
 
 
@@ -24,57 +24,65 @@ def recovery_folder(stack: str) -> Path:
 
 
 async def save_snapshot(path: Path, parts: AsyncGenerator[bytes]) -> None:
-    """Writes a snapshot; OperationError if it is damaged or cannot be written. An incomplete one has another name."""
-    new = path.with_name(f"{path.name}.part")
+    """Writes a snapshot; OperationError if it is damaged or cannot be written.
+
+    The file has another name until it is complete.
+    """
+    incomplete = path.with_name(f"{path.name}.part")
     try:
         prepare_folder(path.parent)
-        with _private(new) as file:
-            digest, end = hashlib.sha256(), b""
-            async with aclosing(parts):
-                async for part in parts:
-                    file.write(part)
-                    known = end + part
-                    digest.update(known[:-CHECKSUM])
-                    end = known[-CHECKSUM:]
-            file.flush()
-            os.fsync(file.fileno())
-        if digest.digest() != end:
-            raise OperationError(DAMAGED)
-        new.replace(path)
+        with _create_private_file(incomplete) as file:
+            await _write_and_verify(file, parts)
+        incomplete.replace(path)
     except OSError as error:
-        raise OperationError(
-            f"{path} cannot be written on this machine: {error.strerror}"
-        ) from None
+        raise _write_error(path, error) from None
     finally:
-        new.unlink(missing_ok=True)
+        incomplete.unlink(missing_ok=True)
+
+
+async def _write_and_verify(file: BinaryIO, parts: AsyncGenerator[bytes]) -> None:
+    digest = hashlib.sha256()
+    tail = b""  # the last bytes so far, which may be the checksum
+    async with aclosing(parts):
+        async for part in parts:
+            file.write(part)
+            unhashed = tail + part
+            digest.update(unhashed[:-CHECKSUM_BYTES])
+            tail = unhashed[-CHECKSUM_BYTES:]
+    file.flush()
+    os.fsync(file.fileno())
+    if digest.digest() != tail:
+        raise OperationError(DAMAGED)
 
 
 def save_page(path: Path, text: str) -> None:
-    """Writes the recovery page under a name that no later `pulumi up` replaces; OperationError if it cannot."""
+    """Writes the recovery page where no later `pulumi up` replaces it; else OperationError."""
     try:
         prepare_folder(path.parent)
-        with _private(path) as file:
+        with _create_private_file(path) as file:
             file.write(text.encode())
     except OSError as error:
-        raise OperationError(
-            f"{path} cannot be written on this machine: {error.strerror}"
-        ) from None
+        raise _write_error(path, error) from None
 
 
-def _private(path: Path) -> BinaryIO:
+def _write_error(path: Path, error: OSError) -> OperationError:
+    return OperationError(f"{path} cannot be written on this machine: {error.strerror}")
+
+
+def _create_private_file(path: Path) -> BinaryIO:
     """A new file with mode 0600."""
     return os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb")
 
 
-def prepare_folder(own: Path) -> None:
-    """Creates the directory of a stack, without the incomplete files of a command that was killed."""
-    create_private_folder(own)
-    for left in own.glob("*.part"):
-        left.unlink()
+def prepare_folder(folder: Path) -> None:
+    """Creates the directory of a stack, and deletes the incomplete files of a killed command."""
+    create_private_folder(folder)
+    for incomplete in folder.glob("*.part"):
+        incomplete.unlink()
 
 
 def create_private_folder(path: Path) -> None:
-    """Creates a directory below the project, with mode 0700. Its first part ignores itself in git."""
+    """Creates a directory below the project, with mode 0700. Git ignores its first part."""
     for directory in (*reversed(path.parents), path):
         directory.mkdir(mode=0o700, exist_ok=True)
     ignored = Path(path.parts[0], ".gitignore")
@@ -83,11 +91,11 @@ def create_private_folder(path: Path) -> None:
 
 
 def dated_path(stack: str, name: str) -> Path:
-    """A path in the directory of the stack that does not exist yet: the name, with the current time."""
-    plain = Path(name)
-    now = datetime.now(UTC)
-    while (
-        path := recovery_folder(stack) / f"{plain.stem}-{now:%Y%m%dT%H%M%SZ}{plain.suffix}"
-    ).exists():
-        now += timedelta(seconds=1)
-    return path
+    """A path in the directory of the stack that does not exist yet: the name, with the time."""
+    undated = Path(name)
+    time = datetime.now(UTC)
+    while True:
+        path = recovery_folder(stack) / f"{undated.stem}-{time:%Y%m%dT%H%M%SZ}{undated.suffix}"
+        if not path.exists():
+            return path
+        time += timedelta(seconds=1)

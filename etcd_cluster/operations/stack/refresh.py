@@ -1,6 +1,7 @@
-"""Updates the desired state of commands for one member. Pulumi runs them with the values from when it recorded them.
+"""Updates a desired state that Pulumi recorded in an earlier run.
 
-Since then members may have joined or left, logins may have changed, and the machine may have been deleted.
+Pulumi runs the commands for one member with the values from when it recorded them. Since then,
+members may have joined or left, logins may have changed, and the machine may have been deleted.
 """
 
 from typing import TYPE_CHECKING, Any
@@ -9,90 +10,95 @@ from pydantic import SecretStr
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.former_hosts import other_recorded_members
+from etcd_cluster.operations.stack.former_hosts import read_other_members
+from etcd_cluster.operations.stack.logins import with_configured_host_key, with_configured_login
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 if TYPE_CHECKING:
     from etcd_cluster.config.spec import ClusterSpec
 
-LOGINS = {"vacate", "last-backup"}  # commands that need only the current logins
-WHOLE = {
-    "guard",
-    "shutdown",
-}  # commands that get only their own member, but may need the others too
+NEED_ONLY_LOGINS = {"vacate", "last-backup"}
+# These commands get only their own member, but may need the others too.
+NEED_ALL_MEMBERS = {"guard", "shutdown"}
 
 
 def refresh_desired(command: str, desired: Desired, name: str) -> Desired:
     """The updated desired state. It is not changed for commands that get the current one."""
-    if command not in {"leave", *LOGINS, *WHOLE}:
+    if command not in {"leave", *NEED_ONLY_LOGINS, *NEED_ALL_MEMBERS}:
         return desired
-    from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415  its schema is slow to import
-
-    spec = read_spec(desired.stack, desired.cluster)
-    if command not in LOGINS:
-        try:
-            exported = export.export_stack(desired.stack)
-        except (
-            OperationError
-        ) as error:  # for example, the passphrase was typed and is not in the environment
-            desired = desired.model_copy(update={"export_error": str(error)})
-        else:
-            desired = with_newest_state(
-                desired, name, exported, whole=command in WHOLE, current=command == "guard"
-            )
-    if spec and command == "leave":  # it has to tell a reinstalled host from an unreachable one
+    spec = _read_spec(desired)
+    if command not in NEED_ONLY_LOGINS:
+        desired = _refresh_from_stack(command, desired, name)
+    if spec is None:
+        return desired
+    if command == "leave":  # it has to distinguish a reinstalled host from an unreachable one
         desired = _with_written_keys(desired, name, spec)
-    return with_configuration(desired, name, spec) if spec else desired
+    return with_configuration(desired, name, spec)
 
 
 def refresh_for_restore(desired: Desired) -> tuple[Desired, tuple[DesiredMember, ...]]:
-    """The updated desired state of a restore, and the members that have left the configuration, but not the stack.
+    """The updated desired state of a restore, and the former members that the stack still has.
 
-    A run that was refused may have recorded fewer members. Those that are in the configuration again are members.
+    A run that was refused may have recorded fewer members.
+    Those that are in the configuration again are members.
     """
-    from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415
-
-    names, addresses = (
-        {one.name for one in desired.members},
-        {one.address for one in desired.members},
-    )
-    try:
-        besides = other_recorded_members(names, export.export_stack(desired.stack))
-    except OperationError:
-        besides = ()
-    whole = desired.with_members(
-        one for one in besides if one.address not in addresses
-    )  # not under a former name
-    spec = read_spec(desired.stack, desired.cluster)
+    names = {member.name for member in desired.members}
+    addresses = {member.address for member in desired.members}
+    others = read_other_members(desired.stack, names)
+    # A record with the address of a member is that member under a former name.
+    everyone = desired.with_members(other for other in others if other.address not in addresses)
+    spec = _read_spec(desired)
     unconfigured: tuple[str, ...] = ()
     if spec:
-        whole = with_configuration(_with_written_keys(whole, "", spec), "", spec)
-        unconfigured = tuple(one.name for one in whole.members if one.name not in spec.members)
-        names |= set(spec.members)
-    members = tuple(one for one in whole.members if one.name in names)
-    former = tuple(one for one in whole.members if one.name not in names)
-    return whole.model_copy(update={"members": members, "unconfigured": unconfigured}), former
+        everyone = _with_written_keys(everyone, "", spec)
+        everyone = with_configuration(everyone, "", spec)
+        unconfigured = tuple(one.name for one in everyone.members if one.name not in spec.members)
+        names.update(spec.members)
+    members = tuple(member for member in everyone.members if member.name in names)
+    former = tuple(member for member in everyone.members if member.name not in names)
+    return everyone.model_copy(update={"members": members, "unconfigured": unconfigured}), former
 
 
-def _with_written_keys(desired: Desired, name: str, spec: "ClusterSpec") -> Desired:
-    """The member `name` keeps its recorded key: it leaves its former machine, and must not change the new one."""
-    from etcd_cluster.operations.stack.current_config import with_configured_host_key  # noqa: PLC0415
+def _read_spec(desired: Desired) -> "ClusterSpec | None":
+    # The schema of the configuration is slow to import.
+    from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415
 
-    members = tuple(
-        target if target.name == name else with_configured_host_key(target, spec)
-        for target in desired.members
+    return read_spec(desired.stack, desired.cluster)
+
+
+def _refresh_from_stack(command: str, desired: Desired, name: str) -> Desired:
+    try:
+        exported = export.export_stack(desired.stack)
+    except OperationError as error:
+        # For example, the passphrase was typed and is not in the environment.
+        return desired.model_copy(update={"export_error": str(error)})
+    return with_newest_state(
+        desired,
+        name,
+        exported,
+        all_members=command in NEED_ALL_MEMBERS,
+        keep_own_login=command == "guard",
     )
-    return desired.model_copy(update={"members": members})
+
+
+def _with_written_keys(desired: Desired, leaving: str, spec: "ClusterSpec") -> Desired:
+    """The desired state with the configured host keys.
+
+    The leaving member keeps its recorded key: it leaves its former machine,
+    and must not change the new one.
+    """
+    members = []
+    for member in desired.members:
+        if member.name == leaving:
+            members.append(member)
+        else:
+            members.append(with_configured_host_key(member, spec))
+    return desired.model_copy(update={"members": tuple(members)})
 
 
 def with_configuration(desired: Desired, name: str, spec: "ClusterSpec") -> Desired:
-    """The desired state with the configured logins, and with the release that the member uses when it joins again."""
-    from etcd_cluster.operations.stack.current_config import configured_login  # noqa: PLC0415
-
-    members = tuple(
-        target.model_copy(update={"host": configured_login(target, spec)})
-        for target in desired.members
-    )
+    """The desired state with the configured logins, and the release for the member's next join."""
+    members = tuple(with_configured_login(member, spec) for member in desired.members)
     returning = str(spec.version) if name in spec.members else ""
     store_login = SecretStr(spec.backup.login_file if spec.backup else "")
     return desired.model_copy(
@@ -101,43 +107,56 @@ def with_configuration(desired: Desired, name: str, spec: "ClusterSpec") -> Desi
 
 
 def with_newest_state(
-    desired: Desired, name: str, exported: dict[str, Any], *, whole: bool, current: bool = False
+    desired: Desired,
+    name: str,
+    exported: dict[str, Any],
+    *,
+    all_members: bool,
+    keep_own_login: bool = False,
 ) -> Desired:
     """The desired state, updated from the output of `pulumi stack export --show-secrets`.
 
-    `whole` adds all other members. Without it the list of members stays as it was: a leaving member must not wait for
-    members that join later. `current` keeps the login of the own host, which is newer than the one in the state.
+    `all_members` adds all other members. Without it, the list of members stays as it was:
+    a leaving member must not wait for members that join later.
+    `keep_own_login` is for a command whose own login is newer than the one in the state.
     """
     own = desired.target(name)
-    existing = export.resource_ids(exported)
-    vm_deleted = (
-        own.data_volume
-        and own.host_identity != ""
-        and bool(existing)
-        and own.host_identity not in existing
-    )
+    vm_deleted = _is_vm_deleted(own, exported)
     newest = export.newest_desired(exported)
     if newest is None:
         return desired.model_copy(update={"vm_deleted": vm_deleted})
-    known = {target.name: target for target in newest.members}
-    members = [
-        _with_login(target, known.get(target.name, target), same=target is own)
-        for target in desired.members
-    ]
-    if whole:
-        itself = own if current else _with_login(own, known.get(name, own), same=True)
-        members = [itself, *(target for target in newest.members if target.name != name)]
+    if all_members:
+        if not keep_own_login:
+            own = _with_newest_login(own, newest, same_host_key=True)
+        others = [member for member in newest.members if member.name != name]
+        members = (own, *others)
+    else:
+        members = tuple(
+            _with_newest_login(member, newest, same_host_key=member is own)
+            for member in desired.members
+        )
     return desired.model_copy(
-        update={
-            "members": tuple(members),
-            "known_cluster": newest.known_cluster,
-            "vm_deleted": vm_deleted,
-        }
+        update={"members": members, "known_cluster": newest.known_cluster, "vm_deleted": vm_deleted}
     )
 
 
-def _with_login(target: DesiredMember, now: DesiredMember, *, same: bool) -> DesiredMember:
-    """The member with its current login, if its address is the same; with `same`, only if the host key is too."""
-    if now.address != target.address or (same and now.host.host_key != target.host.host_key):
-        return target
-    return target.model_copy(update={"host": now.host})
+def _is_vm_deleted(member: DesiredMember, exported: dict[str, Any]) -> bool:
+    if not member.data_volume or not member.host_identity:
+        return False
+    ids = export.resource_ids(exported)
+    return bool(ids) and member.host_identity not in ids
+
+
+def _with_newest_login(
+    member: DesiredMember, newest: Desired, *, same_host_key: bool
+) -> DesiredMember:
+    """The member with its newest login, if that is for the same address.
+
+    With `same_host_key`, the login must also have the same host key.
+    """
+    record = next((other for other in newest.members if other.name == member.name), None)
+    if record is None or record.address != member.address:
+        return member
+    if same_host_key and record.host.host_key != member.host.host_key:
+        return member
+    return member.model_copy(update={"host": record.host})

@@ -9,20 +9,15 @@ from pathlib import Path
 
 from etcd_cluster.operations.errors import OperationError
 
-EXACT = {
-    "utf-8-sig": "utf-8",
-    "utf-16": "utf-16-le",
-}  # with these, a byte order mark is a character of the text
+# With these encodings, a byte order mark is a character of the text, so it is written again.
+KEEPING_BOM = {"utf-8-sig": "utf-8", "utf-16": "utf-16-le"}
 
 
 def read_text_file(path: Path) -> tuple[str, str]:
     """The text and its encoding; OperationError if the file cannot be read."""
     try:
         data = path.read_bytes()
-        encoding = json.detect_encoding(data)
-        encoding = (
-            "utf-16-be" if data.startswith(codecs.BOM_UTF16_BE) else EXACT.get(encoding, encoding)
-        )
+        encoding = _detect_encoding(data)
         return data.decode(encoding), encoding
     except OSError as error:
         raise OperationError(f"{path} cannot be read: {error.strerror}") from None
@@ -30,6 +25,13 @@ def read_text_file(path: Path) -> tuple[str, str]:
         raise OperationError(
             f"{path} is not in UTF-8: save the file in UTF-8, then run the command again"
         ) from None
+
+
+def _detect_encoding(data: bytes) -> str:
+    if data.startswith(codecs.BOM_UTF16_BE):
+        return "utf-16-be"
+    encoding = json.detect_encoding(data)
+    return KEEPING_BOM.get(encoding, encoding)
 
 
 def replace_text_file(path: Path, text: str, encoding: str) -> None:

@@ -16,8 +16,9 @@ def version_refusal(stack: str, outputs: Mapping[str, object]) -> RefusalError |
     if _numbers(former) <= _numbers(VERSION):
         return None
     return RefusalError(
-        f"etcd-cluster {former} has changed the stack {stack}. This is the earlier version {VERSION}, which may not "
-        f"understand the state of the stack. Nothing was changed.",
+        f"etcd-cluster {former} has changed the stack {stack}. "
+        f"This is the earlier version {VERSION}, which may not understand the state of the stack. "
+        "Nothing was changed.",
         way(ByHand(task="update_program", words=f"install etcd-cluster {former} or later"), AGAIN),
     )
 

@@ -7,7 +7,7 @@ import pytest
 from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.former_hosts import former_members
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
-from tests.operations.stack.test_refreshed import exported, only, through
+from tests.operations.stack.exports import exported, only, through
 from tests.operations.targets import desired
 
 NOW = only(desired(4), "m1", "m2", "m3").model_copy(update={"known_cluster": "c1"})

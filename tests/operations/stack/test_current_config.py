@@ -10,11 +10,12 @@ import pytest
 from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.stack import current_config, export
-from etcd_cluster.operations.stack.current_config import configured_login, parse_spec
+from etcd_cluster.operations.stack.current_config import parse_spec
+from etcd_cluster.operations.stack.logins import configured_login
 from etcd_cluster.operations.stack.refresh import refresh_desired, refresh_for_restore, with_configuration
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAccess
 from tests.components.stacks import RELEASE, existing, host_key
-from tests.operations.apply.test_killed_anywhere import run
+from tests.operations.runs import run
 from tests.operations.world import world
 
 KEY = asyncssh.generate_private_key("ssh-ed25519").export_private_key().decode()

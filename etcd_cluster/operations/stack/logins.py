@@ -1,0 +1,61 @@
+"""The logins of recorded members, with the values of the current configuration.
+
+The schema of the configuration is slow to import, so this module does not import it at run time.
+"""
+
+from typing import TYPE_CHECKING
+
+from etcd_cluster.operations.state.desired import DesiredMember, SshAccess
+
+if TYPE_CHECKING:
+    from etcd_cluster.config.spec import ClusterSpec
+
+
+def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
+    """The member with the configured host key, if its address is the same.
+
+    Without quorum, `pulumi up` is refused before it records the key of a reinstalled host.
+    """
+    declared = spec.members.get(member.name)
+    if member.data_volume or declared is None or declared.kind != "ssh":
+        return member
+    if str(declared.address) != str(member.address):
+        return member
+    login = member.host.model_copy(update={"host_key": declared.host_key})
+    return member.model_copy(update={"host": login})
+
+
+def with_configured_login(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
+    """The member with the login from the configuration."""
+    return member.model_copy(update={"host": configured_login(member, spec)})
+
+
+def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
+    """The login for the host of a member, from the configuration.
+
+    A member that is not in the configuration any more keeps its recorded user and port.
+    VMs keep the recorded login, because Pulumi creates their key.
+    """
+    login = member.host
+    if member.data_volume:
+        return login
+    declared = spec.members.get(member.name)
+    jump = spec.ssh.jump
+    if declared is not None and declared.kind == "ssh" and declared.host_key == login.host_key:
+        same_machine = {
+            "address": declared.login_address,
+            "user": declared.user,
+            "port": declared.port,
+            "jump": None,
+        }
+        login = login.model_copy(update=same_machine)
+        jump = declared.jump or jump
+    jump_login = login.jump
+    if jump is not None:
+        jump_login = SshAccess(
+            address=str(jump.address), port=jump.port, user=jump.user, host_key=jump.host_key
+        )
+    private_key = spec.ssh.private_key
+    if jump_login is not None:
+        jump_login = jump_login.model_copy(update={"private_key": private_key})
+    return login.model_copy(update={"private_key": private_key, "jump": jump_login})
