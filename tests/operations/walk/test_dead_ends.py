@@ -2,62 +2,22 @@
 
 import pytest
 
-from tests.operations.walk.administrator import lead_out
 from tests.operations.walk.commands import STATUS, UP, command
 from tests.operations.walk.etcd import settle, write
-from tests.operations.walk.stack import GIB, NAMES, Configuration, Declared, Stack
+from tests.operations.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    cluster,
+    configure,
+    damage_data,
+    delete_data,
+    delete_user,
+    fill_database,
+    rebuild_m1,
+    remove_m1,
+)
+from tests.operations.walk.stack import NAMES, Configuration, Declared, Stack
 from tests.operations.walk.world import Machine, World
-
-
-def cluster(size: int = 3, **keys: object) -> World:
-    world = World(Configuration(tuple(map(Declared, NAMES[:size])), **keys))
-    assert command(world, *UP).code == 0
-    return world
-
-
-def assert_leads_out(world: World) -> None:
-    """Whether the administrator begins with `pulumi up` or with `status`."""
-    settle(world)
-    for first in (UP, STATUS):
-        copy = world.copy()
-        try:
-            lead_out(copy, first)
-        except AssertionError as error:
-            raise AssertionError(f"{error}\n{copy}") from None
-
-
-def configure(world: World, **keys: object) -> None:
-    world.configuration = world.configuration._replace(**keys)
-
-
-def add_m4(world: World) -> None:
-    world.configuration = world.configuration.with_member(Declared("m4"))
-
-
-def remove_m1(world: World) -> None:
-    world.configuration = world.configuration.without("m1")
-
-
-def rebuild_m1(world: World) -> None:
-    world.configuration = world.configuration.with_member(Declared("m1", rebuild=1))
-
-
-def delete_user(world: World, name: str = "m2") -> None:
-    world.machines[name].has_user, world.machines[name].wrong_owner = False, True
-    world.machines[name].start()
-
-
-def delete_data(world: World, name: str = "m2") -> None:
-    world.machines[name].data = None
-    world.machines[name].start()
-
-
-def damage_data(world: World, name: str = "m2") -> None:
-    world.machines[name].data = world.machines[name].data._replace(damaged=True)
-
-
-def fill_database(world: World) -> None:
-    world.cluster_of("m1").size = world.configuration.quota * GIB
 
 
 def test_a_majority_without_the_user_etcd_is_repaired_and_not_waited_for() -> None:
