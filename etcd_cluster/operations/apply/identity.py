@@ -30,7 +30,7 @@ async def record_members(
     names: tuple[str, ...], healthy: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
     """Records these healthy members. Returns the observation as it is after that."""
-    recordings = {name: _recording(healthy[name], desired) for name in names}
+    recordings = {name: _prepare_recording(healthy[name], desired) for name in names}
     await run_on_hosts(hosts, names, lambda name: recordings[name].script)
     return healthy.with_hosts(*(recording.host for recording in recordings.values()))
 
@@ -41,10 +41,12 @@ async def record_new_member(
     """Records a healthy member that has joined the cluster."""
     # It gets the origin of the others, because it can be the last member that is left.
     origin = next(iter(healthy.origins), None)
-    await hosts.run(name, _recording(healthy[name], desired, origin).script)
+    await hosts.run(name, _prepare_recording(healthy[name], desired, origin).script)
 
 
-def _recording(host: ObservedHost, desired: Desired, origin: Origin | None = None) -> _Recording:
+def _prepare_recording(
+    host: ObservedHost, desired: Desired, origin: Origin | None = None
+) -> _Recording:
     token = host.token
     if host.status is None or token is None:
         raise ChangedError(

@@ -120,7 +120,7 @@ def test_the_check_can_be_repeated_after_a_run_that_dropped_the_former_authority
         rollout(place, check)
 
 
-def test_a_renewal_can_be_cancelled_after_a_run_that_was_killed_anywhere() -> None:
+def test_a_rotation_can_be_cancelled_after_a_run_that_was_killed_anywhere() -> None:
     for cut in CUTS:
         place = cluster()
         with suppress(KilledError):
@@ -128,7 +128,7 @@ def test_a_renewal_can_be_cancelled_after_a_run_that_was_killed_anywhere() -> No
         rollout(place, FIRST)
 
 
-def test_a_renewal_can_be_continued_after_a_run_that_cancelled_it_was_killed_anywhere() -> None:
+def test_a_rotation_can_be_continued_after_a_run_that_cancelled_it_was_killed_anywhere() -> None:
     for cut in CUTS[::3]:
         place, trust = cluster(), phases()[0]
         rollout(place, trust)
