@@ -1,5 +1,7 @@
 """Builds short histories by hand, and lets the administrator lead out of them."""
 
+from collections.abc import Callable
+
 from tests.operations.walk.administrator import lead_out
 from tests.operations.walk.commands import STATUS, UP, command
 from tests.operations.walk.etcd import settle
@@ -11,6 +13,16 @@ def cluster(size: int = 3, **keys: object) -> World:
     world = World(Configuration(tuple(map(Declared, NAMES[:size])), **keys))
     assert command(world, *UP).code == 0
     return world
+
+
+def killed_when(has_happened: Callable[[World], object], world: World) -> World:
+    """The world after a `pulumi up` that was killed as soon as this had happened."""
+    for changes in range(30):
+        copy = world.copy()
+        command(copy, *UP, killed_after=changes)
+        if has_happened(copy):
+            return copy
+    raise AssertionError("it never happens")
 
 
 def assert_leads_out(world: World) -> None:

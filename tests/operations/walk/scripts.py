@@ -155,6 +155,7 @@ class Shell:
         self.write_firewall()
         self.machine.initial = self["INITIAL"]
         self.machine.current = self.require_revision()
+        self.world.former = self.world.configuration
 
     def _update_firewall(self) -> None:
         self.write_firewall()
