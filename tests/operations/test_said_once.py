@@ -16,8 +16,7 @@ from etcd_cluster.operations.state.desired import DesiredLimits
 from etcd_cluster.operations.state.health import HealthIssue
 from etcd_cluster.operations.state.observed import Unit
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_leave import BARE
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import BARE, changed
 from tests.operations.state.test_causes import MISMATCH, crashed
 
 

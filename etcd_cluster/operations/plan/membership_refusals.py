@@ -25,7 +25,6 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue
-from etcd_cluster.operations.state.observed import OTHER_HOST_KEY
 
 
 def unreachable_newcomer(name: str, reason: str, fix: Fix) -> Refusal:
@@ -210,7 +209,7 @@ def _can_bring_vote(issue: HealthIssue) -> bool:
     Members without a fix only report that they have no leader.
     A host with a new key has no data, so it cannot vote.
     """
-    return bool(issue.fix) and OTHER_HOST_KEY not in issue.words
+    return bool(issue.fix) and not issue.has_other_host_key
 
 
 def _after_repair_of_others(
