@@ -1,7 +1,8 @@
-"""Protects the cluster of a stack against another name in the configuration and against `pulumi destroy`."""
+"""Protects a stack against a second cluster, another name, an old program, and `pulumi destroy`."""
 
 from collections.abc import Mapping
 from typing import Any
+from weakref import WeakSet
 
 import pulumi
 
@@ -12,9 +13,26 @@ from etcd_cluster.version import VERSION
 
 Resources = list[pulumi.Input[pulumi.Resource]]
 
+# One process can run several stacks.
+_stacks_with_cluster: WeakSet[pulumi.Resource] = WeakSet()
+
+
+def refuse_second_cluster() -> None:
+    """RunError if this was called for the current stack before."""
+    stack = pulumi.runtime.get_root_resource()
+    if stack is None:
+        return  # no Pulumi program runs: the first resource reports this
+    if stack in _stacks_with_cluster:
+        raise pulumi.RunError(
+            f"the stack {pulumi.get_stack()} has an EtcdCluster already, "
+            "and a stack has one cluster. "
+            "Create another stack for the second cluster: pulumi stack init NAME"
+        )
+    _stacks_with_cluster.add(stack)
+
 
 def record_version(outputs: Mapping[str, Any]) -> None:
-    """Records the version of this program in the stack; RunError if a later version has changed the stack.
+    """Records the version of this program; RunError if a later version has changed the stack.
 
     `outputs` are those of the last run.
     """
@@ -27,19 +45,18 @@ def record_version(outputs: Mapping[str, Any]) -> None:
 
 def create_sentinel(spec: ClusterSpec) -> pulumi.Stash:
     """A resource that is deleted only with the stack. It stores the name of the cluster."""
-    return pulumi.Stash(
-        "sentinel", input=spec.name, opts=pulumi.ResourceOptions(ignore_changes=["input"])
-    )
+    options = pulumi.ResourceOptions(ignore_changes=["input"])
+    return pulumi.Stash("sentinel", input=spec.name, opts=options)
 
 
 def checked_name(spec: ClusterSpec, sentinel: pulumi.Stash) -> pulumi.Output[str]:
     """The name of the cluster; RunError if the configuration has another name than the stack.
 
-    All resources have the name of the cluster in their names, so with another name, Pulumi would create a second
-    cluster on the same hosts.
+    All resources have the name of the cluster in their names. So with another name, Pulumi would
+    create a second cluster on the same hosts.
     """
 
-    def same(name: str) -> str:
+    def refuse_other_name(name: str) -> str:
         if name != spec.name:
             raise pulumi.RunError(
                 f"name: {spec.name!r} is not the name of this stack's cluster, {name!r}. "
@@ -47,23 +64,21 @@ def checked_name(spec: ClusterSpec, sentinel: pulumi.Stash) -> pulumi.Output[str
             )
         return name
 
-    name: pulumi.Output[str] = sentinel.output.apply(same)
+    name: pulumi.Output[str] = sentinel.output.apply(refuse_other_name)
     return name
 
 
 def protect_data(spec: ClusterSpec, *everything: pulumi.Input[pulumi.Resource]) -> None:
     """Makes `pulumi destroy` fail before anything is deleted, if data volumes are protected.
 
-    The protected resource depends on all others, so Pulumi deletes it first, and fails.
-
-    Otherwise, Pulumi would delete VMs, certificates and authorities before it fails at a volume. Its error has the name
-    of the protected resource, so this name is the key of the configuration.
+    The protected resource depends on all others, so Pulumi deletes it first, and fails. Otherwise,
+    Pulumi would delete VMs, certificates and authorities before it fails at a volume. Its error has
+    the name of the protected resource, so this name is the key of the configuration.
     """
-    volumes = any(isinstance(member, LibvirtMember) for member in spec.members.values())
+    has_volumes = any(isinstance(member, LibvirtMember) for member in spec.members.values())
+    is_protected = has_volumes and spec.machine.protect_data
     pulumi.Stash(
         f"{spec.name}-machine.protect_data",
         input=spec.machine.protect_data,
-        opts=pulumi.ResourceOptions(
-            protect=volumes and spec.machine.protect_data, depends_on=list(everything)
-        ),
+        opts=pulumi.ResourceOptions(protect=is_protected, depends_on=list(everything)),
     )

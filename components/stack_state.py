@@ -24,19 +24,25 @@ def own_name() -> str:
 
 def last_outputs(stack: str) -> Mapping[str, Any]:
     """The outputs of the last run of a stack; empty if there was none."""
-    return _read("readStackOutputs", "name", stack)
+    return _read_outputs("readStackOutputs", "name", stack)
 
 
 def recorded_resources() -> Mapping[str, Any]:
     """The `type` and the `outputs` of each resource in the state of this stack, by URN."""
-    return _read("readStackResourceOutputs", "stackName", pulumi.get_stack())
+    return _read_outputs("readStackResourceOutputs", "stackName", pulumi.get_stack())
 
 
-def _read(function: str, argument: str, stack: str) -> Mapping[str, Any]:
+def resource_name(urn: str) -> str:
+    """The logical name in a URN."""
+    return urn.rpartition("::")[2]
+
+
+def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]:
     name = backend_name(stack, own_name())
     try:
         answer = pulumi.runtime.invoke(f"pulumi:pulumi:{function}", {argument: name}).value or {}
     except Exception as error:  # the SDK raises no other class
-        raise UnreadableStackError(name, str(error).rpartition("returned an error: ")[2]) from None
+        reason = str(error).rpartition("returned an error: ")[2]
+        raise UnreadableStackError(name, reason) from None
     outputs: Mapping[str, Any] = answer.get("outputs") or {}
     return outputs

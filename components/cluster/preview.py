@@ -1,123 +1,153 @@
-"""Checks the running cluster: a preview prints its state and the plan, `pulumi up` also repairs it."""
+"""Decides when the program checks the running cluster.
+
+A preview prints its state and the plan, and `pulumi up` also repairs it. probe.py does the check.
+It is slow to import, so it is imported only if there is a host to check.
+"""
 
 import asyncio
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import pulumi
 
+from etcd_cluster.components.operation_input import DesiredInput
+from etcd_cluster.operations.state.desired import Desired
+
 if TYPE_CHECKING:
     from etcd_cluster.components.cluster.probe import ProbeResult
 
-UNKNOWN = "(known when it is made)"  # replaces values that only `pulumi up` knows; differs from every real value
-MARK = (
-    "environment"  # an input of the rollout that no program reads: another value runs the rollout
-)
+# Replaces values that only `pulumi up` knows. It differs from every real value.
+UNKNOWN = "(known when it is made)"
+# An input of the rollout that no program reads: another value runs the rollout.
+MARK = "environment"
 
 
 class ClusterCheck:
     """One check of all hosts, when it is first needed; none with `probe: false`."""
 
-    def __init__(
-        self, asked: Mapping[str, Any], targets: Sequence[Mapping[str, Any]], *, probe: bool
-    ) -> None:
-        self.probe = probe
-        self._asked, self._targets = asked, targets
-        self._seen: asyncio.Future[ProbeResult | None] | None = None
-        self.changed = (
-            False  # whether this run changes a membership, and so the input of the rollout
-        )
-        self.rolled_out = False  # whether the rollout has run
+    def __init__(self, desired: DesiredInput, *, probe: bool) -> None:
+        self._desired = desired
+        self._probe = probe
+        self._result: asyncio.Future[ProbeResult | None] | None = None
+        self.has_changed_membership = False  # then this run also changes the input of the rollout
+        self.has_rolled_out = False
 
-    async def seen(self) -> "ProbeResult | None":
-        """What the hosts report; None, after a warning, if they cannot be checked."""
-        from etcd_cluster.components.cluster.probe import probe_hosts  # noqa: PLC0415  slow to import
+    async def result(self) -> "ProbeResult | None":
+        """What the hosts report; None if no host exists yet, or after a warning."""
+        if self._result is None:
+            self._result = asyncio.ensure_future(_probe_existing_hosts(self._desired))
+        return await self._result
 
-        if self._seen is None:
-            members = [_marked(target) for target in self._targets]
-            known: pulumi.Output[dict[str, Any]] = pulumi.Output.from_input(
-                {**_marked(self._asked), "members": members}
-            )
-            self._seen = asyncio.ensure_future(probe_hosts(known))
-        return await self._seen
-
-    def report(
+    def print_preview(
         self,
         known_cluster: pulumi.Output[str],
         joining: pulumi.Output[list[str]],
         installing: pulumi.Output[list[str]],
         name: pulumi.Output[str],
     ) -> None:
-        """In preview, prints the state and the plan; RunError if the change is refused.
+        """In a preview, prints the state and the plan; RunError if the change is refused.
 
-        If `name` fails, nothing else is printed: the hosts would be reported as those of another cluster.
+        If `name` fails, nothing else is printed: the hosts would be reported as those of another
+        cluster.
         """
-        if not self.probe or not pulumi.runtime.is_dry_run():
+        if not self._probe or not pulumi.runtime.is_dry_run():
             return
 
-        async def report(known: Sequence[Any]) -> None:
-            from etcd_cluster.components.cluster.probe import print_preview  # noqa: PLC0415
+        async def print_result(values: Sequence[Any]) -> None:
+            cluster_id, joining_members, installing_members, _ = values
+            if cluster_id == UNKNOWN:
+                cluster_id = ""
+            if result := await self.result():
+                from etcd_cluster.components.cluster.probe import print_preview  # noqa: PLC0415
 
-            if seen := await self.seen():
-                print_preview(seen, *known[:3])
+                print_preview(result, cluster_id, joining_members, installing_members)
 
-        known = pulumi.Output.all(_marked(known_cluster), joining, installing, _marked(name))
-        _: pulumi.Output[None] = known.apply(report)
+        values = pulumi.Output.all(
+            _with_placeholders(known_cluster), joining, installing, _with_placeholders(name)
+        )
+        _: pulumi.Output[None] = values.apply(print_result)
 
     def warn_unless_rolled_out(self) -> None:
-        """After the rollout of `pulumi up`. If it has run, it has printed the warnings that are still true."""
-        if (
-            self.rolled_out
-            or pulumi.runtime.is_dry_run()
-            or self._seen is None
-            or not self._seen.done()
-        ):
+        """Prints the warnings after `pulumi up`. A rollout that has run has printed them itself."""
+        if self.has_rolled_out or pulumi.runtime.is_dry_run():
             return
-        from etcd_cluster.components.cluster.probe import print_warnings  # noqa: PLC0415
+        if self._result is None or not self._result.done():
+            return
+        if result := self._result.result():
+            from etcd_cluster.components.cluster.probe import print_warnings  # noqa: PLC0415
 
-        if seen := self._seen.result():
-            print_warnings(seen)
+            print_warnings(result)
 
-    def options(self, name: str) -> pulumi.ResourceOptions:
-        """Options of the rollout: it also runs if only the cluster differs from the configuration."""
+    def rollout_options(self, name: str) -> pulumi.ResourceOptions:
+        """Makes the rollout also run if only the cluster differs from the configuration."""
 
-        def runs(_: pulumi.ResourceHookArgs) -> None:
-            self.rolled_out = True
+        def note_rollout(_: pulumi.ResourceHookArgs) -> None:
+            self.has_rolled_out = True
 
-        hook = pulumi.ResourceHook(f"{name}-rollout-runs", runs)
+        hook = pulumi.ResourceHook(f"{name}-rollout-runs", note_rollout)
         return pulumi.ResourceOptions(
             ignore_changes=[MARK],
-            transforms=[self._unless_as_configured] if self.probe else [],
+            transforms=[self._run_for_repair] if self._probe else [],
             hooks=pulumi.ResourceHookBinding(before_create=[hook], before_update=[hook]),
         )
 
-    async def _unless_as_configured(
+    async def _run_for_repair(
         self, rollout: pulumi.ResourceTransformArgs
     ) -> pulumi.ResourceTransformResult | None:
-        if self.changed and not pulumi.runtime.is_dry_run():
+        """Lets Pulumi see the new MARK if the cluster must be repaired."""
+        if self.has_changed_membership and not pulumi.runtime.is_dry_run():
             return None  # the rollout runs anyway, and checks the hosts itself
+        result = await self.result()
+        if result is None:
+            return None
         from etcd_cluster.components.cluster.probe import is_repair_needed  # noqa: PLC0415
 
-        seen = await self.seen()
-        if seen is None or not is_repair_needed(seen):
+        if not is_repair_needed(result):
             return None
         rollout.opts.ignore_changes = None
         return pulumi.ResourceTransformResult(props=rollout.props, opts=rollout.opts)
 
 
-def mark() -> dict[str, str]:
-    """A new value of the input MARK. The engine keeps the former value, unless the cluster must be repaired."""
+def new_mark() -> dict[str, str]:
+    """A new value of MARK. The engine keeps the former one, unless the cluster must be repaired."""
     return {"ETCD_CLUSTER_RUN": str(time.time_ns())}
 
 
-def _marked(value: object) -> Any:  # noqa: ANN401  the same type as `value`
+async def _probe_existing_hosts(desired: DesiredInput) -> "ProbeResult | None":
+    with_placeholders = _with_placeholders(desired.as_dict())
+    resolved = await pulumi.Output.from_input(with_placeholders).future() or {}
+    existing: set[str] = set()
+    recreated: set[str] = set()
+    for member in resolved.get("members", ()):
+        has_login = not _has_placeholder(member["host"])
+        if has_login:
+            existing.add(member["name"])
+        if not has_login or _has_placeholder(member["host_identity"]):
+            recreated.add(member["name"])
+    if not existing:
+        return None
+    from etcd_cluster.components.cluster.probe import probe_hosts  # noqa: PLC0415
+
+    return await probe_hosts(Desired.model_validate(resolved), existing, recreated)
+
+
+def _with_placeholders(value: object) -> Any:  # noqa: ANN401  the same type as `value`
     """The value, with UNKNOWN in place of everything that only `pulumi up` knows."""
-    if isinstance(value, Mapping):
-        return {key: _marked(part) for key, part in value.items()}
+    if isinstance(value, dict):
+        return {key: _with_placeholders(part) for key, part in value.items()}
+    if isinstance(value, list):
+        return [_with_placeholders(part) for part in value]
     if isinstance(value, pulumi.Output):
-        return value.apply(
-            lambda known: UNKNOWN if pulumi.contains_unknowns(known) else known,
-            run_with_unknowns=True,
-        )
+        return value.apply(_value_or_placeholder, run_with_unknowns=True)
     return value
+
+
+def _value_or_placeholder(value: object) -> object:
+    return UNKNOWN if pulumi.contains_unknowns(value) else value
+
+
+def _has_placeholder(value: object) -> bool:
+    if isinstance(value, dict):
+        return any(map(_has_placeholder, value.values()))
+    return value == UNKNOWN

@@ -3,11 +3,9 @@
 import asyncio
 from collections.abc import Collection
 from dataclasses import dataclass
-from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.cluster.preview import UNKNOWN
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.ownership import refuse_hosts
@@ -31,91 +29,68 @@ SECONDS = 10  # that this check may add to a run
 class ProbeResult:
     """The state that the hosts report, and the desired state."""
 
-    desired: Desired  # without `known_cluster`, which `report` adds
+    desired: Desired  # without `known_cluster`, which `print_preview` adds
     recreated: frozenset[str]  # members whose machines this run creates
     observation: Observation
 
 
-def _holds_unknown(value: object) -> bool:
-    return value == UNKNOWN or (
-        isinstance(value, dict) and any(map(_holds_unknown, value.values()))
-    )
-
-
-async def probe_hosts(output: pulumi.Output[dict[str, Any]]) -> ProbeResult | None:
-    """The report of the hosts, for a Desired with UNKNOWN values; None if no host exists yet, or after a warning."""
-    known = await output.future() or {}
-    members = known.get("members", ())
-    recreated = {
-        one["name"]
-        for one in members
-        if _holds_unknown(one["host"]) or _holds_unknown(one["host_identity"])
-    }
-    existing = [one for one in members if not _holds_unknown(one["host"])]
-    if not existing:
-        return None
-    desired = Desired.model_validate(known)
+async def probe_hosts(
+    desired: Desired, existing: Collection[str], recreated: Collection[str]
+) -> ProbeResult | None:
+    """What the hosts of the `existing` members report; None after a warning."""
+    members = tuple(member for member in desired.members if member.name in existing)
+    not_checked = f"{desired.cluster} was not checked"
     try:
         async with asyncio.timeout(SECONDS):
-            seen = await observe_now(Desired.model_validate({**known, "members": existing}))
+            seen = await observe_now(desired.model_copy(update={"members": members}))
     except TimeoutError:
-        pulumi.log.warn(
-            f"{desired.cluster} was not checked: not every host answered within {SECONDS} s"
-        )
+        pulumi.log.warn(f"{not_checked}: not every host answered within {SECONDS} s")
         return None
     except OperationError as error:
-        pulumi.log.warn(f"{desired.cluster} was not checked: {error}")
+        pulumi.log.warn(f"{not_checked}: {error}")
         return None
     if not seen.hosts and not recreated:  # so nothing shows whether there is a cluster
-        pulumi.log.warn(
-            problem_with_fix(
-                f"{desired.cluster} was not checked: {seen.unreachable_text}",
-                _connect(seen, desired),
-            )
-        )
+        problem = f"{not_checked}: {seen.unreachable_text}"
+        pulumi.log.warn(problem_with_fix(problem, _connection_fix(seen, desired)))
         return None
     return ProbeResult(desired=desired, recreated=frozenset(recreated), observation=seen)
 
 
-def _connect(seen: Observation, desired: Desired) -> Fix:
-    """Only a host that answers can refuse a login."""
-    if any(host.refused for host in seen.unreachable):
-        return (
-            way(
-                ByHand(
-                    task="repair_login", words="make sure that this machine can log in to the hosts"
-                ),
-                AGAIN,
-            ),
+def _connection_fix(seen: Observation, desired: Desired) -> Fix:
+    if any(host.refused for host in seen.unreachable):  # only a host that answers can refuse
+        repair_login = ByHand(
+            task="repair_login", words="make sure that this machine can log in to the hosts"
         )
-    address = ByHand(task="set_ssh_address", words="set `ssh_address` or `jump`")
-    existing = any(not target.data_volume for target in desired.members)
-    other = (way(address, AGAIN, when="SSH uses another address than etcd"),) if existing else ()
-    return (bring_back_way(seen, desired), *other)
+        return (way(repair_login, AGAIN),)
+    bring_back = bring_back_way(seen, desired)
+    has_only_vms = all(member.data_volume for member in desired.members)
+    if has_only_vms:
+        return (bring_back,)
+    set_address = ByHand(task="set_ssh_address", words="set `ssh_address` or `jump`")
+    return (bring_back, way(set_address, AGAIN, when="SSH uses another address than etcd"))
 
 
-def print_warnings(seen: ProbeResult) -> None:
+def print_warnings(result: ProbeResult) -> None:
     """Prints what needs attention, but changes no plan."""
-    for warning in warnings(seen.observation, seen.desired):
+    for warning in warnings(result.observation, result.desired):
         pulumi.log.warn(warning)
 
 
 async def issues_of_stack(stack: str) -> tuple[list[str], str]:
-    """The health issues of another stack's members, and why they were not checked, if no host can be reached."""
+    """The health issues of another stack's members, and the reason if they were not checked."""
     try:
         desired, seen = await _observe_stack(stack)
     except OperationError as error:
         return [], str(error)
     if not seen.hosts:
         return [], seen.unreachable_text
-    return [
-        f"{issue.headline}; repair this member, then run the command again"
-        for issue in health_issues(seen, desired)
-    ], ""
+    fix = "repair this member, then run the command again"
+    issues = [f"{issue.headline}; {fix}" for issue in health_issues(seen, desired)]
+    return issues, ""
 
 
 async def cluster_ids(stack: str) -> tuple[str, ...]:
-    """The IDs of the clusters on the hosts of the stack's last run; none if these hosts cannot be checked."""
+    """The IDs of the clusters on the hosts of the stack's last run; none if the check fails."""
     try:
         _, seen = await _observe_stack(stack)
     except OperationError:
@@ -136,73 +111,87 @@ async def _observe_stack(stack: str) -> tuple[Desired, Observation]:
 
 async def observe_now(desired: Desired) -> Observation:
     """What the hosts report now. Does not wait for a host to boot."""
-    limits = desired.limits.model_copy(update={"observe": min(SECONDS, desired.limits.observe)})
-    # etcdctl waits for a part of limits.observe. With a high limit, a member without quorum would not answer in time.
-    asking = desired.limits.model_copy(
-        update={"observe": min(DesiredLimits().observe, desired.limits.observe)}
-    )
-    async with Connections(desired.members, limits, patience=0) as hosts:
-        return await observe(desired.model_copy(update={"limits": asking}), hosts)
+    host_limits = _with_observe_at_most(desired.limits, SECONDS)
+    # etcdctl waits for a part of limits.observe. With a high limit, a member without quorum would
+    # not answer in time.
+    etcdctl_limits = _with_observe_at_most(desired.limits, DesiredLimits().observe)
+    async with Connections(desired.members, host_limits, patience=0) as hosts:
+        return await observe(desired.model_copy(update={"limits": etcdctl_limits}), hosts)
 
 
-def is_repair_needed(seen: ProbeResult) -> bool:
+def _with_observe_at_most(limits: DesiredLimits, seconds: float) -> DesiredLimits:
+    return limits.model_copy(update={"observe": min(seconds, limits.observe)})
+
+
+def is_repair_needed(result: ProbeResult) -> bool:
     """Whether the rollout must repair a cluster whose configuration did not change."""
-    if seen.recreated:  # then its inputs change
+    if result.recreated:  # then its inputs change
         return False
-    steps = plan(seen.observation, seen.desired)
-    if isinstance(steps, Refusal) and seen.observation.unreachable:
-        if not pulumi.runtime.is_dry_run():
-            pulumi.log.warn(
-                f"{describe_cluster(seen.observation, seen.desired)}\n"
-                f"These hosts are unreachable: {seen.observation.unreachable_text}. Their members were not checked.\n"
-                f"{preview(seen.observation, seen.desired).advice}"
-            )
-        return False
-    return bool(steps) and not (isinstance(steps, tuple) and isinstance(steps[0], Pause))
+    steps = plan(result.observation, result.desired)
+    if not isinstance(steps, Refusal):
+        return bool(steps) and not isinstance(steps[0], Pause)
+    if not result.observation.unreachable:
+        return True  # the rollout reports the refusal
+    if not pulumi.runtime.is_dry_run():
+        _warn_of_unreachable_hosts(result.observation, result.desired)
+    return False
+
+
+def _warn_of_unreachable_hosts(seen: Observation, desired: Desired) -> None:
+    pulumi.log.warn(
+        f"{describe_cluster(seen, desired)}\n"
+        f"These hosts are unreachable: {seen.unreachable_text}. Their members were not checked.\n"
+        f"{preview(seen, desired).advice}"
+    )
 
 
 def print_preview(
-    seen: ProbeResult,
+    result: ProbeResult,
     known_cluster: str,
     joining: Collection[str],
     installing: Collection[str] = (),
 ) -> None:
     """Prints the state of the cluster and the plan; RunError if the change is refused.
 
-    If hosts have lost files (`installing`), a refusal is only a warning. These files may be its reason, and a restore
-    needs them too. So `pulumi up` has to start, and it refuses after the installation.
+    If hosts have lost files (`installing`), a refusal is only a warning. These files may be its
+    reason, and a restore needs them too. So `pulumi up` has to start, and it refuses after the
+    installation.
     """
-    desired = seen.desired.model_copy(
-        update={"known_cluster": "" if known_cluster == UNKNOWN else known_cluster}
-    )
-    print_warnings(seen)
-    hosts = (host.model_copy(update={"missing": ()}) for host in seen.observation.hosts)
-    installed = seen.observation.since(
-        *hosts
-    )  # Pulumi installs the desired revisions before the plan starts
-    found = preview(installed, desired, seen.recreated, joining)
-    is_ours = refuse_hosts(installed, desired) is None
-    _print(
-        found,
-        f"install the missing files on {', '.join(sorted(installing))}"
-        if installing and is_ours
-        else "",
-    )
+    desired = result.desired.model_copy(update={"known_cluster": known_cluster})
+    print_warnings(result)
+    # Pulumi installs the desired revisions before the plan starts.
+    complete_hosts = [host.model_copy(update={"missing": ()}) for host in result.observation.hosts]
+    seen = result.observation.since(*complete_hosts)
+    expected = preview(seen, desired, result.recreated, joining)
+    is_ours = refuse_hosts(seen, desired) is None
+    installation = ""
+    if installing and is_ours:
+        installation = f"install the missing files on {', '.join(sorted(installing))}"
+    _print_plan(expected, installation)
 
 
-def _print(found: Preview, first: str) -> None:
-    if found.refusal and first:
-        later = f"after that, 'pulumi up' checks the cluster again. Now it would be refused: {found.refusal}"
-        pulumi.log.warn(f"{found.state}\nplan: {first}; {later}")
-    elif found.refusal:
-        raise pulumi.RunError(f"{found.state}\nrefused: {found.refusal}")
-    elif found.blind:
-        no_plan = f"no plan, because not every host answers: {found.blind}. 'pulumi up' checks the hosts again"
-        pulumi.log.warn("\n".join(filter(None, [found.state, no_plan, found.advice])))
-    else:
-        steps = (
-            first
-            if first and found.steps == NOTHING_TO_CHANGE
-            else ", then ".join(filter(None, [first, found.steps]))
+def _print_plan(expected: Preview, installation: str) -> None:
+    """`installation` is the step before those of the plan; empty if there is none."""
+    if expected.refusal and installation:
+        pulumi.log.warn(
+            f"{expected.state}\nplan: {installation}; "
+            "after that, 'pulumi up' checks the cluster again. "
+            f"Now it would be refused: {expected.refusal}"
         )
-        pulumi.log.info("\n".join(filter(None, [found.state, f"plan: {steps}", found.advice])))
+    elif expected.refusal:
+        raise pulumi.RunError(f"{expected.state}\nrefused: {expected.refusal}")
+    elif expected.blind:
+        no_plan = (
+            f"no plan, because not every host answers: {expected.blind}. "
+            "'pulumi up' checks the hosts again"
+        )
+        pulumi.log.warn(_join_texts("\n", expected.state, no_plan, expected.advice))
+    else:
+        steps = _join_texts(", then ", installation, expected.steps)
+        if installation and expected.steps == NOTHING_TO_CHANGE:
+            steps = installation
+        pulumi.log.info(_join_texts("\n", expected.state, f"plan: {steps}", expected.advice))
+
+
+def _join_texts(separator: str, *texts: str) -> str:
+    return separator.join(filter(None, texts))

@@ -1,7 +1,8 @@
 """The hosts of a cluster, VMs and existing hosts, each with its guard."""
 
+from dataclasses import replace
 from functools import partial
-from typing import Any
+from itertools import chain
 
 import pulumi
 import pulumi_tls as tls
@@ -11,107 +12,119 @@ from etcd_cluster.components.hosts.libvirt import seed, volumes
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
-from etcd_cluster.components.hosts.ssh import Existing
+from etcd_cluster.components.hosts.ssh import ExistingHost
+from etcd_cluster.components.operation_input import DesiredInput, common_input
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
 from etcd_cluster.remote.host import SshTarget
 
-STAMP = slice(
-    0, 8
-)  # of the operator key's fingerprint: distinguishes clusters with the same name on a hypervisor
+# The characters of the operator key's fingerprint that names on a hypervisor have. They distinguish
+# clusters with the same name.
+STAMP_LENGTH = 8
 
 
 class ClusterHosts(Component):
-    """The hosts, by the name of their member. New VMs boot at the same time, but VMs are replaced one at a time."""
+    """The hosts, by the name of their member.
+
+    New VMs boot at the same time, but VMs are replaced one at a time.
+    """
 
     hosts: dict[str, SshTarget]
     lifecycles: dict[str, Lifecycle]
-    # This component, when it has all its resources: a seed of an earlier release is registered after its VM is known.
+    operator: tls.PrivateKey
+    # This component, when it has all its resources: a seed of an earlier release is registered
+    # after its VM is known.
     complete: pulumi.Output[pulumi.Resource]
-    cluster: dict[
-        str, Any
-    ]  # the input of operations; its key `founder` identifies the cluster of this stack
+    common_input: DesiredInput  # its `founder` identifies the cluster of this stack
 
     def __init__(
         self,
         spec: ClusterSpec,
-        cluster: dict[str, Any],
         *,
         sentinel: pulumi.Resource,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:hosts:Hosts", f"{spec.name}-hosts", opts)
-        self.spec, self.sentinel = spec, sentinel
-        self.hosts, self.lifecycles = {}, {}
-        self._before: list[pulumi.Resource] = []  # the guards that the next machine waits for
+        self._spec = spec
+        self._sentinel = sentinel
+        self.hosts = {}
+        self.lifecycles = {}
+        self._guards: list[pulumi.Resource] = []  # the next machine waits for these
         self.operator = tls.PrivateKey(
             f"{spec.name}-operator-key", algorithm="ED25519", opts=self.child()
         )
-        stamp = self.operator.public_key_fingerprint_sha256.apply(_plain_stamp)
-        self.prefix = pulumi.Output.concat(spec.name, "-", stamp)
-        self.cluster = cluster | {"founder": self.prefix}
-        self.hypervisors = {name: self._hypervisor(name) for name in spec.used_hypervisors}
-        self._machines: dict[str, list[Machine]] = {name: [] for name in self.hypervisors}
+        stamp = self.operator.public_key_fingerprint_sha256.apply(_stamp)
+        self._prefix = pulumi.Output.concat(spec.name, "-", stamp)
+        self.common_input = replace(common_input(spec), founder=self._prefix)
+        self._hypervisors = {name: self._create_hypervisor(name) for name in spec.used_hypervisors}
+        self._machines: dict[str, list[Machine]] = {name: [] for name in self._hypervisors}
         for member in sorted(spec.members):
-            self._host(member)
-        self._watch_volumes()
+            self._add_host(member)
+        self.complete = self._warn_of_former_seeds()
+        if not pulumi.runtime.is_dry_run():
+            self._close_volumes()
         self.register_outputs({})
 
-    def _hypervisor(self, name: str) -> Hypervisor:
-        assert self.spec.image is not None  # noqa: S101  configuration refuses VMs without an image
+    def _create_hypervisor(self, name: str) -> Hypervisor:
+        assert self._spec.image is not None  # noqa: S101  VMs without an image are refused
         return Hypervisor(
-            f"{self.spec.name}-{name}",
-            self.spec.hypervisors[name],
-            self.spec.image,
-            prefix=self.prefix,
+            f"{self._spec.name}-{name}",
+            self._spec.hypervisors[name],
+            self._spec.image,
+            prefix=self._prefix,
             opts=self.child(),
         )
 
-    def _host(self, member: str) -> None:
-        match self.spec.members[member]:
+    def _add_host(self, member: str) -> None:
+        match self._spec.members[member]:
             case LibvirtMember() as declared:
-                machine = Machine(
-                    member,
-                    declared,
-                    self.spec,
-                    self.hypervisors[declared.hypervisor],
-                    operator=self.operator,
-                    after=self._before,
-                    opts=self.child(),
-                )
-                self._machines[declared.hypervisor].append(machine)
-                host = machine.host
-                self._before = []  # its own guard waits for all of these
+                host = self._create_machine(member, declared).host
             case SshMember() as declared:
-                host = Existing(member, declared, self.spec, self.cluster, opts=self.child()).host
-        self.hosts[member] = host
-        self.lifecycles[member] = Lifecycle(
-            f"{self.spec.name}-{member}-lifecycle",
+                host = ExistingHost(
+                    member, declared, self._spec, self.common_input, opts=self.child()
+                ).host
+        lifecycle = Lifecycle(
+            f"{self._spec.name}-{member}-lifecycle",
             host,
-            self.cluster,
-            sentinel=self.sentinel,
+            self.common_input,
+            sentinel=self._sentinel,
             opts=self.child(),
         )
-        self._before = [*self._before, self.lifecycles[member].guard]
+        self.hosts[member] = host
+        self.lifecycles[member] = lifecycle
+        self._guards.append(lifecycle.guard)
 
-    def _watch_volumes(self) -> None:
-        """Closes the volumes of earlier releases, and warns if their seeds can hang a refresh."""
-        former = [
-            machine.former_seed for machines in self._machines.values() for machine in machines
-        ]
-        self.complete = pulumi.Output.all(*former).apply(self._warned)
-        if not pulumi.runtime.is_dry_run():
-            for name, machines in self._machines.items():
-                files = pulumi.Output.all(
-                    *(volume for machine in machines for volume in machine.volumes)
-                )
-                _: pulumi.Output[None] = files.apply(
-                    partial(volumes.close_volumes, self.spec.hypervisors[name].uri)
-                )
+    def _create_machine(self, member: str, declared: LibvirtMember) -> Machine:
+        machine = Machine(
+            member,
+            declared,
+            self._spec,
+            self._hypervisors[declared.hypervisor],
+            operator=self.operator,
+            after=self._guards,
+            opts=self.child(),
+        )
+        self._machines[declared.hypervisor].append(machine)
+        self._guards = []  # the guard of this machine waits for all of them
+        return machine
 
-    def _warned(self, former: list[str]) -> pulumi.Resource:
-        seed.warn_of_refresh(former)
-        return self
+    def _warn_of_former_seeds(self) -> pulumi.Output[pulumi.Resource]:
+        """Warns if seeds of earlier releases can hang a refresh. Returns this component then."""
+
+        def warn(members: list[str]) -> pulumi.Resource:
+            seed.warn_of_refresh(members)
+            return self
+
+        machines = chain.from_iterable(self._machines.values())
+        return pulumi.Output.all(*(machine.former_seed for machine in machines)).apply(warn)
+
+    def _close_volumes(self) -> None:
+        """Closes the volumes of earlier releases."""
+        for hypervisor, machines in self._machines.items():
+            close = partial(volumes.close_volumes, self._spec.hypervisors[hypervisor].uri)
+            files = [file for machine in machines for file in machine.volumes]
+            _: pulumi.Output[None] = pulumi.Output.all(*files).apply(close)
 
 
-def _plain_stamp(fingerprint: str) -> str:
-    return "".join(c for c in fingerprint.removeprefix("SHA256:").lower() if c.isalnum())[STAMP]
+def _stamp(fingerprint: str) -> str:
+    digest = fingerprint.removeprefix("SHA256:").lower()
+    return "".join(filter(str.isalnum, digest))[:STAMP_LENGTH]

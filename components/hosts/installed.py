@@ -1,7 +1,8 @@
-"""Runs the preflight, an upload and `install` again if a host has lost what they did. Pulumi never checks a host.
+"""Runs the preflight, an upload and `install` again if a host has lost what they did.
 
-All three are replaced if their trigger changes. The trigger is the identity of the machine. Each repetition adds one to
-a number behind it, and later runs read this number from the state. So a host that has everything shows no difference.
+Pulumi never checks a host. All three are replaced if their trigger changes. The trigger is the
+identity of the machine. Each repetition adds one to a number behind it, and later runs read this
+number from the state. So a host that has everything shows no difference.
 """
 
 import asyncio
@@ -12,7 +13,8 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import operation, stack_state
+from etcd_cluster.components import stack_state
+from etcd_cluster.components.operation_input import resolve_member
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.errors import OperationError
@@ -29,37 +31,42 @@ Recorded = Mapping[str, Any]  # the outputs of a resource in the state
 
 
 class HostInstallation:
-    """What the state has recorded for one host, and what the host has. The host is checked once, if that is needed."""
+    """What the state has recorded for one host, and what the host has.
+
+    The host is checked once, if that is needed.
+    """
 
     def __init__(
         self, name: str, host: SshTarget, recorded: Mapping[str, Recorded], *, probe: bool
     ) -> None:
-        self._host, self._recorded, self._probe = host, recorded, probe
-        self._preflight, self._install = (
-            f"{name}-preflight",
-            f"{name}-install",
-        )  # the names of these resources
+        self._host = host
+        self._recorded = recorded
+        self._probe = probe
+        self._preflight_resource = f"{name}-preflight"
+        self._install_resource = f"{name}-install"
         self._inventory: asyncio.Future[Inventory | None] | None = None
-        self.is_repeated = False  # whether this run installs missing files again; known when `install` is registered
+        # Whether this run installs missing files again; known when `install` is registered.
+        self.is_repeated = False
 
     def preflight_trigger(self) -> pulumi.Output[str]:
         """The trigger of the preflight. A reinstalled host is checked like a new one."""
 
         async def is_empty() -> bool:
-            known = await self._inventory_of(self._install)
-            return bool(
-                known and not known.stores and not known.has_member and await self._missing()
-            )
+            inventory = await self._inventory_after(self._install_resource)
+            if inventory is None or inventory.stores or inventory.has_member:
+                return False
+            return bool(await self._missing_files())
 
-        return self._trigger(self._preflight, is_empty)
+        return self._trigger(self._preflight_resource, is_empty)
 
     def upload_trigger(self, resource: str, store: str, path: str) -> pulumi.Output[str]:
-        """The trigger of the upload of this release. With another path than before, Pulumi uploads it anyway."""
+        """The trigger of the upload of this release."""
 
         async def is_needed() -> bool:
-            is_same = self._outputs(resource).get("remotePath") == path
-            known = await self._inventory_of(resource) if is_same else None
-            return bool(known and known.lacks(str(paths.RELEASES / store)))
+            if self._outputs(resource).get("remotePath") != path:
+                return False  # with another path than before, Pulumi uploads it anyway
+            inventory = await self._inventory_after(resource)
+            return inventory is not None and inventory.lacks(str(paths.RELEASES / store))
 
         return self._trigger(resource, is_needed)
 
@@ -67,20 +74,23 @@ class HostInstallation:
         """The trigger of `install`."""
 
         async def is_needed() -> bool:
-            if missing := await self._missing():
+            if missing := await self._missing_files():
                 self.is_repeated = True
-                pulumi.log.info(
-                    f"{self._host.name}: install again what its host has lost: {describe_missing(missing)}"
-                )
+                lost = describe_missing(missing)
+                pulumi.log.info(f"{self._host.name}: install again what its host has lost: {lost}")
             return self.is_repeated
 
-        return self._trigger(self._install, is_needed)
+        return self._trigger(self._install_resource, is_needed)
 
     async def refuse_csh(self, _: pulumi.ResourceHookArgs) -> None:
-        """The hook before `install`. The preflight has checked the login shell of a new host, but it can change."""
-        known = await self._checked() if await self._has_run(self._preflight) else None
-        if known and (wrong := login_shell_error(known.login_shell, self._host.user)):
-            raise pulumi.RunError(f"{self._host.name}: {wrong.text_with_fix}")
+        """The hook before `install`: the login shell can have changed since the preflight."""
+        if not await self._has_run(self._preflight_resource):
+            return
+        inventory = await self._read_inventory_once()
+        if inventory is None:
+            return
+        if finding := login_shell_error(inventory.login_shell, self._host.user):
+            raise pulumi.RunError(f"{self._host.name}: {finding.text_with_fix}")
 
     def _trigger(
         self, resource: str, is_needed: Callable[[], Awaitable[bool]]
@@ -89,7 +99,8 @@ class HostInstallation:
             machine, repetitions = self._recorded_trigger(resource)
             if machine != identity:
                 return identity
-            repetitions += await is_needed()
+            if await is_needed():
+                repetitions += 1
             return f"{identity} (repeated {repetitions})" if repetitions else identity
 
         return pulumi.Output.from_input(self._host.identity).apply(trigger)
@@ -100,21 +111,31 @@ class HostInstallation:
     def _recorded_trigger(self, resource: str) -> tuple[str | None, int]:
         """The machine on which the resource last ran, and its repetitions there."""
         [trigger, *_] = self._outputs(resource).get("triggers") or [None]
-        found = TRIGGER.fullmatch(trigger) if isinstance(trigger, str) else None
-        return (found[1], int(found[2] or 0)) if found else (None, 0)
+        parts = TRIGGER.fullmatch(trigger) if isinstance(trigger, str) else None
+        if parts is None:
+            return None, 0
+        return parts[1], int(parts[2] or 0)
 
     async def _has_run(self, resource: str) -> bool:
+        """Whether the resource has run on this machine."""
         identity = await pulumi.Output.from_input(self._host.identity).future()
-        return identity is not None and self._recorded_trigger(resource)[0] == identity
+        machine, _ = self._recorded_trigger(resource)
+        return identity is not None and machine == identity
 
-    async def _missing(self) -> tuple[str, ...]:
-        known, install = await self._inventory_of(self._install), self._outputs(self._install)
-        return known.missing(install.get("create", ""), install.get("stdin", "")) if known else ()
+    async def _missing_files(self) -> tuple[str, ...]:
+        inventory = await self._inventory_after(self._install_resource)
+        if inventory is None:
+            return ()
+        install = self._outputs(self._install_resource)
+        return inventory.missing(install.get("create", ""), install.get("stdin", ""))
 
-    async def _inventory_of(self, resource: str) -> Inventory | None:
-        return await self._checked() if self._probe and await self._has_run(resource) else None
+    async def _inventory_after(self, resource: str) -> Inventory | None:
+        """What the host has; None if the resource has not run on it, or with `probe: false`."""
+        if self._probe and await self._has_run(resource):
+            return await self._read_inventory_once()
+        return None
 
-    async def _checked(self) -> Inventory | None:
+    async def _read_inventory_once(self) -> Inventory | None:
         if self._inventory is None:
             self._inventory = asyncio.ensure_future(read_inventory(self._host))
         return await self._inventory
@@ -122,9 +143,11 @@ class HostInstallation:
 
 def installations(spec: ClusterSpec, hosts: Mapping[str, SshTarget]) -> dict[str, HostInstallation]:
     """One for each host, by the name of its member."""
-    resources = stack_state.recorded_resources()
-    commands = {urn: one for urn, one in resources.items() if one["type"].startswith("command:")}
-    recorded = {urn.rpartition("::")[2]: one["outputs"] for urn, one in commands.items()}
+    recorded = {
+        stack_state.resource_name(urn): resource["outputs"]
+        for urn, resource in stack_state.recorded_resources().items()
+        if resource["type"].startswith("command:")
+    }
     return {
         name: HostInstallation(f"{spec.name}-{name}", host, recorded, probe=spec.probe)
         for name, host in hosts.items()
@@ -135,7 +158,7 @@ async def read_inventory(host: SshTarget) -> Inventory | None:
     """What the host has; None if it does not answer, which the check of the cluster reports."""
     from etcd_cluster.operations.ssh.connections import Connections  # noqa: PLC0415  slow to import
 
-    target = await operation.known_target(host)
+    target = await resolve_member(host)
     if target is None:
         return None
     with suppress(OperationError, TimeoutError):

@@ -1,13 +1,12 @@
-"""Settles whose hosts these are before the first upload or installation, also without a preview."""
+"""Checks whose hosts these are before the first upload or installation, also without a preview."""
 
 import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import operation
+from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.stack import export, no_cluster
 from etcd_cluster.remote.host import SshTarget
@@ -22,25 +21,25 @@ class OwnershipResult:
 
 
 class Ownership:
-    """One check of all existing hosts. A hook asks for it, so a run that writes to no host does not wait for it."""
+    """One check of all existing hosts.
+
+    A hook asks for it, so a run that writes to no host does not wait for it.
+    """
 
     hosts: dict[str, SshTarget]  # nothing is written to any of them if one belongs to another stack
 
     def __init__(
-        self, spec: ClusterSpec, cluster: dict[str, Any], hosts: Mapping[str, SshTarget]
+        self, spec: ClusterSpec, common: DesiredInput, hosts: Mapping[str, SshTarget]
     ) -> None:
         self.hosts = dict(hosts)
-        existing = [
-            hosts[name] for name in sorted(hosts) if isinstance(spec.members[name], SshMember)
-        ]
+        existing = [name for name in sorted(hosts) if isinstance(spec.members[name], SshMember)]
         if not existing:
             return  # only this stack can log in to its VMs
-        targets = [operation.target(host) | {"host_identity": ""} for host in existing]
-        self._wanted = operation.targets(
-            cluster | {"restored_cluster": spec.restored_cluster or ""}, targets
-        )
-        self._verdict: OwnershipResult | None = None
-        self._turn = asyncio.Lock()
+        members = [member_input(hosts[name]).without_identity() for name in existing]
+        desired = replace(common, members=members, restored_cluster=spec.restored_cluster or "")
+        self._desired_json = desired.as_stdin()
+        self._result: OwnershipResult | None = None
+        self._lock = asyncio.Lock()
         for name, host in hosts.items():
             self.hosts[name] = replace(host, before_write=(self._hook(spec.name, name),))
 
@@ -51,39 +50,33 @@ class Ownership:
         return pulumi.ResourceHook(f"{cluster}-{name}-ownership", before_write)
 
     async def _refuse_write(self, name: str) -> None:
-        earlier = self._verdict
-        async with self._turn:
-            if self._verdict is None:
-                self._verdict = await self._check()
-            elif (
-                self._verdict is earlier and name in earlier.unreachable and not earlier.is_refused
-            ):
-                self._verdict = await self._check()  # this host may have booted since then
-        if self._verdict.is_refused:
+        earlier = self._result
+        async with self._lock:
+            if self._result is None:
+                self._result = await self._check_hosts()
+            elif self._result is earlier and name in earlier.unreachable and not earlier.is_refused:
+                self._result = await self._check_hosts()  # this host may have booted since then
+        if self._result.is_refused:
             raise pulumi.RunError(
                 f"the host of {name} was not changed, because hosts belong to another stack"
             )
 
-    async def _check(self) -> OwnershipResult:
-        wanted = await self._wanted.future() or ""
-        if no_cluster.has_no_cluster_note(wanted):
+    async def _check_hosts(self) -> OwnershipResult:
+        desired_json = await self._desired_json.future() or ""
+        if no_cluster.has_no_cluster_note(desired_json):
             return OwnershipResult()
         # Slow to import, and the hosts of a new cluster do not need them.
         from etcd_cluster.components.cluster.probe import observe_now  # noqa: PLC0415
         from etcd_cluster.operations.plan.ownership import refuse_foreign  # noqa: PLC0415
 
-        desired = export.parse_desired(wanted)
+        desired = export.parse_desired(desired_json)
         seen = await observe_now(desired)
         refusal = refuse_foreign(seen, desired)
-        if (
-            refusal
-        ):  # a cluster of this stack can have another token, for example after a restore by hand
-            known_cluster = await asyncio.to_thread(export.read_cluster_id, desired.stack)
-            refusal = refuse_foreign(
-                seen, desired.model_copy(update={"known_cluster": known_cluster})
-            )
+        if refusal:
+            # A cluster of this stack can have another token, for example after a restore by hand.
+            cluster_id = await asyncio.to_thread(export.read_cluster_id, desired.stack)
+            refusal = refuse_foreign(seen, desired.model_copy(update={"known_cluster": cluster_id}))
         if refusal:
             pulumi.log.error(f"refused: {refusal}")
-        return OwnershipResult(
-            is_refused=bool(refusal), unreachable=frozenset(host.name for host in seen.unreachable)
-        )
+        unreachable = frozenset(host.name for host in seen.unreachable)
+        return OwnershipResult(is_refused=bool(refusal), unreachable=unreachable)

@@ -1,18 +1,18 @@
 """An existing host: Pulumi creates no machine, and uninstalls etcd when the member leaves."""
 
 from dataclasses import replace
-from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.operation import command_line, local_command
+from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.remote.host import JumpTarget, SshTarget
 
 
-class Existing(Component):
-    """The host, and the resource `vacate`: its `delete` uninstalls etcd, and is the last step on this host."""
+class ExistingHost(Component):
+    """The host, and the resource `vacate`, whose `delete` uninstalls etcd as the last step."""
 
     host: SshTarget
 
@@ -21,28 +21,27 @@ class Existing(Component):
         member: str,
         declared: SshMember,
         spec: ClusterSpec,
-        cluster: dict[str, Any],
+        common: DesiredInput,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:hosts:Existing", f"{spec.name}-{member}", opts)
-        described = ssh_target(member, declared, spec)
-        uninstall = operation.local_command(
+        target = ssh_target(member, declared, spec)
+        desired = replace(common, members=[member_input(target)], on_leave=spec.on_leave)
+        uninstall = local_command(
             f"{spec.name}-{member}-vacate",
-            stdin=operation.targets(
-                cluster | {"on_leave": spec.on_leave}, [operation.target(described)]
-            ),
-            delete=operation.command_line("vacate", member),
+            stdin=desired.as_stdin(),
+            delete=command_line("vacate", member),
             triggers=[declared.machine],
             opts=self.child(),
         )
-        # In a replacement, Pulumi deletes dependent resources first only if they depend on an output. So both
-        # identities use an output of this resource, one that a preview knows: the member leaves, and is stopped, before
-        # etcd is uninstalled.
+        # In a replacement, Pulumi deletes dependent resources first only if they depend on an
+        # output. So both identities use an output of this resource, one that a preview knows: the
+        # member leaves, and is stopped, before etcd is uninstalled.
         self.host = replace(
-            described,
-            identity=uninstall.urn.apply(lambda _: described.identity),
-            data_identity=uninstall.urn.apply(lambda _: described.data_identity),
+            target,
+            identity=uninstall.urn.apply(lambda _: target.identity),
+            data_identity=uninstall.urn.apply(lambda _: target.data_identity),
             resources=(uninstall,),
         )
         self.register_outputs({})
@@ -50,7 +49,10 @@ class Existing(Component):
 
 def ssh_target(member: str, declared: SshMember, spec: ClusterSpec) -> SshTarget:
     """The host. Another host key means another machine, unless `former_host_key` is set."""
-    key, jump = spec.ssh.private_key, declared.jump or spec.ssh.jump
+    key = spec.ssh.private_key
+    data_identity = declared.machine
+    if declared.rebuild:
+        data_identity += f" {declared.rebuild}"
     return SshTarget(
         name=member,
         address=declared.login_address,
@@ -59,14 +61,17 @@ def ssh_target(member: str, declared: SshMember, spec: ClusterSpec) -> SshTarget
         user=declared.user,
         host_key=declared.host_key,
         private_key=key.get_secret_value() if key else None,
-        jump=JumpTarget(
-            address=str(jump.address), port=jump.port, user=jump.user, host_key=jump.host_key
-        )
-        if jump
-        else None,
+        jump=_jump_target(declared, spec),
         identity=declared.machine,
-        data_identity=f"{declared.machine} {declared.rebuild}"
-        if declared.rebuild
-        else declared.machine,
+        data_identity=data_identity,
         patience=int(spec.limits.connect),
+    )
+
+
+def _jump_target(declared: SshMember, spec: ClusterSpec) -> JumpTarget | None:
+    jump = declared.jump or spec.ssh.jump
+    if jump is None:
+        return None
+    return JumpTarget(
+        address=str(jump.address), port=jump.port, user=jump.user, host_key=jump.host_key
     )

@@ -1,17 +1,18 @@
-"""The backups of a member: what `install` gets for them. Without `backup` in the configuration, it removes them."""
+"""What `install` gets for the backups of a member. Without `backup`, it removes them."""
 
 import base64
 import re
-import shlex
 import zlib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
+from functools import partial
 from pathlib import Path
 
 import pulumi
 
 from etcd_cluster.components import outputs
+from etcd_cluster.components.members.timers import settings_file
 from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd import paths
@@ -48,33 +49,34 @@ def backup_installation(
     backup = spec.backup
     if backup is None:
         return BackupInstallation()
+    scripts = script_files(backup, drill_time(spec.name, member.name))
+    download_url = "" if uploaded else str(backup.restic.url)
+    secrets = password.apply(partial(_secrets_line, backup))
     return BackupInstallation(
         script="backup.sh",
-        variables={"SCRIPTS": pack(script_files(backup, drill_time(spec.name, member.name)))},
+        variables={"SCRIPTS": pack(scripts)},
         arguments=[
             str(paths.RELEASES / backup.restic.store),
             uploaded,
             str(backup.restic.sha256),
             pack(plain_files(spec, backup, member)),
         ],
-        stdin=pulumi.Output.concat(
-            "" if uploaded else str(backup.restic.url),
-            "\n",
-            password.apply(
-                lambda known: base64.b64encode(pack(secret_files(backup, known)).encode()).decode()
-            ),
-            "\n",
-        ),
+        stdin=pulumi.Output.concat(download_url, "\n", secrets, "\n"),
     )
 
 
+def _secrets_line(backup: BackupSpec, password: str) -> str:
+    bundle = pack(secret_files(backup, password))
+    return base64.b64encode(bundle.encode()).decode()
+
+
 def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
-    """The scripts, their causes, and the units with the interval of the backups and the time of the drill."""
+    """The scripts, their table of causes, and the units with their times."""
     files = {"bin/causes": File(content=store_causes.causes_table())}
     for path in filter(Path.is_file, SCRIPTS.iterdir()):
         text = path.read_text()
         if path.name.endswith(UNITS):
-            unit = text.replace("@EVERY@", _seconds(backup)).replace("@DRILL_TIME@", drill_at)
+            unit = text.replace("@EVERY@", _interval(backup)).replace("@DRILL_TIME@", drill_at)
             files[f"units/{path.name}"] = File(content=unit)
         else:
             files[f"bin/{path.name}"] = File(content=text, mode="0755")
@@ -82,7 +84,10 @@ def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
 
 
 def drill_time(cluster: str, member: str) -> str:
-    """The time of day at which this host checks whether a drill is due. Each host has its own, and it never changes."""
+    """The time of day at which this host checks whether a drill is due.
+
+    Each host has its own, and it never changes.
+    """
     hour, minute = divmod(zlib.crc32(f"{cluster}/{member}".encode()) % (24 * 60), 60)
     return f"{hour:02}:{minute:02}"
 
@@ -93,37 +98,45 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         "CLUSTER": spec.name,
         "MEMBER": member.name,
         "ENDPOINT": member.loopback_client_url,
-        "EVERY": _seconds(backup),
+        "EVERY": _interval(backup),
         "KEEP_LAST": str(backup.keep.last),
         "KEEP_WITHIN": f"{backup.keep.within // timedelta(hours=1)}h",
         "FIRST": "yes" if member == spec.etcd_members[0] else "no",
     }
-    former = former_repository(backup.store)
-    files = {
-        "settings": "".join(f"{name}={shlex.quote(value)}\n" for name, value in settings.items()),
-        "repository": f"{repository(backup.store)}\n",
-        "former_repository": f"{former}\n" if former else "",
-        "options": "".join(f"{option}\n" for option in backup.s3_options),
-        "proxy": f"{backup.proxy}\n" if backup.proxy else "",
-        "ca.crt": backup.ca,
-        "known_hosts": f"{_known_host(backup)}\n" if backup.host_key else "",
-    }
-    return {name: File(content=content, mode="0600") for name, content in files.items() if content}
+    return _private_files(
+        {
+            "settings": settings_file(settings),
+            "repository": _lines(repository(backup.store)),
+            "former_repository": _lines(former_repository(backup.store)),
+            "options": _lines(*backup.s3_options),
+            "proxy": _lines(backup.proxy),
+            "ca.crt": backup.ca,
+            "known_hosts": _lines(_known_host(backup)),
+        }
+    )
 
 
 def secret_files(backup: BackupSpec, password: str) -> dict[str, File]:
     """The password of the repository, and the login to the store."""
-    files = {"password": f"{password}\n", "credentials": backup.login_file}
-    return {name: File(content=content, mode="0600") for name, content in files.items() if content}
+    return _private_files({"password": f"{password}\n", "credentials": backup.login_file})
+
+
+def _private_files(texts: Mapping[str, str | None]) -> dict[str, File]:
+    """The files that are not empty, readable only by their owner."""
+    return {name: File(content=text, mode="0600") for name, text in texts.items() if text}
+
+
+def _lines(*texts: str | None) -> str:
+    return "".join(f"{text}\n" for text in texts if text)
 
 
 def repository(store: str) -> str:
-    """The store as restic reads it. In a URL, # and ? would end the path, and % would begin a code."""
+    """The store as restic reads it. In a URL, # and ? would end the path, and % begin a code."""
     return store if store.startswith("/") else _url(store).translate(ESCAPED)
 
 
 def former_repository(store: str) -> str:
-    """The other place at which release 0.2.0 has put the backups of this store; empty if the place is the same."""
+    """Where release 0.2.0 has put the backups of this store; empty if the place is the same."""
     return "" if _url(store) == repository(store) else _url(store)
 
 
@@ -136,13 +149,19 @@ def _url(store: str) -> str:
     return f"sftp://{sftp['user']}@{sftp['host']}{port}/{sftp['path']}"
 
 
-def _seconds(backup: BackupSpec) -> str:
+def _interval(backup: BackupSpec) -> str:
+    """The seconds between two backups."""
     return str(backup.every // timedelta(seconds=1))
 
 
 def _known_host(backup: BackupSpec) -> str:
-    """The line of known_hosts. ssh looks for an address without brackets, unless there is a port."""
+    """The line of known_hosts; empty without a host key."""
+    if not backup.host_key:
+        return ""
     sftp = configured.SFTP.fullmatch(backup.store)
     assert sftp is not None  # noqa: S101  configuration refuses a host key for another store
-    host, port = re.sub(r"[\[\]]", "", sftp["host"]), sftp["port"] or "22"
-    return f"{host if port == '22' else f'[{host}]:{port}'} {backup.host_key}"
+    host = re.sub(r"[\[\]]", "", sftp["host"])
+    port = sftp["port"] or "22"
+    if port == "22":  # ssh looks for an address without brackets, unless there is a port
+        return f"{host} {backup.host_key}"
+    return f"[{host}]:{port} {backup.host_key}"

@@ -10,6 +10,7 @@ from etcd_cluster.components.pki.certificates import (
     CLIENT_ONLY,
     SERVER_AND_CLIENT,
     CertificateHolder,
+    Issuer,
     Issuers,
     KeyPair,
     Leaf,
@@ -21,19 +22,17 @@ from etcd_cluster.etcd.members import LOOPBACK, Member
 from etcd_cluster.remote.bundle import File, pack
 
 FINGERPRINT_DIGITS = 16
-FILES = {
-    "server": (paths.SERVER_CERTIFICATE, paths.SERVER_KEY),
-    "peer": (paths.PEER_CERTIFICATE, paths.PEER_KEY),
-    "tools": (paths.TOOLS_CERTIFICATE, paths.TOOLS_KEY),
-}
 MODES = {paths.TOOLS_KEY: "0640"}  # of keys that the group etcd can read
 
 
 class Credentials(Component):
-    """A server, a peer and a tools certificate. Their directory has the fingerprint of all public files as its name."""
+    """A server, a peer and a tools certificate.
+
+    The name of their directory is the fingerprint of all public files.
+    """
 
     fingerprint: pulumi.Output[str]
-    trust: pulumi.Output[dict[str, str]]
+    trust: pulumi.Output[dict[str, str]]  # the trust bundles, by the names of their files
     not_after: dict[str, pulumi.Output[str]]
     stored: pulumi.Output[str]  # secret: the fingerprint, then the bundle of all files
 
@@ -47,73 +46,75 @@ class Credentials(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:members:Credentials", name, opts)
-        pairs = self._pairs(name, member, issuers, lifetime)
-        self.not_after = {f"{member.name}-{which}": pair.not_after for which, pair in pairs.items()}
-        self.trust = _named(
-            {
-                paths.PEER_AUTHORITIES: issuers.peer.trusted,
-                paths.CLIENT_AUTHORITIES: issuers.client.trusted,
-            }
-        )
-        certificates = {FILES[which][0]: pair.certificate for which, pair in pairs.items()}
-        if chain := issuers.client.chain:
-            served = pulumi.Output.all(certificates[paths.SERVER_CERTIFICATE], chain)
-            certificates[paths.SERVER_CERTIFICATE] = served.apply(bundle)
-        public = _named(certificates)
-        keys = _named({FILES[which][1]: pair.key for which, pair in pairs.items()})
-        self.fingerprint = pulumi.Output.all(self.trust, public).apply(
-            lambda both: fingerprint(both[0] | both[1])
-        )
-        self.stored = pulumi.Output.secret(
-            pulumi.Output.all(self.trust, public, keys).apply(_stored)
-        )
+
+        def issue(purpose: str, holder: CertificateHolder, issuer: Issuer) -> KeyPair:
+            leaf = Leaf(
+                f"{name}-{purpose}", holder, issuer=issuer, lifetime=lifetime, opts=self.child()
+            )
+            return leaf.pair
+
+        server = issue("server", _server_holder(member), issuers.client)
+        peer = issue("peer", _peer_holder(member), issuers.peer)
+        tools = issue("tools", _tools_holder(member), issuers.client)
+        self.not_after = {
+            f"{member.name}-server": server.not_after,
+            f"{member.name}-peer": peer.not_after,
+            f"{member.name}-tools": tools.not_after,
+        }
+        trust = {
+            paths.PEER_AUTHORITIES: issuers.peer.trusted,
+            paths.CLIENT_AUTHORITIES: issuers.client.trusted,
+        }
+        public = {
+            **trust,
+            paths.SERVER_CERTIFICATE: _with_chain(server.certificate, issuers.client),
+            paths.PEER_CERTIFICATE: peer.certificate,
+            paths.TOOLS_CERTIFICATE: tools.certificate,
+        }
+        keys = {paths.SERVER_KEY: server.key, paths.PEER_KEY: peer.key, paths.TOOLS_KEY: tools.key}
+        self.trust = pulumi.Output.all(**trust)
+        self.fingerprint = pulumi.Output.all(**public).apply(fingerprint)
+        stored = pulumi.Output.all(public, keys).apply(lambda both: _stored_text(*both))
+        self.stored = pulumi.Output.secret(stored)
         self.register_outputs({})
 
-    def _pairs(
-        self, name: str, member: Member, issuers: Issuers, lifetime: LeafLifetime
-    ) -> dict[str, KeyPair]:
-        server = CertificateHolder(
-            common_name=member.name,
-            uses=SERVER_AND_CLIENT,
-            names=["localhost", member.name],
-            addresses=[LOOPBACK, member.address],
-        )
-        peer = CertificateHolder(
-            common_name=member.name,
-            uses=SERVER_AND_CLIENT,
-            names=[member.name],
-            addresses=[member.address],
-        )
-        tools = CertificateHolder(common_name=f"{member.name}-tools", uses=CLIENT_ONLY)
-        wanted = {
-            "server": (server, issuers.client),
-            "peer": (peer, issuers.peer),
-            "tools": (tools, issuers.client),
-        }
-        return {
-            which: Leaf(
-                f"{name}-{which}", holder, issuer=issuer, lifetime=lifetime, opts=self.child()
-            ).pair
-            for which, (holder, issuer) in wanted.items()
-        }
 
-
-def _named(contents: Mapping[str, pulumi.Output[str]]) -> pulumi.Output[dict[str, str]]:
-    return pulumi.Output.all(*contents.values()).apply(
-        lambda known: dict(zip(contents, known, strict=True))
+def _server_holder(member: Member) -> CertificateHolder:
+    return CertificateHolder(
+        common_name=member.name,
+        uses=SERVER_AND_CLIENT,
+        names=["localhost", member.name],
+        addresses=[LOOPBACK, member.address],
     )
 
 
+def _peer_holder(member: Member) -> CertificateHolder:
+    return CertificateHolder(
+        common_name=member.name,
+        uses=SERVER_AND_CLIENT,
+        names=[member.name],
+        addresses=[member.address],
+    )
+
+
+def _tools_holder(member: Member) -> CertificateHolder:
+    return CertificateHolder(common_name=f"{member.name}-tools", uses=CLIENT_ONLY)
+
+
+def _with_chain(certificate: pulumi.Output[str], issuer: Issuer) -> pulumi.Output[str]:
+    if issuer.chain is None:
+        return certificate
+    return pulumi.Output.all(certificate, issuer.chain).apply(bundle)
+
+
 def fingerprint(public: Mapping[str, str]) -> str:
-    """The fingerprint of certificates and trust bundles. A new key changes it, because its certificate is new."""
+    """Of certificates and trust bundles. A new key changes it, because its certificate is new."""
     text = "\n".join(f"{name}\n{content}" for name, content in sorted(public.items()))
     return hashlib.sha256(text.encode()).hexdigest()[:FINGERPRINT_DIGITS]
 
 
-def _stored(parts: list[dict[str, str]]) -> str:
-    trust, public, keys = parts
-    files = {name: File(content=content) for name, content in (trust | public).items()}
-    files |= {
-        name: File(content=content, mode=MODES.get(name, "0600")) for name, content in keys.items()
-    }
-    return f"{fingerprint(trust | public)}\n{pack(files)}"
+def _stored_text(public: Mapping[str, str], keys: Mapping[str, str]) -> str:
+    files = {name: File(content=content) for name, content in public.items()}
+    for name, content in keys.items():
+        files[name] = File(content=content, mode=MODES.get(name, "0600"))
+    return f"{fingerprint(public)}\n{pack(files)}"

@@ -1,14 +1,18 @@
-"""Brings a release to a host: uploaded from this machine, or downloaded by the host. Its checksum is always checked."""
+"""Brings a release to a host: this machine uploads it, or the host downloads it.
 
+Its checksum is always checked.
+"""
+
+import math
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.components import operation
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
+from etcd_cluster.components.operation_input import resolve_member
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.etcd.versions import Version, known_fault
 from etcd_cluster.operations.errors import OperationError
@@ -19,6 +23,7 @@ from etcd_cluster.remote import artifacts, commands
 from etcd_cluster.remote.host import SshTarget
 
 CACHE = Path(".cache/uploads")  # relative, as state outlives a checkout
+MIB = 1024**2
 
 
 class Software(Component):
@@ -38,18 +43,22 @@ class Software(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:members:Software", name, opts)
-        self.uploaded, self.resources = "", list(host.resources)
+        self.uploaded = ""
+        self.resources = list(host.resources)
         if file := files.get(store):
-            name_there = f".etcd-cluster-{store}.archive"
-            hooks = upload_error_hooks(f"{name}-upload", host, file, name_there)
-            opts = self.child(depends_on=self.resources, hooks=hooks)
-            trigger = installed.upload_trigger(f"{name}-upload", store, name_there)
-            self.resources = [
-                commands.upload_file(
-                    f"{name}-upload", host, file, name_there, trigger=trigger, opts=opts
-                )
-            ]
-            self.uploaded = f"~/{name_there}"
+            resource = f"{name}-upload"
+            remote_path = f".etcd-cluster-{store}.archive"
+            hooks = upload_error_hooks(resource, host, file, remote_path)
+            upload = commands.upload_file(
+                resource,
+                host,
+                file,
+                remote_path,
+                trigger=installed.upload_trigger(resource, store, remote_path),
+                opts=self.child(depends_on=self.resources, hooks=hooks),
+            )
+            self.resources = [upload]
+            self.uploaded = f"~/{remote_path}"
         self.register_outputs({})
 
 
@@ -60,9 +69,11 @@ def warn_of_known_faults(version: Version) -> None:
 
 
 def files_to_upload(spec: ClusterSpec) -> dict[str, Path]:
-    """The checked files of etcd and restic, by the names of their directories on hosts; none that hosts download."""
-    programs = [spec.release, *([spec.backup.restic] if spec.backup else [])]
-    return {one.store: _artifact(one) for one in programs if one.pushed}
+    """The checked files of etcd and restic that hosts do not download, by their stores."""
+    programs: list[SoftwareSpec] = [spec.release]
+    if spec.backup:
+        programs.append(spec.backup.restic)
+    return {program.store: _artifact(program) for program in programs if program.pushed}
 
 
 def _artifact(release: SoftwareSpec) -> Path:
@@ -71,7 +82,7 @@ def _artifact(release: SoftwareSpec) -> Path:
     try:
         if isinstance(release, ReleaseSpec) and release.directory is not None:
             return artifacts.pack_directory(Path(release.directory), release.checksums, target)
-        assert release.sha256 is not None  # noqa: S101  configuration refuses archives without a checksum
+        assert release.sha256 is not None  # noqa: S101  archives without a checksum are refused
         if release.archive is not None:
             return artifacts.verify_file(Path(release.archive), release.sha256)
         return artifacts.download_file(str(release.url), release.sha256, target)
@@ -81,34 +92,30 @@ def _artifact(release: SoftwareSpec) -> Path:
         raise pulumi.RunError(f"this machine cannot read {release.title}: {error}") from error
 
 
-MIB = 1024**2
-
-
 def upload_error_hooks(
     name: str, host: SshTarget, file: Path, uploaded: str
 ) -> pulumi.ResourceHookBinding:
-    """The hook of a failed upload: reports a full disk or a missing SFTP server, which Pulumi's errors do not name."""
+    """Reports a full disk or a missing SFTP server, which Pulumi's errors do not name."""
     size = file.stat().st_size
 
-    async def hook(_: pulumi.ErrorHookArgs) -> bool:
-        target = await operation.known_target(host)
-        with suppress(OperationError):  # the upload itself reports an unreachable host
-            if target and (cause := await _cause(target, file, size, uploaded)):
-                pulumi.log.error(f"{host.name}: {cause}")
-        return False
+    async def report_cause(_: pulumi.ErrorHookArgs) -> bool:
+        if target := await resolve_member(host):
+            with suppress(OperationError):  # the upload itself reports an unreachable host
+                if cause := await _remove_failed_upload(target, file, size, uploaded):
+                    pulumi.log.error(f"{host.name}: {cause}")
+        return False  # do not try again
 
-    return pulumi.ResourceHookBinding(on_error=[pulumi.ErrorHook(name, hook)])
+    return pulumi.ResourceHookBinding(on_error=[pulumi.ErrorHook(name, report_cause)])
 
 
-async def _cause(target: DesiredMember, file: Path, size: int, uploaded: str) -> str:
-    """Removes the incomplete upload. Returns why it failed, and the fix; empty if that is not known."""
+async def _remove_failed_upload(target: DesiredMember, file: Path, size: int, uploaded: str) -> str:
+    """Removes the incomplete upload. Returns the cause and the fix; empty if it is not known."""
     # Imported only after a failure, because the import of the SSH client takes long.
     from etcd_cluster.operations.preflight.uploads import Uploads  # noqa: PLC0415
 
+    script = Script("remove_upload", {"UPLOAD": uploaded}, parts=("free_space",))
     async with Uploads((target,), DesiredLimits(), patience=0) as hosts:
-        space = await hosts.run(
-            target.name, Script("remove_upload", {"UPLOAD": uploaded}, parts=("free_space",)), 20
-        )
+        space = await hosts.run(target.name, script, 20)
         for printed in (await hosts.failed([target.name])).values():
             return sftp_error(printed).text_with_fix
     reason = missing_space_text(space, size)
@@ -120,7 +127,9 @@ def missing_space_text(space: str, size: int) -> str:
     _, _, place, free, mount = space.strip().split(" ", 4)
     if int(free) >= size:
         return ""
+    needed_mib = math.ceil(size / MIB)
+    free_mib = int(free) // MIB
     return (
-        f"{place}: the file needs {-(-size // MIB)} MiB, but only {int(free) // MIB} MiB are free on {mount}. "
+        f"{place}: the file needs {needed_mib} MiB, but only {free_mib} MiB are free on {mount}. "
         "Free some disk space there, then run 'pulumi up' again; nothing was changed"
     )

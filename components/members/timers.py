@@ -1,6 +1,7 @@
-"""Programs that timers run on the host of a member: the defragmentation, and metrics for node_exporter."""
+"""Programs that timers run on a host: the defragmentation, and metrics for node_exporter."""
 
 import shlex
+from collections.abc import Mapping
 from pathlib import Path
 
 from etcd_cluster.config.spec import ClusterSpec
@@ -12,26 +13,31 @@ SOURCES = Path(__file__).parents[2] / "etcd"
 
 
 def timer_bundles(spec: ClusterSpec, member: Member, clients: ExpiryByClient) -> dict[str, str]:
-    """The variables of `timers.sh`. The bundle of a program that the configuration turns off is empty."""
-    defrag = pack_public(_files("defrag")) if spec.defrag else ""
-    return {"DEFRAG": defrag, "TEXTFILE": _textfile(spec, member, clients)}
+    """The variables of `timers.sh`. The bundle of a program that is turned off is empty."""
+    defrag = pack_public(_source_files("defrag")) if spec.defrag else ""
+    return {"DEFRAG": defrag, "TEXTFILE": _textfile_bundle(spec, member, clients)}
 
 
-def _textfile(spec: ClusterSpec, member: Member, clients: ExpiryByClient) -> str:
+def settings_file(settings: Mapping[str, str]) -> str:
+    """The variables of a program that a timer runs, as its shell reads them."""
+    return "".join(f"{name}={shlex.quote(value)}\n" for name, value in settings.items())
+
+
+def _textfile_bundle(spec: ClusterSpec, member: Member, clients: ExpiryByClient) -> str:
     if spec.metrics_textfile is None:
         return ""
+    expiries = [f"{client}={end.timestamp():.0f}" for client, end in sorted(clients.items())]
     settings = {
         "DIRECTORY": spec.metrics_textfile,
         "CLUSTER": spec.name,
         "MEMBER": member.name,
         "ENDPOINT": member.loopback_client_url,
-        "CLIENTS": " ".join(
-            f"{client}={end.timestamp():.0f}" for client, end in sorted(clients.items())
-        ),
+        "CLIENTS": " ".join(expiries),
     }
-    text = "".join(f"{name}={shlex.quote(value)}\n" for name, value in settings.items())
-    return pack_public(_files("textfile") | {"settings": text})
+    files = _source_files("textfile")
+    files["settings"] = settings_file(settings)
+    return pack_public(files)
 
 
-def _files(folder: str) -> dict[str, str]:
+def _source_files(folder: str) -> dict[str, str]:
     return {path.name: path.read_text() for path in (SOURCES / folder).iterdir()}

@@ -26,7 +26,7 @@ def record_copies(
 ) -> pulumi.Output[ExpiryByClient]:
     """When the first certificate of each client expires that may be in use."""
     current = pulumi.Output.all(**{client: pair.not_after for client, pair in pki.clients.items()})
-    known = current.apply(partial(in_use_after_run, spec, last, pki.renewal))
+    known = current.apply(partial(in_use_after_run, spec, last, pki.rotation))
     pulumi.export(COPIES_OUTPUT, known.apply(copies_output))
     return known.apply(
         lambda clients: {client: min(ends.values()) for client, ends in clients.items()}
@@ -47,7 +47,7 @@ def in_use_after_run(
         )  # people use the files in .clients
         before = _before(last, client) if has_copies else {}
         known[client] = copies_in_use(before, end, trust, spec.certificates.copied.get(client, ""))
-        # Copies of the former authority need all three files. The renewal of the authorities prints that.
+        # Copies of the former authority need all three files. The rotation of the authorities prints that.
         if warning := old_copies_warning(
             client, known[client][trust.signs], end, pulumi.get_stack()
         ):

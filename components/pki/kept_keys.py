@@ -26,9 +26,9 @@ SAME_RUN = timedelta(
 )  # Pulumi creates an authority and the keys of the same run in any order
 
 
-def warn_of_kept_keys(cluster: str, renewal: Rotation) -> dict[str, list[str]]:
+def warn_of_kept_keys(cluster: str, rotation: Rotation) -> dict[str, list[str]]:
     """Prints the warning. Returns the owners of such keys, by the trusted generation that has signed them."""
-    generations = [generation for generation in renewal.trust("client").trusted if generation > 1]
+    generations = [generation for generation in rotation.trust("client").trusted if generation > 1]
     if not generations:
         return {}
     resources = stack_state.recorded_resources()
@@ -37,7 +37,7 @@ def warn_of_kept_keys(cluster: str, renewal: Rotation) -> dict[str, list[str]]:
     kept = {}
     for generation in generations:
         if owners := known.get(str(generation)) or _kept_owners(cluster, generation, resources):
-            pulumi.log.warn(kept_keys_warning(owners, generation, renewal))
+            pulumi.log.warn(kept_keys_warning(owners, generation, rotation))
             kept[str(generation)] = list(owners)
     return kept
 
@@ -96,13 +96,13 @@ def older_keys(keys: Iterable[str], authority_key: str, exported: Mapping[str, A
     return [urn for urn in keys if urn in created and created[urn] < authority - SAME_RUN]
 
 
-def kept_keys_warning(owners: Sequence[str], generation: int, renewal: Rotation) -> str:
+def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation) -> str:
     """The warning in each run, until members do not trust this generation any more."""
     finish = "Run 'pulumi up' until this renewal is done"
     replace = f"certificates.authority.generation to {generation + 1}, with revoke_former: now, and run 'pulumi up'"
-    if renewal.generation > generation:
+    if rotation.generation > generation:
         fix = f"{finish}. With revoke_former: now, the next run ends this"
-    elif renewal.phase == "done":
+    elif rotation.phase == "done":
         fix = f"Set {replace}"
     else:
         fix = f"{finish}. Then set {replace}"

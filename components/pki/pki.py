@@ -25,14 +25,14 @@ from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, R
 
 
 class Pki(Component):
-    """A peer and a client authority, two of each during a renewal, and one key pair for each named client."""
+    """A peer and a client authority, two of each during a rotation, and one key pair for each named client."""
 
-    renewal: Rotation
+    rotation: Rotation
     issuers: Issuers
     clients: dict[str, KeyPair]
     not_after: dict[
         str, pulumi.Output[str]
-    ]  # of authorities and clients; during a renewal also its `phase`
+    ]  # of authorities and clients; during a rotation also its `phase`
 
     def __init__(
         self,
@@ -42,12 +42,12 @@ class Pki(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:pki:Pki", f"{spec.name}-pki", opts)
-        renewal = self.renewal = phases.now
+        rotation = self.rotation = phases.now
         self._spec = spec
         self._completed = phases.completed
-        kept = kept_keys.warn_of_kept_keys(spec.name, renewal)
+        kept = kept_keys.warn_of_kept_keys(spec.name, rotation)
         authorities = {
-            plane: {n: self._authority(plane, n) for n in renewal.generations} for plane in PLANES
+            plane: {n: self._authority(plane, n) for n in rotation.generations} for plane in PLANES
         }
         self.issuers = Issuers(
             **{plane: self._issuer(plane, authorities[plane]) for plane in PLANES}
@@ -66,21 +66,21 @@ class Pki(Component):
             f"client-{client}": pair.not_after for client, pair in self.clients.items()
         }
         for plane in PLANES:
-            signs = renewal.trust(plane).signs
+            signs = rotation.trust(plane).signs
             for generation, authority in authorities[plane].items():
                 suffix = "" if generation == signs else f"-g{generation}"
                 self.not_after[f"{plane}-authority{suffix}"] = authority.issuer.not_after
-        if renewal.phase != "done":
-            self.not_after["phase"] = pulumi.Output.from_input(str(renewal))
+        if rotation.phase != "done":
+            self.not_after["phase"] = pulumi.Output.from_input(str(rotation))
         self._request_certificates()
         # This is in the state before any member changes, so the next run knows what an interrupted one has begun.
-        begun = {} if renewal.phase == "done" else {"renewal": renewal.model_dump(mode="json")}
+        begun = {} if rotation.phase == "done" else {"renewal": rotation.model_dump(mode="json")}
         self.register_outputs(begun | ({kept_keys.OUTPUT: kept} if kept else {}))
 
     def _request_certificates(self) -> None:
-        """Before a renewal begins, a company's authority signs the certificates of the next generation."""
+        """Before a rotation begins, a company's authority signs the certificates of the next generation."""
         authority = self._spec.certificates.authority
-        if authority.company_folder and authority.generation > self.renewal.generation:
+        if authority.company_folder and authority.generation > self.rotation.generation:
             for plane in PLANES:
                 requesting = self._authority(plane, authority.generation, company.no_signature)
                 write = partial(
@@ -90,7 +90,7 @@ class Pki(Component):
 
     def control_plane(self, spec: ClusterSpec, files: Path) -> pulumi.Output[dict[str, str]]:
         """What control plane nodes have from this cluster, with these files of their client."""
-        trusted = self.renewal.trust("client").trusted
+        trusted = self.rotation.trust("client").trusted
         return self.clients[spec.kubernetes_client].not_after.apply(
             lambda end: outputs.control_plane(spec.etcd_members, files, end, trusted)
         )
@@ -108,9 +108,9 @@ class Pki(Component):
         )
 
     def _issuer(self, plane: Plane, authorities: dict[int, Authority]) -> Issuer:
-        trust, certificates = self.renewal.trust(plane), self._spec.certificates
+        trust, certificates = self.rotation.trust(plane), self._spec.certificates
         signs = authorities[trust.signs]
-        successor = self.renewal.generation + (self.renewal.phase == "done")
+        successor = self.rotation.generation + (self.rotation.phase == "done")
         _warn_when_due(plane, signs.issuer.not_after, successor, certificates)
         trusted = [authorities[generation].issuer.certificate for generation in trust.trusted]
         former = [
@@ -118,7 +118,7 @@ class Pki(Component):
             for generation, one in authorities.items()
             if generation in trust.trusted and one is not signs
         ]
-        chained = plane == "client" and trust.signs == self.renewal.generation and former
+        chained = plane == "client" and trust.signs == self.rotation.generation and former
         return Issuer(
             signs=signs.issuer,
             generation=trust.signs,

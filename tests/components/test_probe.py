@@ -7,6 +7,7 @@ import pytest
 
 from etcd_cluster.components.cluster import probe
 from etcd_cluster.components.cluster.preview import ClusterCheck
+from etcd_cluster.components.operation_input import DesiredInput, LimitsInput, MemberInput
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.state.backups import BackupAttempt, HostBackups
@@ -19,10 +20,21 @@ from tests.operations.targets import desired
 
 
 def look() -> probe.ProbeResult | None:
-    async def looked() -> probe.ProbeResult | None:
-        return await probe.probe_hosts(pulumi.Output.from_input(desired(3).model_dump()))
+    return asyncio.run(probe.probe_hosts(desired(3), existing={"m1", "m2", "m3"}, recreated=()))
 
-    return asyncio.run(looked())
+
+def as_input(wanted: Desired) -> DesiredInput:
+    """The input that becomes this desired state."""
+    members = [MemberInput(**member.model_dump()) for member in wanted.members]
+    return DesiredInput(
+        cluster=wanted.cluster,
+        stack=wanted.stack,
+        client_port=wanted.client_port,
+        peer_port=wanted.peer_port,
+        metrics_port=wanted.metrics_port,
+        limits=LimitsInput(**wanted.limits.model_dump()),
+        members=members,
+    )
 
 
 def test_a_failed_check_is_a_warning_and_the_preview_continues(
@@ -63,11 +75,11 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     monkeypatch.setattr(probe, "observe", observed)
 
     async def up(*, rolled_out: bool) -> str:
-        check = ClusterCheck(wanted.model_dump(), wanted.model_dump()["members"], probe=True)
-        looked = await check.seen()
+        check = ClusterCheck(as_input(wanted), probe=True)
+        looked = await check.result()
         assert looked
         assert not differs(looked.observation, wanted)
-        check.rolled_out = rolled_out
+        check.has_rolled_out = rolled_out
         check.warn_unless_rolled_out()
         return capsys.readouterr().err
 

@@ -1,0 +1,209 @@
+"""The standard input of operations: a `Desired`, some of whose values only Pulumi knows.
+
+CRITICAL: stacks have recorded this JSON, and another text runs the command again. So the fields
+have the names of the recorded keys, and a field whose default is None is written only if it is set.
+Each command gets only the fields that it needs, so that other changes do not run it.
+"""
+
+import json
+from collections.abc import Sequence
+from dataclasses import dataclass, fields, replace
+from typing import Any, Literal
+
+import pulumi
+
+from etcd_cluster.components.stack_state import own_name
+from etcd_cluster.config.preflight import Check
+from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.etcd import paths
+from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.remote.host import JumpTarget, SshTarget
+
+
+@dataclass(frozen=True, kw_only=True)
+class InputRecord:
+    """An object in the JSON."""
+
+    def as_dict(self) -> dict[str, Any]:
+        """The keys that are written. Their values can be Outputs."""
+        written = {}
+        for field in fields(self):
+            value = getattr(self, field.name)
+            is_left_out = value is None and field.default is None
+            if not is_left_out:
+                written[field.name] = _json_value(value)
+        return written
+
+
+def _json_value(value: object) -> object:
+    if isinstance(value, InputRecord):
+        return value.as_dict()
+    if isinstance(value, Rotation):
+        return value.model_dump(mode="json")
+    if isinstance(value, list | tuple):
+        return [_json_value(item) for item in value]
+    return value
+
+
+@dataclass(frozen=True, kw_only=True)
+class AccessInput(InputRecord):
+    """Becomes an `SshAccess`."""
+
+    address: str
+    port: int
+    user: str
+    host_key: pulumi.Input[str]
+    private_key: pulumi.Input[str] | None
+    jump: "AccessInput | None" = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class RevisionInput(InputRecord):
+    """Becomes a `Revision`."""
+
+    release: str
+    settings: str
+    credentials: pulumi.Input[str]
+    restart: pulumi.Input[str]
+
+
+@dataclass(frozen=True, kw_only=True)
+class MemberInput(InputRecord):
+    """Becomes a `DesiredMember`."""
+
+    name: str
+    address: str
+    host: AccessInput
+    host_identity: pulumi.Input[str]
+    data_volume: bool
+    revision: RevisionInput | None = None
+
+    def without_identity(self) -> "MemberInput":
+        """The member for a command that must not wait until its machine exists."""
+        return replace(self, host_identity="")
+
+
+@dataclass(frozen=True, kw_only=True)
+class LimitsInput(InputRecord):
+    """Becomes `DesiredLimits`."""
+
+    connect: float
+    observe: float
+    bootstrap: float
+    step: float
+    whole: float
+
+
+@dataclass(frozen=True, kw_only=True)
+class PreflightInput(InputRecord):
+    """Becomes a `DesiredPreflight`."""
+
+    quota: int
+    max_wals: int
+    existing: Sequence[str]
+    timed: bool
+    skip: Sequence[Check]
+    url: str | None = None
+    release: str | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class DesiredInput(InputRecord):
+    """Becomes a `Desired`, which describes the fields."""
+
+    cluster: str
+    stack: str
+    client_port: int
+    peer_port: int
+    metrics_port: int
+    limits: LimitsInput
+    members: Sequence[MemberInput] = ()
+    founder: pulumi.Input[str] | None = None  # becomes `token_prefix`
+    on_leave: Literal["keep_data", "delete_data"] | None = None
+    preflight: PreflightInput | None = None
+    client_networks: Sequence[str] | None = None
+    metrics_networks: Sequence[str] | None = None
+    downgrade: str | None = None
+    pause_after: int | None = None
+    restored_cluster: str | None = None
+    renewal: Rotation | None = None
+    stamps: pulumi.Input[str] | None = None
+    recovery_page: pulumi.Input[str] | None = None
+
+    def as_stdin(self) -> pulumi.Output[str]:
+        """The JSON. It is secret, because it has the private keys for the hosts."""
+        resolved = pulumi.Output.from_input(self.as_dict())
+        return pulumi.Output.secret(resolved.apply(_valid_json))
+
+
+def _valid_json(desired: dict[str, Any]) -> str:
+    Desired.model_validate(desired)
+    return json.dumps(desired, sort_keys=True)
+
+
+def common_input(spec: ClusterSpec) -> DesiredInput:
+    """The fields that every operation gets. It has no members yet."""
+    return DesiredInput(
+        cluster=spec.name,
+        stack=own_name(),
+        client_port=spec.ports.client,
+        peer_port=spec.ports.peer,
+        metrics_port=spec.ports.metrics,
+        limits=LimitsInput(
+            connect=spec.limits.connect,
+            observe=spec.limits.observe,
+            bootstrap=spec.limits.bootstrap,
+            step=spec.limits.step,
+            whole=spec.limits.whole,
+        ),
+    )
+
+
+def preflight_input(spec: ClusterSpec) -> PreflightInput:
+    """What the preflight requires of hosts."""
+    existing = [name for name, member in spec.members.items() if isinstance(member, SshMember)]
+    preflight = PreflightInput(
+        quota=spec.settings.quota,
+        max_wals=spec.settings.max_wals,
+        existing=sorted(existing),
+        timed=bool(spec.time_servers),
+        skip=sorted(spec.preflight.skip),
+    )
+    if spec.release.pushed:
+        return preflight  # the upload of another release is no reason to check the hosts again
+    directory = paths.RELEASES / spec.release.store
+    return replace(preflight, url=spec.release.url, release=str(directory))
+
+
+def member_input(host: SshTarget) -> MemberInput:
+    """The member on this host, without its revision. It has the same login as uploads."""
+    access = _access_input(host, host.private_key)
+    if host.jump is not None:
+        access = replace(access, jump=_access_input(host.jump, host.private_key))
+    return MemberInput(
+        name=host.name,
+        address=host.member_address or host.address,
+        host=access,
+        host_identity=host.identity,
+        data_volume=bool(host.data_device),
+    )
+
+
+def _access_input(
+    host: SshTarget | JumpTarget, private_key: pulumi.Input[str] | None
+) -> AccessInput:
+    return AccessInput(
+        address=host.address,
+        port=host.port,
+        user=host.user,
+        host_key=host.host_key,
+        private_key=private_key,
+    )
+
+
+async def resolve_member(host: SshTarget) -> DesiredMember | None:
+    """The member, for a connection from within the program; None if a preview has no login yet."""
+    member = member_input(host).without_identity()
+    resolved = await pulumi.Output.from_input(member.as_dict()).future()
+    return DesiredMember.model_validate(resolved) if resolved else None

@@ -1,0 +1,35 @@
+"""Keeps Python's tracebacks out of the state and out of the output of Pulumi."""
+
+import signal
+import sys
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+FRAMES = 7  # six of Pulumi's SDK, and the line that creates the resource
+
+
+@contextmanager
+def short_stack_traces() -> Iterator[None]:
+    """In this context, Pulumi records the line that creates a resource, but not all its callers.
+
+    They would be a fifth of the state, which Pulumi writes twice for each resource that changes.
+    """
+    former_limit = vars(sys).get("tracebacklimit")
+    sys.tracebacklimit = FRAMES
+    try:
+        yield
+    finally:
+        vars(sys)["tracebacklimit"] = former_limit
+
+
+def end_without_traceback() -> None:
+    """Lets an interrupt end this process at once.
+
+    The engine interrupts the program after a resource has failed. Python would print a traceback,
+    which hides the reason. The program runs in the main thread only if the official language host
+    has started it.
+    """
+    is_main_thread = threading.current_thread() is threading.main_thread()
+    if is_main_thread and signal.getsignal(signal.SIGINT) is signal.default_int_handler:
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
