@@ -1,4 +1,4 @@
-"""The credentials of clients as files on this machine: readable only by their owner, ignored by git."""
+"""The credentials of clients as private files on this machine."""
 
 import re
 import shlex
@@ -34,12 +34,14 @@ def remove_with_stack(cluster: str, stack: str, *, after: pulumi.Resource) -> pu
 
     A stack that was refused has written no files, and those with its name belong to another stack.
     """
-    place, names = shlex.quote(str(ROOT / stack)), " -o ".join(f"-name {name}" for name in FILES)
-    found = f"find {place} -type f \\( {names} \\) -delete && find {place} -type d -empty -delete"
+    folder = shlex.quote(str(ROOT / stack))
+    names = " -o ".join(f"-name {name}" for name in FILES)
+    delete_files = f"find {folder} -type f \\( {names} \\) -delete"
+    delete_directories = f"find {folder} -type d -empty -delete"
     return operation.local_command(
         f"{cluster}-client-files",
         stdin="",
-        delete=f"[ ! -d {place} ] || {{ {found}; }}",
+        delete=f"[ ! -d {folder} ] || {{ {delete_files} && {delete_directories}; }}",
         opts=pulumi.ResourceOptions(depends_on=[after]),
     )
 
@@ -57,37 +59,42 @@ def write_after_gate(
     *,
     former_ca: str = "",
 ) -> dict[str, Path]:
-    """The directory of each client. Every `pulumi up` writes the files, so that another checkout gets them too.
+    """Writes the files of all clients. Returns the directory of each one.
 
-    `former_ca` is the `ca_certificate` of the last run.
+    Every `pulumi up` writes them, so that another checkout gets them too. `former_ca` is the
+    `ca_certificate` of the last run.
     """
 
-    def replace(files: Mapping[str, Mapping[str, str]]) -> None:
+    def replace_files(files: Mapping[str, Mapping[str, str]]) -> None:
         own_authorities = files["admin"][CA] + former_ca
         foreign = foreign_directories(ROOT / stack, own_authorities)
-        gate.run(partial(_write, stack, files, foreign), replaces_other_secrets=bool(foreign))
+        gate.run(
+            partial(_write_clients, stack, files, foreign), replaces_other_secrets=bool(foreign)
+        )
 
     if not pulumi.runtime.is_dry_run():
         texts = {
-            name: {CA: ca_certificate, CERTIFICATE: one.certificate, KEY: one.key}
-            for name, one in clients.items()
+            name: {CA: ca_certificate, CERTIFICATE: pair.certificate, KEY: pair.key}
+            for name, pair in clients.items()
         }
-        pulumi.Output.all(**texts).apply(replace)
+        pulumi.Output.all(**texts).apply(replace_files)
     return {name: client_directory(stack, name) for name in clients}
 
 
 def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
     """The directories of clients that have a key, and trust none of these certificates."""
-    own = set(PEM.findall(own_authorities))
-    with_keys = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
-    return [
-        client
-        for client in with_keys
-        if own.isdisjoint(PEM.findall(private_files.read_file(client / CA)))
-    ]
+    own_certificates = set(PEM.findall(own_authorities))
+    foreign = []
+    for directory in sorted(key.parent for key in folder.glob(f"*/{KEY}")):
+        trusted = PEM.findall(private_files.read_file(directory / CA))
+        if own_certificates.isdisjoint(trusted):
+            foreign.append(directory)
+    return foreign
 
 
-def _write(stack: str, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]) -> None:
+def _write_clients(
+    stack: str, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]
+) -> None:
     if foreign:  # with a lost state, they are the only copy
         archive = recovery_files.dated_path(stack, "clients")
         recovery_files.create_private_folder(archive)

@@ -1,4 +1,7 @@
-"""The profile of a cluster whose configuration names none. It stays, because another one restarts the members."""
+"""The profile of a cluster whose configuration names none.
+
+It never changes for a stack, because another one restarts the members.
+"""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -11,7 +14,10 @@ from etcd_cluster.operations.stack.default_profile import OUTPUT, default_profil
 
 
 def with_default_profile(spec: ClusterSpec, last: Mapping[str, Any]) -> ClusterSpec:
-    """The cluster with the default profile of this stack, which a new stack records. `last` has its last outputs."""
+    """The cluster with the default profile of this stack, which a new stack records.
+
+    `last` has the outputs of the last run.
+    """
     default = default_profile(last)
     if default is None:
         return spec  # an earlier version created this cluster

@@ -1,7 +1,7 @@
 """Lets commands run again although the stack has recorded a very long output of them.
 
-Pulumi gives a command the output of its former run in the environment, and Linux does not start a command with a
-variable of 128 KiB. Releases before 0.2.0 did not limit what their commands print.
+Pulumi gives a command the output of its former run in the environment, and Linux does not start a
+command with a variable of 128 KiB. Releases before 0.2.0 did not limit what their commands print.
 """
 
 import pulumi
@@ -14,22 +14,31 @@ LIMIT = 120_000  # bytes
 
 
 def omit_long_outputs() -> None:
-    """Gives such a command only its former standard output, which is short. Then it records a short output."""
-    long = {}
-    for urn, resource in stack_state.recorded_resources().items():
-        recorded = resource["outputs"]
-        if resource["type"] == COMMAND and len((recorded.get("stderr") or "").encode()) > LIMIT:
-            long[urn.rpartition("::")[2]] = {PREVIOUS: recorded["stdout"]}
+    """Gives such a command only its former standard output. Then it records a short output."""
+    environments = _short_environments()
 
-    def short(given: pulumi.ResourceTransformArgs) -> pulumi.ResourceTransformResult | None:
-        if (
-            given.type_ != COMMAND
-            or given.name not in long
-            or not given.props.get("addPreviousOutputInEnv")
-        ):
+    def shorten(resource: pulumi.ResourceTransformArgs) -> pulumi.ResourceTransformResult | None:
+        if resource.type_ != COMMAND or resource.name not in environments:
             return None
-        change = {"addPreviousOutputInEnv": False, "environment": long[given.name]}
-        return pulumi.ResourceTransformResult({**given.props, **change}, given.opts)
+        if not resource.props.get("addPreviousOutputInEnv"):
+            return None
+        inputs = dict(resource.props)
+        inputs["addPreviousOutputInEnv"] = False
+        inputs["environment"] = environments[resource.name]
+        return pulumi.ResourceTransformResult(inputs, resource.opts)
 
-    if long:
-        pulumi.runtime.register_resource_transform(short)
+    if environments:
+        pulumi.runtime.register_resource_transform(shorten)
+
+
+def _short_environments() -> dict[str, dict[str, str]]:
+    """The environment for each command whose standard error is too long, by its name."""
+    environments = {}
+    for urn, resource in stack_state.recorded_resources().items():
+        if resource["type"] != COMMAND:
+            continue
+        outputs = resource["outputs"]
+        stderr = outputs.get("stderr") or ""
+        if len(stderr.encode()) > LIMIT:
+            environments[stack_state.resource_name(urn)] = {PREVIOUS: outputs["stdout"]}
+    return environments

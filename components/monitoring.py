@@ -1,4 +1,4 @@
-"""Outputs for Prometheus. A stack has them if its members serve metrics on their addresses. Pure."""
+"""Outputs for Prometheus, if members serve metrics on their addresses. Pure."""
 
 import json
 import re
@@ -9,7 +9,8 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import Member, url
 
 VALUES = """\
-# Values for the Helm chart kube-prometheus-stack, from version 81.2.4 on: earlier ones send the token of Prometheus to
+# Values for the Helm chart kube-prometheus-stack, from version 81.2.4 on: \
+earlier ones send the token of Prometheus to
 # every member, without TLS.
 kubeEtcd:
   endpoints: {addresses}
@@ -25,34 +26,40 @@ defaultRules:
 
 
 def prometheus_outputs(spec: ClusterSpec) -> dict[str, Any]:
-    """Name to value."""
+    """The outputs, by name."""
     if spec.settings.metrics_listen != "member":
         return {}
     return {
-        "prometheus_targets": [_target(spec.name, member) for member in spec.etcd_members],
-        "kube_prometheus_stack": _values(spec.name, spec.etcd_members),
+        "prometheus_targets": [_scrape_target(spec.name, member) for member in spec.etcd_members],
+        "kube_prometheus_stack": _helm_values(spec.name, spec.etcd_members),
     }
 
 
-def _address(member: Member) -> str:
+def _metrics_address(member: Member) -> str:
     return url("http", member.address, member.ports.metrics).removeprefix("http://")
 
 
-def _target(cluster: str, member: Member) -> dict[str, Any]:
+def _scrape_target(cluster: str, member: Member) -> dict[str, Any]:
     """An entry of `file_sd_configs`."""
-    return {"targets": [_address(member)], "labels": {"cluster": cluster, "instance": member.name}}
+    return {
+        "targets": [_metrics_address(member)],
+        "labels": {"cluster": cluster, "instance": member.name},
+    }
 
 
-def _values(cluster: str, members: Sequence[Member]) -> str:
-    """Each text is in JSON's quotes: without them, YAML does not read a name such as `on` as a text."""
-    instances = (
-        f"      - {{sourceLabels: [__address__], regex: {json.dumps(re.escape(_address(member)))}, "
-        f"targetLabel: instance, replacement: {json.dumps(member.name)}}}"
-        for member in members
-    )
+def _helm_values(cluster: str, members: Sequence[Member]) -> str:
+    """Each text is in JSON's quotes. Otherwise YAML reads a name such as `on` as a boolean."""
     return VALUES.format(
         addresses=json.dumps([member.address for member in members]),
         port=members[0].ports.metrics,
         cluster=json.dumps(cluster),
-        instances="\n".join(instances),
+        instances="\n".join(map(_instance_relabeling, members)),
+    )
+
+
+def _instance_relabeling(member: Member) -> str:
+    pattern = re.escape(_metrics_address(member))
+    return (
+        f"      - {{sourceLabels: [__address__], regex: {json.dumps(pattern)}, "
+        f"targetLabel: instance, replacement: {json.dumps(member.name)}}}"
     )

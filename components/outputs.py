@@ -30,17 +30,20 @@ def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
 
 
 def kubeadm_external_etcd(members: Sequence[Member], credentials: Path) -> str:
-    """The part of a kubeadm ClusterConfiguration (v1beta4) for this cluster, and the files that it needs."""
+    """The part of a kubeadm ClusterConfiguration (v1beta4) for this cluster, with its files."""
     endpoints = "".join(f"      - {member.client_url}\n" for member in members)
     return (
-        "# On every control plane node, before 'kubeadm init' or 'join', copied from where 'pulumi up' ran:\n"
+        "# On every control plane node, before 'kubeadm init' or 'join', "
+        "copied from where 'pulumi up' ran:\n"
         f"#   {CA_FILE}  <- {credentials / 'ca.crt'}\n"
         f"#   {CERT_FILE}  <- {credentials / 'client.crt'}\n"
         f"#   {KEY_FILE}  <- {credentials / 'client.key'}, mode 0600\n"
-        "# 'pulumi up' renews client.crt, but not these copies. Copy it again before the former one expires.\n"
+        "# 'pulumi up' renews client.crt, but not these copies. "
+        "Copy it again before the former one expires.\n"
         f"# When members changed, in {MANIFEST} of each, one after the other:\n"
-        f"#   {_servers(members)}\n"
-        f"# and once the endpoints in the ConfigMap {CONFIG_MAP}, from which kubeadm writes this file again:\n"
+        f"#   {_servers_flag(members)}\n"
+        f"# and once the endpoints in the ConfigMap {CONFIG_MAP}, "
+        "from which kubeadm writes this file again:\n"
         f"#   {EDIT_CONFIG_MAP}\n"
         "apiVersion: kubeadm.k8s.io/v1beta4\n"
         "kind: ClusterConfiguration\n"
@@ -53,7 +56,7 @@ def kubeadm_external_etcd(members: Sequence[Member], credentials: Path) -> str:
     )
 
 
-def _servers(members: Sequence[Member]) -> str:
+def _servers_flag(members: Sequence[Member]) -> str:
     return f"--etcd-servers={','.join(member.client_url for member in members)}"
 
 
@@ -62,31 +65,36 @@ def control_plane(
 ) -> dict[str, str]:
     """What control plane nodes have from this cluster, by its place there.
 
-    Pulumi parses the YAML of `kubeadm_external_etcd` and prints it without its comments. It prints this as it is, and
-    marks what changed. `generations` are those of the authorities in ca.crt.
+    Pulumi parses the YAML of `kubeadm_external_etcd` and prints it without its comments. It prints
+    this as it is, and marks what changed. `generations` are those of the authorities in ca.crt.
     """
-    authorities = f", with the authorities {' and '.join(f'g{one}' for one in generations)}"
+    ca_file = f"copy of {credentials / 'ca.crt'}"
+    if generations != (1,):
+        authorities = " and ".join(f"g{generation}" for generation in generations)
+        ca_file += f", with the authorities {authorities}"
     return {
-        CA_FILE: f"copy of {credentials / 'ca.crt'}{'' if generations == (1,) else authorities}",
+        CA_FILE: ca_file,
         CERT_FILE: f"copy of {credentials / 'client.crt'}, valid until {not_after[:10]}",
         KEY_FILE: f"copy of {credentials / 'client.key'}, mode 0600",
-        MANIFEST: _servers(members),
+        MANIFEST: _servers_flag(members),
         EDIT_CONFIG_MAP: f"endpoints: {', '.join(member.client_url for member in members)}",
     }
 
 
 def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
-    """The warning while the authorities are renewed: which files clients need, and how to check them."""
+    """The warning during a rotation: which files clients need, and how to check them."""
     files = folder / kubernetes
     return (
-        f"every client needs new files, which this run writes to {folder}/CLIENT. On every control plane node, one "
-        "after the other, copy these files:\n"
+        f"every client needs new files, which this run writes to {folder}/CLIENT. "
+        "On every control plane node, one after the other, copy these files:\n"
         f"  {files / 'ca.crt'} -> {CA_FILE}\n"
         f"  {files / 'client.crt'} -> {CERT_FILE}\n"
         f"  {files / 'client.key'} -> {KEY_FILE}, mode 0600\n"
-        f"Then restart its API server: move {MANIFEST} to another directory, wait until the API server has stopped, "
-        "and move the file back. To check a node, run these commands. The first one must print an issuer that ends "
-        f"in g{generation}. The second one prints all trusted authorities: one subject must end in g{generation}:\n"
+        f"Then restart its API server: move {MANIFEST} to another directory, "
+        "wait until the API server has stopped, and move the file back. "
+        "To check a node, run these commands. "
+        f"The first one must print an issuer that ends in g{generation}. "
+        f"The second one prints all trusted authorities: one subject must end in g{generation}:\n"
         f"  openssl x509 -noout -issuer -in {CERT_FILE}\n"
         f"  openssl crl2pkcs7 -nocrl -certfile {CA_FILE} | openssl pkcs7 -print_certs -noout\n"
         f"{ROTATION_PAGE} has the details"
@@ -94,19 +102,22 @@ def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
 
 
 def backup_password(operator_key: str) -> str:
-    """The password of the backups. It lasts as long as the stack, also if `backup` is removed and written again."""
-    return hashlib.sha256(
-        f"etcd-cluster backup password\n{operator_key.strip()}".encode()
-    ).hexdigest()
+    """The password of the backups.
+
+    It lasts as long as the stack, also if `backup` is removed and written again.
+    """
+    text = f"etcd-cluster backup password\n{operator_key.strip()}"
+    return hashlib.sha256(text.encode()).hexdigest()
 
 
 def etcdctl_command(binary: str, members: Sequence[Member], credentials: Path) -> str:
-    """An etcdctl command for all members, with the files that `client_files.keep` writes into `credentials`.
+    """An etcdctl command for all members, with the files of the client in `credentials`.
 
     etcdctl would connect to the members through a proxy that is set in the environment.
     """
     endpoints = ",".join(member.client_url for member in members)
     return (
-        f"env -u https_proxy -u HTTPS_PROXY {binary} --endpoints={endpoints} --cacert={credentials / 'ca.crt'}"
+        f"env -u https_proxy -u HTTPS_PROXY {binary} --endpoints={endpoints}"
+        f" --cacert={credentials / 'ca.crt'}"
         f" --cert={credentials / 'client.crt'} --key={credentials / 'client.key'}"
     )

@@ -14,7 +14,10 @@ from etcd_cluster.operations.stack.recovery_files import create_private_folder
 
 @dataclass(frozen=True, kw_only=True)
 class WriteGate:
-    """Decides when a run may write the files of its stack. A stack whose state is lost can have the same name."""
+    """Decides when a run may write the files of its stack.
+
+    A stack whose state is lost can have the same name.
+    """
 
     has_cluster: bool  # since an earlier run
     cluster_id: pulumi.Output[str]  # known when the rollout of this run has succeeded
@@ -22,7 +25,8 @@ class WriteGate:
     def run(self, write: Callable[[], None], *, replaces_other_secrets: bool) -> None:
         """Writes now, or after the rollout, which shows that the hosts belong to this stack.
 
-        A stack with a cluster does not wait: clients need renewed certificates also if a member is down.
+        A stack with a cluster does not wait: clients need renewed certificates also if a member is
+        down.
         """
 
         def write_or_explain(_: object) -> None:
@@ -54,13 +58,13 @@ def read_file(path: Path) -> str:
 
 
 def write_files(target: Path, files: Mapping[str, str]) -> None:
-    """Writes the files with mode 0600, into a directory with mode 0700. Correct files are not changed."""
+    """Writes the files with mode 0600, into a directory with mode 0700. Correct files stay."""
     create_private_folder(target)
     for name, content in files.items():
-        _write(target / name, content)
+        _write_file(target / name, content)
 
 
-def _write(path: Path, content: str) -> None:
+def _write_file(path: Path, content: str) -> None:
     if read_file(path) == content and path.stat().st_mode & 0o777 == 0o600:
         return
     descriptor, temporary = tempfile.mkstemp(dir=path.parent)  # mode 0600 from the start

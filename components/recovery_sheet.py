@@ -1,4 +1,4 @@
-"""A page for the day on which this program and its stack are gone: how to restore a backup by hand."""
+"""A page for the day on which this program and its stack are gone: a restore by hand."""
 
 import shlex
 from functools import partial
@@ -23,30 +23,33 @@ SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
 def write_after_gate(
     spec: ClusterSpec, password: pulumi.Output[str], gate: private_files.WriteGate
 ) -> None:
-    """Every `pulumi up` writes the page. `pulumi destroy` keeps it, because the backups stay too."""
-    backup, stack = spec.backup, typed_name(own_name())
+    """Every `pulumi up` writes the page. `pulumi destroy` keeps it, because the backups stay."""
+    backup = spec.backup
     if backup is None or pulumi.runtime.is_dry_run():
         return
+    stack = typed_name(own_name())
 
-    def replace(known: str) -> None:
-        text = page_text(spec, backup, stack, known)
+    def replace_page(plain_password: str) -> None:
+        text = page_text(spec, backup, stack, plain_password)
         gate.run(
-            partial(write_page, stack, text, known),
-            replaces_other_secrets=_has_another_password(stack, known),
+            partial(write_page, stack, text, plain_password),
+            replaces_other_secrets=_has_another_password(stack, plain_password),
         )
 
-    password.apply(replace)
+    password.apply(replace_page)
 
 
 def write_page(stack: str, text: str, password: str) -> None:
-    """Writes the page. A page with another password gets a dated name: it may be the only copy of that password."""
-    own = recovery_files.recovery_folder(stack)
+    """Writes the page.
+
+    A page with another password gets a dated name: it may be the only copy of that password.
+    """
+    folder = recovery_files.recovery_folder(stack)
+    page = folder / PAGE
     if _has_another_password(stack, password):
-        archive = (own / PAGE).rename(recovery_files.dated_path(stack, PAGE))
-        pulumi.log.warn(
-            f"{own / PAGE} had another password for backups. That page is now {archive}"
-        )
-    private_files.write_files(own, {PAGE: text})
+        archive = page.rename(recovery_files.dated_path(stack, PAGE))
+        pulumi.log.warn(f"{page} had another password for backups. That page is now {archive}")
+    private_files.write_files(folder, {PAGE: text})
 
 
 def _has_another_password(stack: str, password: str) -> bool:
@@ -66,37 +69,53 @@ def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) 
         members=", ".join(f"{member.name} ({member.address})" for member in spec.etcd_members),
         repository=shlex.quote(repository(backup.store)),
         password=password,
-        login=_login(backup),
-        options=_options(backup),
-        former=_former_place(backup),
+        login=_login_steps(backup),
+        options=_restic_options(backup),
+        former=_former_place_note(backup),
         snapshot=SNAPSHOT,
     )
 
 
-def _options(backup: BackupSpec) -> str:
+def _restic_options(backup: BackupSpec) -> str:
     authority = " --cacert ca.crt" if backup.ca else ""
     return authority + "".join(f" -o {option}" for option in backup.s3_options)
 
 
-def _former_place(backup: BackupSpec) -> str:
-    if former := former_repository(backup.store):
-        return f"\nIf restic finds no repository, the backups are still at their former place: `-r {shlex.quote(former)}`."
-    return ""
+def _former_place_note(backup: BackupSpec) -> str:
+    former = former_repository(backup.store)
+    if not former:
+        return ""
+    return (
+        "\nIf restic finds no repository, the backups are still at their former place: "
+        f"`-r {shlex.quote(former)}`."
+    )
 
 
-def _login(backup: BackupSpec) -> str:
+def _login_steps(backup: BackupSpec) -> str:
     secret = backup.credentials.get_secret_value().strip() if backup.credentials else ""
     if backup.store.startswith("s3:"):
-        key, _, value = secret.partition(":")
-        text = f"```\nexport AWS_ACCESS_KEY_ID={shlex.quote(key)} AWS_SECRET_ACCESS_KEY={shlex.quote(value)}\n```"
-        if backup.proxy:
-            proxy = shlex.quote(backup.proxy)
-            text += f"\nIf this machine needs the proxy too:\n```\nexport HTTPS_PROXY={proxy} HTTP_PROXY={proxy}\n```"
-        return (
-            f"{text}\nSave this certificate as `ca.crt`:\n```\n{backup.ca.strip()}\n```"
-            if backup.ca
-            else text
-        )
+        return _s3_login_steps(backup, secret)
     if secret:
-        return f"Save this key as `store-key`, then run `chmod 600 store-key` and `ssh-add store-key`:\n```\n{secret}\n```"
+        return (
+            "Save this key as `store-key`, then run `chmod 600 store-key` and `ssh-add store-key`:"
+            f"\n{_code_block(secret)}"
+        )
     return f"Mount the file system with {backup.store} at this path."
+
+
+def _s3_login_steps(backup: BackupSpec, secret: str) -> str:
+    key_id, _, key = secret.partition(":")
+    login = f"AWS_ACCESS_KEY_ID={shlex.quote(key_id)} AWS_SECRET_ACCESS_KEY={shlex.quote(key)}"
+    lines = [_code_block(f"export {login}")]
+    if backup.proxy:
+        proxy = shlex.quote(backup.proxy)
+        lines.append("If this machine needs the proxy too:")
+        lines.append(_code_block(f"export HTTPS_PROXY={proxy} HTTP_PROXY={proxy}"))
+    if backup.ca:
+        lines.append("Save this certificate as `ca.crt`:")
+        lines.append(_code_block(backup.ca.strip()))
+    return "\n".join(lines)
+
+
+def _code_block(text: str) -> str:
+    return f"```\n{text}\n```"

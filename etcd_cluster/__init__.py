@@ -1,4 +1,4 @@
-"""TLS-secured etcd clusters on libvirt VMs or existing SSH hosts, created and operated with Pulumi."""
+"""TLS-secured etcd clusters on libvirt VMs or SSH hosts, created and operated with Pulumi."""
 
 from typing import TYPE_CHECKING, Any
 
@@ -11,7 +11,7 @@ __all__ = ["VERSION", "EtcdCluster"]
 
 
 def __getattr__(name: str) -> Any:  # noqa: ANN401  what a module can have
-    # Operations import this package too, and each of them would wait for Pulumi's SDK to be imported.
+    # Operations import this package too, and must not wait for the import of Pulumi's SDK.
     if name == "EtcdCluster":
         from etcd_cluster.components.program import EtcdCluster  # noqa: PLC0415
 

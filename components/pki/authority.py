@@ -22,7 +22,7 @@ USES = ("cert_signing", "crl_signing", "digital_signature")
 
 
 def authority_name(cluster: str, plane: Plane, generation: int) -> str:
-    """The common name of an authority. Each one has its own, because the issuer of a certificate is found by name."""
+    """The common name of an authority. It is unique, because an issuer is found by its name."""
     return f"{cluster} etcd {plane} g{generation}"
 
 
@@ -40,9 +40,10 @@ class Authority(Component):
         signed: Signature | None = None,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        """`signed` returns the certificate from a company's authority for this request. Otherwise it is self-signed."""
+        """`signed` returns the certificate from a company's authority. None: self-signed."""
         super().__init__("etcd:pki:Authority", name, opts)
-        self._name, self._common_name = name, common_name
+        self._name = name
+        self._common_name = common_name
         self._key = private_key(key_name(name), self.child())
         if signed:
             text = self.request.apply(signed)
@@ -50,10 +51,10 @@ class Authority(Component):
                 certificate=text, key=self._key.private_key_pem, not_after=text.apply(expiry)
             )
         else:
-            self.issuer = key_pair(self._key, self._self_signed(validity_days))
+            self.issuer = key_pair(self._key, self._self_signed_certificate(validity_days))
         self.register_outputs({"certificate": self.issuer.certificate})
 
-    def _self_signed(self, validity_days: int) -> tls.SelfSignedCert:
+    def _self_signed_certificate(self, validity_days: int) -> tls.SelfSignedCert:
         return tls.SelfSignedCert(
             f"{self._name}-certificate",
             private_key_pem=self._key.private_key_pem,
@@ -68,7 +69,7 @@ class Authority(Component):
 
     @cached_property
     def request(self) -> pulumi.Output[str]:
-        """A request for another certificate of this authority: with the same subject and the same key."""
+        """A request for another certificate of this authority, with the same subject and key."""
         return tls.CertRequest(
             f"{self._name}-request",
             private_key_pem=self._key.private_key_pem,
@@ -78,7 +79,7 @@ class Authority(Component):
             opts=self.child(),
         ).cert_request_pem
 
-    def signed_by(self, former: KeyPair, lifetime: LeafLifetime) -> pulumi.Output[str]:
+    def cross_certificate(self, former: KeyPair, lifetime: LeafLifetime) -> pulumi.Output[str]:
         """A second certificate of this authority, signed by the former one."""
         return tls.LocallySignedCert(
             f"{self._name}-chain",

@@ -1,7 +1,7 @@
 """Keys and the certificates of members and clients."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 import pulumi
 import pulumi_tls as tls
@@ -43,19 +43,24 @@ def key_pair(
 
 
 def bundle(certificates: Sequence[str | None]) -> str:
-    """All certificates in one text. One certificate stays as it is, because another text restarts every member.
+    """All certificates in one text.
 
-    With --target, Pulumi can leave out a new certificate, which is then None. It also refuses changes that need it.
-
-    CRITICAL: without a line break between two certificates, etcd starts, reports nothing, and refuses every client.
+    One certificate stays as it is, because another text restarts every member. With --target,
+    Pulumi can leave out a new certificate, which is then None. It also refuses changes that need
+    it.
     """
-    known = [one for one in certificates if one is not None]
-    if not known:
+    existing = [certificate for certificate in certificates if certificate is not None]
+    if not existing:
         raise pulumi.RunError(
-            "the new certificate authorities do not exist yet, and this run does not create them. Run 'pulumi up' "
-            "without --target first, or restore the former certificates.authority.generation"
+            "the new certificate authorities do not exist yet, and this run does not create them. "
+            "Run 'pulumi up' without --target first, "
+            "or restore the former certificates.authority.generation"
         )
-    return known[0] if len(known) == 1 else "".join(f"{one.strip()}\n" for one in known)
+    if len(existing) == 1:
+        return existing[0]
+    # CRITICAL: without a line break between two certificates, etcd starts, reports nothing, and
+    # refuses every client.
+    return "".join(f"{certificate.strip()}\n" for certificate in existing)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -66,14 +71,13 @@ class Issuer:
     generation: int  # of the authority that signs
     has_signed: bool  # this generation has signed the certificates of the last completed phase too
     trusted: pulumi.Output[str]
-    chain: pulumi.Output[str] | None = (
-        None  # shows clients of the former authority that it has signed this one
-    )
+    # Shows clients of the former authority that it has signed this one.
+    chain: pulumi.Output[str] | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
 class Issuers:
-    """One authority for peers and one for clients: a client certificate must not give access to the peer port."""
+    """An authority for peers and one for clients, which must not open the peer port."""
 
     peer: Issuer
     client: Issuer
@@ -85,16 +89,19 @@ SERVER_AND_CLIENT = ("client_auth", "server_auth")
 
 @dataclass(frozen=True, kw_only=True)
 class CertificateHolder:
-    """The owner of a certificate. Names and addresses are sorted later, because the plugin compares them in order."""
+    """The owner of a certificate.
+
+    Names and addresses are sorted later, because the plugin compares them in order.
+    """
 
     common_name: str
     uses: Sequence[str]
-    names: Sequence[str] = field(default=())
-    addresses: Sequence[str] = field(default=())
+    names: Sequence[str] = ()
+    addresses: Sequence[str] = ()
 
 
 class Leaf(Component):
-    """A certificate that an authority of the cluster signs. A new generation of authorities also gives it a new key."""
+    """A certificate that an authority signs. A rotation of the authorities gives it a new key."""
 
     pair: KeyPair
 
@@ -108,8 +115,9 @@ class Leaf(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:pki:Leaf", name, opts)
-        # CRITICAL: only another name is sure to give another key. Pulumi ignores a trigger that it has not recorded
-        # before, and version 0.1.0 recorded none. Version 0.2.0 used the first name for the keys of all generations.
+        # CRITICAL: only another name is sure to give another key. Pulumi ignores a trigger that it
+        # has not recorded before, and version 0.1.0 recorded none. Version 0.2.0 used the first
+        # name for the keys of all generations.
         keeps_key = issuer.has_signed and issuer.generation > 1
         aliases = [pulumi.Alias(name=key_name(name))] if keeps_key else None
         options = self.child(aliases=aliases, replacement_trigger=issuer.generation)

@@ -1,14 +1,22 @@
-"""Authorities whose certificates a company's own authority signs. Members trust these two, and never that authority."""
+"""Authorities whose certificates a company's own authority signs.
+
+Members trust these two, and never the authority of the company.
+"""
 
 from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import pulumi
 
 from etcd_cluster.operations.state.authorities import PLANES, Plane
 
+if TYPE_CHECKING:
+    from cryptography import x509
+
 Signature = Callable[[str], str]  # from a request to its certificate
+SIGN_AGAIN = "Sign the request beside it again"
 
 
 def authority_file(folder: str, plane: Plane, generation: int, ending: str) -> Path:
@@ -17,28 +25,27 @@ def authority_file(folder: str, plane: Plane, generation: int, ending: str) -> P
 
 
 def signature(folder: str | None, plane: Plane, generation: int) -> Signature | None:
-    """Returns the signed certificate for a request; None if there is none. Then the authority signs its own."""
-    path = authority_file(folder or "", plane, generation, "crt")
+    """The company's certificate for a request; None if the authority has to sign its own."""
     if not folder:
         return None
+    path = authority_file(folder, plane, generation, "crt")
     try:
-        signed = path.read_text(errors="replace").strip() + "\n"
+        certificate = path.read_text(errors="replace").strip() + "\n"
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as error:
-        raise _unusable(path, "read", error) from None
+        raise _folder_error(path, "read", error) from None
 
-    def checked(requested: str) -> str:
-        if requested and (
-            words := certificate_fault(signed, requested)
-        ):  # with --target, Pulumi can leave out the request
-            write_request(
-                folder, plane, generation, requested
-            )  # the authority may be another one than before
-            raise pulumi.RunError(f"{path} {words}")
-        return signed
+    def checked_certificate(request: str) -> str:
+        if not request:  # with --target, Pulumi can leave out the request
+            return certificate
+        if fault := certificate_fault(certificate, request):
+            # The authority may be another one than before.
+            write_request(folder, plane, generation, request)
+            raise pulumi.RunError(f"{path} {fault}")
+        return certificate
 
-    return checked
+    return checked_certificate
 
 
 def no_signature(_: str) -> str:
@@ -60,77 +67,101 @@ def write_request(folder: str, plane: Plane, generation: int, request: str) -> N
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(request)
     except OSError as error:
-        raise _unusable(path, "written", error) from None
+        raise _folder_error(path, "written", error) from None
 
 
-def _unusable(path: Path, action: str, error: OSError) -> pulumi.RunError:
+def _folder_error(path: Path, action: str, error: OSError) -> pulumi.RunError:
     return pulumi.RunError(
-        f"certificates.authority.company_folder: {path} cannot be {action}: {error.strerror}. Repair the folder, or "
-        "name another one"
+        f"certificates.authority.company_folder: {path} cannot be {action}: {error.strerror}. "
+        "Repair the folder, or name another one"
     )
 
 
 def signing_instructions(folder: str, generation: int) -> str:
     """The warning until the certificates are signed."""
-    requests, signed = (
-        " and ".join(str(authority_file(folder, plane, generation, ending)) for plane in PLANES)
-        for ending in ("csr", "crt")
-    )
+    requests = _both_files(folder, generation, "csr")
+    certificates = _both_files(folder, generation, "crt")
     return (
-        f"the certificate authorities of generation {generation} need certificates from your company. 'pulumi up' "
-        f"writes their requests, {requests}. Let your company's authority sign each one as an intermediate authority "
-        f"with the same subject, write the certificates to {signed}, then run 'pulumi up' again. Members stay unchanged"
+        f"the certificate authorities of generation {generation} need certificates from your "
+        f"company. 'pulumi up' writes their requests, {requests}. "
+        "Let your company's authority sign each one as an intermediate authority with the same "
+        f"subject, write the certificates to {certificates}, then run 'pulumi up' again. "
+        "Members stay unchanged"
     )
 
 
 def lost_files_error(generation: int) -> str:
-    """The error if the certificates do not exist any more: the program would replace them by self-signed ones."""
-    files = " and ".join(authority_file("", plane, generation, "crt").name for plane in PLANES)
+    """The error if the certificates are gone: self-signed ones would replace them."""
+    files = _both_files("", generation, "crt")
     return (
-        f"needs to be the folder with {files}, because your company has signed the authorities of generation "
-        f"{generation}. Restore these files. Nothing was changed"
+        f"needs to be the folder with {files}, "
+        f"because your company has signed the authorities of generation {generation}. "
+        "Restore these files. Nothing was changed"
     )
+
+
+def _both_files(folder: str, generation: int, ending: str) -> str:
+    return " and ".join(str(authority_file(folder, plane, generation, ending)) for plane in PLANES)
 
 
 def certificate_fault(signed: str, requested: str) -> str:
     """What is wrong with the certificate; empty if it is right."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
-    from cryptography.x509.oid import ExtendedKeyUsageOID  # noqa: PLC0415
 
     try:
-        found = x509.load_pem_x509_certificates(signed.encode())
+        certificates = x509.load_pem_x509_certificates(signed.encode())
     except ValueError:
         return "is not a certificate in PEM format. Write the signed certificate into this file"
-    [one, *_], asked = found, x509.load_pem_x509_csr(requested.encode())
-    extensions = [part.value for part in one.extensions]
-    constraints = [value for value in extensions if isinstance(value, x509.BasicConstraints)]
-    can_sign, is_last = (
-        any(value.ca for value in constraints),
-        any(value.path_length == 0 for value in constraints),
-    )
-    forbidden = any(
-        isinstance(value, x509.KeyUsage) and not value.key_cert_sign for value in extensions
-    )
-    both = {ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH}
-    limited = any(
-        isinstance(value, x509.ExtendedKeyUsage) and not both <= {*value} for value in extensions
-    )
-    again = "Sign the request beside it again"
-    faults = {
-        f"has {len(found)} certificates, and members would trust all of them. Leave only the certificate for the "
-        "request beside it": len(found) > 1,
-        f"has another key than the request beside it. {again}": one.public_key()
-        != asked.public_key(),
-        f"has the subject '{one.subject.rfc4514_string()}' instead of '{asked.subject.rfc4514_string()}'. {again}, "
-        "without a change of the subject": one.subject.public_bytes()
-        != asked.subject.public_bytes(),
-        f"cannot sign other certificates. {again}, as an intermediate authority (CA:TRUE)": not can_sign,
-        f"has a key usage without the signing of certificates. {again}, with keyCertSign": forbidden,
-        f"cannot sign certificates for both servers and clients. {again}, without an extended key usage": limited,
-        f"cannot sign the next authority, because it has the path length 0. {again}, without a path length": is_last,
-        f"has expired. {again}": one.not_valid_after_utc < datetime.now(UTC),
-    }
-    return next((words for words, wrong in faults.items() if wrong), "")
+    if len(certificates) > 1:
+        return (
+            f"has {len(certificates)} certificates, and members would trust all of them. "
+            "Leave only the certificate for the request beside it"
+        )
+    [certificate] = certificates
+    request = x509.load_pem_x509_csr(requested.encode())
+    if certificate.public_key() != request.public_key():
+        return f"has another key than the request beside it. {SIGN_AGAIN}"
+    if certificate.subject.public_bytes() != request.subject.public_bytes():
+        return (
+            f"has the subject '{certificate.subject.rfc4514_string()}' "
+            f"instead of '{request.subject.rfc4514_string()}'. "
+            f"{SIGN_AGAIN}, without a change of the subject"
+        )
+    if fault := _extension_fault(certificate):
+        return fault
+    if certificate.not_valid_after_utc < datetime.now(UTC):
+        return f"has expired. {SIGN_AGAIN}"
+    return ""
+
+
+def _extension_fault(certificate: "x509.Certificate") -> str:
+    """Why the certificate cannot sign what the cluster needs; empty if it can."""
+    from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
+
+    extensions = {type(extension.value): extension.value for extension in certificate.extensions}
+    constraints = extensions.get(x509.BasicConstraints)
+    key_usage = extensions.get(x509.KeyUsage)
+    purposes = extensions.get(x509.ExtendedKeyUsage)
+    needed_purposes = {x509.ExtendedKeyUsageOID.SERVER_AUTH, x509.ExtendedKeyUsageOID.CLIENT_AUTH}
+    if not isinstance(constraints, x509.BasicConstraints) or not constraints.ca:
+        return (
+            f"cannot sign other certificates. {SIGN_AGAIN}, as an intermediate authority (CA:TRUE)"
+        )
+    if isinstance(key_usage, x509.KeyUsage) and not key_usage.key_cert_sign:
+        return (
+            f"has a key usage without the signing of certificates. {SIGN_AGAIN}, with keyCertSign"
+        )
+    if isinstance(purposes, x509.ExtendedKeyUsage) and not needed_purposes.issubset(purposes):
+        return (
+            "cannot sign certificates for both servers and clients. "
+            f"{SIGN_AGAIN}, without an extended key usage"
+        )
+    if constraints.path_length == 0:
+        return (
+            "cannot sign the next authority, because it has the path length 0. "
+            f"{SIGN_AGAIN}, without a path length"
+        )
+    return ""
 
 
 def expiry(signed: str) -> str:
@@ -139,8 +170,5 @@ def expiry(signed: str) -> str:
         return ""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 
-    return (
-        x509.load_pem_x509_certificate(signed.encode())
-        .not_valid_after_utc.isoformat()
-        .replace("+00:00", "Z")
-    )
+    certificate = x509.load_pem_x509_certificate(signed.encode())
+    return certificate.not_valid_after_utc.isoformat().replace("+00:00", "Z")

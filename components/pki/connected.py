@@ -1,4 +1,4 @@
-"""Compares the clients that are connected now with those of the last phase `check`, which can be weeks old."""
+"""Compares the connected clients with those of the last phase `check`, which can be weeks old."""
 
 import asyncio
 from collections.abc import Collection
@@ -13,9 +13,9 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def reason_to_check_again(accepted: Collection[str]) -> str:
-    """Why the last check may not cover all clients; empty if it has accepted each one that is connected now."""
+    """Why the last check may not cover all clients; empty if it has accepted all of them."""
     try:
-        clients = run_in_thread(_clients(_last_desired()))
+        clients = run_in_thread(_connected_clients(_last_desired()))
     except OperationError as error:
         return f"the clients that are connected now could not be listed: {error}"
     new = sorted(clients - set(accepted))
@@ -23,14 +23,17 @@ def reason_to_check_again(accepted: Collection[str]) -> str:
 
 
 def _last_desired() -> Desired:
-    """The input of the last rollout. Unlike `pulumi stack export`, the engine can read it with a typed passphrase."""
+    """The input of the last rollout.
+
+    Unlike `pulumi stack export`, the engine can read it with a typed passphrase.
+    """
     for urn, resource in stack_state.recorded_resources().items():
         if export.COMMAND in urn and urn.endswith("-rollout"):
             return export.parse_desired(resource["outputs"]["stdin"])
     raise OperationError("the state of the stack has no rollout")
 
 
-async def _clients(desired: Desired) -> set[str]:
+async def _connected_clients(desired: Desired) -> set[str]:
     async with Connections(desired.members, desired.limits, patience=0) as hosts:
         clients = await asyncio.gather(
             *(lasting_clients(target.name, desired, hosts) for target in desired.members)

@@ -1,4 +1,4 @@
-"""Remembers in an output of the stack which certificates of clients may be in use, and warns of former ones."""
+"""Records which certificates of clients may be in use, and warns of former ones."""
 
 from collections.abc import Mapping
 from datetime import datetime
@@ -26,52 +26,52 @@ def record_copies(
 ) -> pulumi.Output[ExpiryByClient]:
     """When the first certificate of each client expires that may be in use."""
     current = pulumi.Output.all(**{client: pair.not_after for client, pair in pki.clients.items()})
-    known = current.apply(partial(in_use_after_run, spec, last, pki.rotation))
-    pulumi.export(COPIES_OUTPUT, known.apply(copies_output))
-    return known.apply(
-        lambda clients: {client: min(ends.values()) for client, ends in clients.items()}
-    )
+    in_use = current.apply(partial(in_use_after_run, spec, last, pki.rotation))
+    pulumi.export(COPIES_OUTPUT, in_use.apply(copies_output))
+    return in_use.apply(_first_expiry)
+
+
+def _first_expiry(in_use: Mapping[str, ExpiryByGeneration]) -> ExpiryByClient:
+    return {client: min(ends.values()) for client, ends in in_use.items()}
 
 
 def in_use_after_run(
     spec: ClusterSpec, last: Mapping[str, Any], phase: Rotation, current: Mapping[str, str | None]
 ) -> dict[str, ExpiryByGeneration]:
     """The certificates in use. Prints a warning for each client whose copies are not replaced."""
-    trust, known = phase.trust("client"), {}
-    for client, text in current.items():
-        if text is None:
+    trust = phase.trust("client")
+    in_use = {}
+    for client, not_after in current.items():
+        if not_after is None:
             continue  # with --target, Pulumi can leave out a new certificate
-        end = datetime.fromisoformat(text)
-        has_copies = (
-            client != ADMIN or client == spec.kubernetes_client
-        )  # people use the files in .clients
-        before = _before(last, client) if has_copies else {}
-        known[client] = copies_in_use(before, end, trust, spec.certificates.copied.get(client, ""))
-        # Copies of the former authority need all three files. The rotation of the authorities prints that.
-        if warning := old_copies_warning(
-            client, known[client][trust.signs], end, pulumi.get_stack()
-        ):
+        end = datetime.fromisoformat(not_after)
+        # People use the files of admin in .clients, and make no copies.
+        has_copies = client != ADMIN or client == spec.kubernetes_client
+        before = _in_use_before(last, client) if has_copies else {}
+        confirmed_day = spec.certificates.copied.get(client, "")
+        in_use[client] = copies_in_use(before, end, trust, confirmed_day)
+        # Copies of the former authority need all three files. The rotation prints that.
+        end_of_copies = in_use[client][trust.signs]
+        if warning := old_copies_warning(client, end_of_copies, end, pulumi.get_stack()):
             pulumi.log.warn(str(warning))
-    return known
+    return in_use
 
 
-def copies_output(known: Mapping[str, ExpiryByGeneration]) -> dict[str, dict[str, str]]:
-    """The same with texts."""
-    return {
-        client: {str(generation): end.isoformat() for generation, end in ends.items()}
-        for client, ends in known.items()
-    }
+def copies_output(in_use: Mapping[str, ExpiryByGeneration]) -> dict[str, dict[str, str]]:
+    """The certificates in use, as an output of the stack."""
+    return {client: _as_texts(ends) for client, ends in in_use.items()}
 
 
-def _before(last: Mapping[str, Any], client: str) -> ExpiryByGeneration:
-    """Stacks of earlier versions know only the certificate of their last run."""
-    if recorded := last.get(COPIES_OUTPUT, {}).get(client):
-        return {
-            int(generation): datetime.fromisoformat(end) for generation, end in recorded.items()
-        }
+def _as_texts(ends: ExpiryByGeneration) -> dict[str, str]:
+    return {str(generation): end.isoformat() for generation, end in ends.items()}
+
+
+def _in_use_before(last: Mapping[str, Any], client: str) -> ExpiryByGeneration:
+    if ends := last.get(COPIES_OUTPUT, {}).get(client):
+        return {int(generation): datetime.fromisoformat(end) for generation, end in ends.items()}
+    # Stacks of earlier versions have recorded only the certificate of their last run.
     end = last.get("certificates", {}).get(f"client-{client}")
-    return (
-        {rotation.completed_phase(last).trust("client").signs: datetime.fromisoformat(end)}
-        if end
-        else {}
-    )
+    if not end:
+        return {}
+    generation = rotation.completed_phase(last).trust("client").signs
+    return {generation: datetime.fromisoformat(end)}

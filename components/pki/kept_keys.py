@@ -1,7 +1,8 @@
 """Warns of keys that version 0.2.0 should have replaced, and kept.
 
-It did so if `revoke_former` was its first run on a stack of version 0.1.0. New keys do not repair this, because the
-certificates for the former keys stay valid for as long as members trust the authority that signed them.
+It did so if `revoke_former` was its first run on a stack of version 0.1.0. New keys do not repair
+this: the certificates for the former keys stay valid for as long as members trust the authority
+that signed them.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -18,25 +19,24 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.authorities import Rotation
 
-OUTPUT = (
-    "kept_keys"  # of the component Pki: the keys themselves may be replaced or renamed in this run
-)
-SAME_RUN = timedelta(
-    minutes=1
-)  # Pulumi creates an authority and the keys of the same run in any order
+# An output of the component Pki: the keys themselves may be replaced or renamed in this run.
+OUTPUT = "kept_keys"
+# Pulumi creates an authority and the keys of the same run in any order.
+SAME_RUN = timedelta(minutes=1)
 
 
 def warn_of_kept_keys(cluster: str, rotation: Rotation) -> dict[str, list[str]]:
-    """Prints the warning. Returns the owners of such keys, by the trusted generation that has signed them."""
+    """Prints the warning. Returns the owners of such keys, by the generation that signed them."""
     generations = [generation for generation in rotation.trust("client").trusted if generation > 1]
     if not generations:
         return {}
     resources = stack_state.recorded_resources()
     pki = next(iter(recorded.outputs_by_urn(resources, recorded.PKI).values()), {})
-    known = pki.get(OUTPUT) or {}
+    noted_owners = pki.get(OUTPUT) or {}
     kept = {}
     for generation in generations:
-        if owners := known.get(str(generation)) or _kept_owners(cluster, generation, resources):
+        owners = noted_owners.get(str(generation)) or _kept_owners(cluster, generation, resources)
+        if owners:
             pulumi.log.warn(kept_keys_warning(owners, generation, rotation))
             kept[str(generation)] = list(owners)
     return kept
@@ -53,61 +53,57 @@ def _kept_owners(cluster: str, generation: int, resources: recorded.Resources) -
             f"it was not checked whether generation {generation} has replaced all keys: {error}"
         )
         return []
-    older = older_keys(keys, key_name(f"{cluster}-client-authority-g{generation}"), exported)
-    return sorted(
-        urn.rpartition("::")[2].removeprefix(f"{cluster}-").removesuffix("-key") for urn in older
-    )
+    authority_key = key_name(f"{cluster}-client-authority-g{generation}")
+    names = map(stack_state.resource_name, older_keys(keys, authority_key, exported))
+    return sorted(name.removeprefix(f"{cluster}-").removesuffix("-key") for name in names)
 
 
 def keys_to_check(resources: recorded.Resources, authority: str) -> list[str]:
-    """The URNs of the keys that have a certificate of this authority, and no generation in their names."""
-    keys = recorded.outputs_by_urn(resources, recorded.KEY)
-    unnamed = {
-        urn: key for urn, key in keys.items() if "etcd:pki:Leaf$" in urn and urn.endswith("-key")
+    """The URNs of keys with a certificate of this authority, and no generation in their names."""
+    public_keys = {
+        urn: outputs_of_key["publicKeyPem"]
+        for urn, outputs_of_key in recorded.outputs_by_urn(resources, recorded.KEY).items()
+        if "etcd:pki:Leaf$" in urn and urn.endswith("-key")
     }
-    if not unnamed:
+    if not public_keys:
         return []
-    from cryptography.hazmat.primitives.serialization import load_pem_public_key  # noqa: PLC0415  slow to import
+    # Slow to import.
+    from cryptography.hazmat.primitives.serialization import load_pem_public_key  # noqa: PLC0415
 
-    signed = [
-        certificate.public_key()
-        for certificate in recorded.certificates_signed_by(resources, authority)
-    ]
-    return [
-        urn
-        for urn, key in unnamed.items()
-        if load_pem_public_key(key["publicKeyPem"].encode()) in signed
-    ]
+    certificates = recorded.certificates_signed_by(resources, authority)
+    signed = [certificate.public_key() for certificate in certificates]
+    return [urn for urn, pem in public_keys.items() if load_pem_public_key(pem.encode()) in signed]
 
 
 def older_keys(keys: Iterable[str], authority_key: str, exported: Mapping[str, Any]) -> list[str]:
-    """Those of the keys that an earlier run has created than the key of the authority, which has this name."""
-    resources = [one for one in exported["deployment"]["resources"] if not one.get("delete")]
+    """Those of the keys that are from an earlier run than the key with the name `authority_key`."""
     created = {
-        one["urn"]: datetime.fromisoformat(one["created"])
-        for one in resources
-        if one.get("created")
+        resource["urn"]: datetime.fromisoformat(resource["created"])
+        for resource in exported["deployment"]["resources"]
+        if resource.get("created") and not resource.get("delete")
     }
-    authority = next(
-        (time for urn, time in created.items() if urn.endswith(f"::{authority_key}")), None
-    )
+    authority = next((urn for urn in created if urn.endswith(f"::{authority_key}")), None)
     if authority is None:
         return []
-    return [urn for urn in keys if urn in created and created[urn] < authority - SAME_RUN]
+    start_of_run = created[authority] - SAME_RUN
+    return [urn for urn in keys if urn in created and created[urn] < start_of_run]
 
 
 def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation) -> str:
     """The warning in each run, until members do not trust this generation any more."""
     finish = "Run 'pulumi up' until this renewal is done"
-    replace = f"certificates.authority.generation to {generation + 1}, with revoke_former: now, and run 'pulumi up'"
+    next_generation = (
+        f"certificates.authority.generation to {generation + 1}, "
+        "with revoke_former: now, and run 'pulumi up'"
+    )
     if rotation.generation > generation:
         fix = f"{finish}. With revoke_former: now, the next run ends this"
     elif rotation.phase == "done":
-        fix = f"Set {replace}"
+        fix = f"Set {next_generation}"
     else:
-        fix = f"{finish}. Then set {replace}"
+        fix = f"{finish}. Then set {next_generation}"
     return (
-        f"an earlier version of this program gave these keys certificates of generation {generation}, instead of "
-        f"replacing them: {', '.join(owners)}. If one of them was stolen, it still opens etcd. {fix} "
-        f"({outputs.ROTATION_PAGE})"
+        "an earlier version of this program gave these keys certificates of generation "
+        f"{generation}, instead of replacing them: {', '.join(owners)}. "
+        f"If one of them was stolen, it still opens etcd. {fix} ({outputs.ROTATION_PAGE})"
     )

@@ -3,6 +3,7 @@
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import pulumi
 
@@ -25,14 +26,16 @@ from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, R
 
 
 class Pki(Component):
-    """A peer and a client authority, two of each during a rotation, and one key pair for each named client."""
+    """A peer and a client authority, and a key pair for each client.
 
-    rotation: Rotation
+    During a rotation there are two generations of each authority.
+    """
+
+    rotation: Rotation  # the phase of this run
     issuers: Issuers
     clients: dict[str, KeyPair]
-    not_after: dict[
-        str, pulumi.Output[str]
-    ]  # of authorities and clients; during a rotation also its `phase`
+    # Of authorities and clients. During a rotation it also has `phase`.
+    not_after: dict[str, pulumi.Output[str]]
 
     def __init__(
         self,
@@ -42,51 +45,16 @@ class Pki(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:pki:Pki", f"{spec.name}-pki", opts)
-        rotation = self.rotation = phases.now
+        self.rotation = phases.now
         self._spec = spec
         self._completed = phases.completed
-        kept = kept_keys.warn_of_kept_keys(spec.name, rotation)
-        authorities = {
-            plane: {n: self._authority(plane, n) for n in rotation.generations} for plane in PLANES
-        }
-        self.issuers = Issuers(
-            **{plane: self._issuer(plane, authorities[plane]) for plane in PLANES}
-        )
-        self.clients = {
-            client: Leaf(
-                f"{spec.name}-client-{client}",
-                CertificateHolder(common_name=client, uses=CLIENT_ONLY),
-                issuer=self.issuers.client,
-                lifetime=spec.certificates.leaf,
-                opts=self.child(),
-            ).pair
-            for client in spec.certificates.client_names
-        }
-        self.not_after = {
-            f"client-{client}": pair.not_after for client, pair in self.clients.items()
-        }
-        for plane in PLANES:
-            signs = rotation.trust(plane).signs
-            for generation, authority in authorities[plane].items():
-                suffix = "" if generation == signs else f"-g{generation}"
-                self.not_after[f"{plane}-authority{suffix}"] = authority.issuer.not_after
-        if rotation.phase != "done":
-            self.not_after["phase"] = pulumi.Output.from_input(str(rotation))
-        self._request_certificates()
-        # This is in the state before any member changes, so the next run knows what an interrupted one has begun.
-        begun = {} if rotation.phase == "done" else {"renewal": rotation.model_dump(mode="json")}
-        self.register_outputs(begun | ({kept_keys.OUTPUT: kept} if kept else {}))
-
-    def _request_certificates(self) -> None:
-        """Before a rotation begins, a company's authority signs the certificates of the next generation."""
-        authority = self._spec.certificates.authority
-        if authority.company_folder and authority.generation > self.rotation.generation:
-            for plane in PLANES:
-                requesting = self._authority(plane, authority.generation, company.no_signature)
-                write = partial(
-                    company.write_request, authority.company_folder, plane, authority.generation
-                )
-                _: pulumi.Output[None] = requesting.request.apply(write)
+        kept = kept_keys.warn_of_kept_keys(spec.name, self.rotation)
+        self._authorities = {plane: self._create_generations(plane) for plane in PLANES}
+        self.issuers = Issuers(peer=self._issuer("peer"), client=self._issuer("client"))
+        self.clients = {name: self._create_client(name) for name in spec.certificates.client_names}
+        self.not_after = self._expiries()
+        self._request_company_certificates()
+        self._register_progress(kept)
 
     def control_plane(self, spec: ClusterSpec, files: Path) -> pulumi.Output[dict[str, str]]:
         """What control plane nodes have from this cluster, with these files of their client."""
@@ -95,65 +63,123 @@ class Pki(Component):
             lambda end: outputs.control_plane(spec.etcd_members, files, end, trusted)
         )
 
-    def _authority(
+    def _create_generations(self, plane: Plane) -> dict[int, Authority]:
+        generations = self.rotation.generations
+        return {generation: self._create_authority(plane, generation) for generation in generations}
+
+    def _create_authority(
         self, plane: Plane, generation: int, signed: company.Signature | None = None
     ) -> Authority:
-        name, authority = self._spec.name, self._spec.certificates.authority
+        configured = self._spec.certificates.authority
         return Authority(
-            f"{name}-{plane}-authority-g{generation}",
-            common_name=authority_name(name, plane, generation),
-            validity_days=authority.validity_days,
-            signed=signed or company.signature(authority.company_folder, plane, generation),
+            f"{self._spec.name}-{plane}-authority-g{generation}",
+            common_name=authority_name(self._spec.name, plane, generation),
+            validity_days=configured.validity_days,
+            signed=signed or company.signature(configured.company_folder, plane, generation),
             opts=self.child(),
         )
 
-    def _issuer(self, plane: Plane, authorities: dict[int, Authority]) -> Issuer:
-        trust, certificates = self.rotation.trust(plane), self._spec.certificates
-        signs = authorities[trust.signs]
-        successor = self.rotation.generation + (self.rotation.phase == "done")
-        _warn_when_due(plane, signs.issuer.not_after, successor, certificates)
+    def _issuer(self, plane: Plane) -> Issuer:
+        trust = self.rotation.trust(plane)
+        authorities = self._authorities[plane]
+        signer = authorities[trust.signs].issuer
+        successor = self.rotation.generation
+        if self.rotation.phase == "done":
+            successor += 1
+        _warn_when_due(plane, signer.not_after, successor, self._spec.certificates)
         trusted = [authorities[generation].issuer.certificate for generation in trust.trusted]
-        former = [
-            one
-            for generation, one in authorities.items()
-            if generation in trust.trusted and one is not signs
-        ]
-        chained = plane == "client" and trust.signs == self.rotation.generation and former
         return Issuer(
-            signs=signs.issuer,
+            signs=signer,
             generation=trust.signs,
             has_signed=self._completed.trust(plane).signs == trust.signs,
             trusted=pulumi.Output.all(*trusted).apply(bundle),
-            chain=signs.signed_by(former[0].issuer, certificates.leaf) if chained else None,
+            chain=self._client_chain() if plane == "client" else None,
         )
+
+    def _client_chain(self) -> pulumi.Output[str] | None:
+        """Exists while the new authority signs, and the former one is still trusted."""
+        trust = self.rotation.trust("client")
+        new = self.rotation.generation
+        former = new - 1
+        if trust.signs != new or former not in trust.trusted:
+            return None
+        authorities = self._authorities["client"]
+        lifetime = self._spec.certificates.leaf
+        return authorities[new].cross_certificate(authorities[former].issuer, lifetime)
+
+    def _create_client(self, name: str) -> KeyPair:
+        return Leaf(
+            f"{self._spec.name}-client-{name}",
+            CertificateHolder(common_name=name, uses=CLIENT_ONLY),
+            issuer=self.issuers.client,
+            lifetime=self._spec.certificates.leaf,
+            opts=self.child(),
+        ).pair
+
+    def _expiries(self) -> dict[str, pulumi.Output[str]]:
+        expiries = {f"client-{name}": pair.not_after for name, pair in self.clients.items()}
+        for plane in PLANES:
+            signs = self.rotation.trust(plane).signs
+            for generation, authority in self._authorities[plane].items():
+                suffix = "" if generation == signs else f"-g{generation}"
+                expiries[f"{plane}-authority{suffix}"] = authority.issuer.not_after
+        if self.rotation.phase != "done":
+            expiries["phase"] = pulumi.Output.from_input(str(self.rotation))
+        return expiries
+
+    def _request_company_certificates(self) -> None:
+        """Before a rotation begins, a company's authority signs the next generation."""
+        folder = self._spec.certificates.authority.company_folder
+        generation = self._spec.certificates.authority.generation
+        if not folder or generation <= self.rotation.generation:
+            return
+        for plane in PLANES:
+            authority = self._create_authority(plane, generation, company.no_signature)
+            write_request = partial(company.write_request, folder, plane, generation)
+            _: pulumi.Output[None] = authority.request.apply(write_request)
+
+    def _register_progress(self, kept: dict[str, list[str]]) -> None:
+        """Records the phase before any member changes: the next run reads what has begun."""
+        progress: dict[str, Any] = {}
+        if self.rotation.phase != "done":
+            progress["renewal"] = self.rotation.model_dump(mode="json")
+        if kept:
+            progress[kept_keys.OUTPUT] = kept
+        self.register_outputs(progress)
 
 
 def _warn_when_due(
     plane: Plane, not_after: pulumi.Output[str], successor: int, certificates: Certificates
 ) -> None:
-    """Warns on every run: the cluster fails when an authority expires, and no authority is renewed automatically."""
+    """Warns in every run: an expired authority stops the cluster, and no rotation starts itself."""
 
     def warn(end: str | None) -> None:
         if end is None:
             return  # with --target, Pulumi can leave out a new authority
-        left = datetime.fromisoformat(end) - datetime.now(UTC)
-        if left < certificates.authority.renew:
-            pulumi.log.warn(
-                expiry_warning(plane, end, successor, outlived=left < certificates.leaf.validity)
-            )
+        time_left = datetime.fromisoformat(end) - datetime.now(UTC)
+        if time_left < certificates.authority.renew:
+            is_outlived = time_left < certificates.leaf.validity
+            pulumi.log.warn(expiry_warning(plane, end, successor, outlived=is_outlived))
 
     _: pulumi.Output[None] = not_after.apply(warn)
 
 
 def expiry_warning(plane: Plane, end: str, successor: int, *, outlived: bool) -> str:
-    """The warning before an authority expires. `outlived`: certificates that it signs now would expire after it."""
-    leaves = (
-        "Certificates that it signs from now on also end on this date, whatever date they have. "
-        if outlived
-        else ""
+    """The warning before an authority expires.
+
+    `outlived`: certificates that it signs now would expire after it.
+    """
+    warning = (
+        f"the {plane} authority expires on {end}, "
+        "and members and clients accept no other authority. "
     )
+    if outlived:
+        warning += (
+            "Certificates that it signs from now on also end on this date, "
+            "whatever date they have. "
+        )
     return (
-        f"the {plane} authority expires on {end}, and members and clients accept no other authority. {leaves}"
-        "Before this date, replace both authorities while the cluster runs: set certificates.authority.generation to "
-        f"{successor}, then run 'pulumi up' ({outputs.ROTATION_PAGE})"
+        f"{warning}Before this date, replace both authorities while the cluster runs: "
+        f"set certificates.authority.generation to {successor}, "
+        f"then run 'pulumi up' ({outputs.ROTATION_PAGE})"
     )

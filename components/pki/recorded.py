@@ -1,4 +1,4 @@
-"""Reads keys and certificates in the state of the stack, which also has those of a run that failed."""
+"""Reads keys and certificates in the state of the stack, also those of a run that failed."""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
@@ -24,6 +24,9 @@ def certificates_signed_by(resources: Resources, authority: str) -> "list[x509.C
     """The certificates that the authority with this common name has signed."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 
-    texts = [outputs["certPem"] for outputs in outputs_by_urn(resources, CERTIFICATE).values()]
-    certificates = [x509.load_pem_x509_certificate(text.encode()) for text in texts]
-    return [one for one in certificates if authority in {name.value for name in one.issuer}]
+    signed = []
+    for outputs in outputs_by_urn(resources, CERTIFICATE).values():
+        certificate = x509.load_pem_x509_certificate(outputs["certPem"].encode())
+        if authority in {name.value for name in certificate.issuer}:
+            signed.append(certificate)
+    return signed

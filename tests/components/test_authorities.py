@@ -1,4 +1,4 @@
-"""The authorities, certificates and trust bundles that the program registers in each phase of a renewal."""
+"""The authorities, certificates and trust bundles that the program registers in each phase of a rotation."""
 
 import json
 from typing import Any
@@ -11,14 +11,13 @@ from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import bundle
 from etcd_cluster.components.pki.pki import expiry_warning
 from etcd_cluster.components.pki.recorded import KEY
-from etcd_cluster.components.pki.rotation import phase_after_run
+from etcd_cluster.components.pki.rotation import RolloutResult, phase_after_run
 from etcd_cluster.operations.state.authorities import Rotation
 from tests.components.stacks import RELEASE, existing
 from tests.forged import forged, stranger
 from tests.program import Program, run
 
 LEAF = "tls:index/locallySignedCert:LocallySignedCert"
-DONE = {"applied": True, "waiting": [], "refused": None, "accepted": None}
 
 
 def program(generation: int = 2, last: dict[str, Any] | None = None, **outputs: dict[str, Any]) -> Program:
@@ -86,7 +85,7 @@ def test_a_new_cluster_begins_with_the_configured_generation() -> None:
     assert authorities(found) == {"g3"}
 
 
-def test_a_renewal_cannot_be_cancelled_after_an_interrupted_run_has_signed_certificates() -> None:
+def test_a_rotation_cannot_be_cancelled_after_an_interrupted_run_has_signed_certificates() -> None:
     last, read = {"generation": 2, "phase": "trust"}, "pulumi:pulumi:readStackResourceOutputs"
     for generation in (1, 2):
         signer = {"peer": stranger(authority_name("c", "peer", generation))}
@@ -108,29 +107,31 @@ def test_a_renewal_cannot_be_cancelled_after_an_interrupted_run_has_signed_certi
         ({"generation": 2, "phase": "trust", "attempt": 1}, "trust"),
     ],
 )
-def test_members_trust_both_authorities_again_after_an_unfinished_run_that_cancelled_the_renewal(
+def test_members_trust_both_authorities_again_after_an_unfinished_run_that_cancelled_the_rotation(
     begun: dict[str, Any] | None, phase: str
 ) -> None:
     """In the third case the last run has begun to cancel it, in the fourth one to trust both again."""
     pki = {"type": "etcd:pki:Pki", "outputs": {"renewal": begun} if begun else {}}
     state = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": {"urn::c-pki": pki}}}
-    renewal = rollout(program(last={"generation": 2, "phase": "trust"}, **state))["renewal"]
-    assert (renewal["phase"], renewal["attempt"]) == (phase, int(phase == "trust"))
+    rotation = rollout(program(last={"generation": 2, "phase": "trust"}, **state))["renewal"]
+    assert (rotation["phase"], rotation["attempt"]) == (phase, int(phase == "trust"))
 
 
 @pytest.mark.parametrize("result", [{"applied": False}, {"waiting": ["m2"]}, {}])
 def test_an_incomplete_phase_is_not_recorded(result: dict[str, Any]) -> None:
     """The last case is a search for clients that did not take place."""
     last = Rotation(generation=2, phase="sign")
-    assert phase_after_run(last, Rotation(generation=2, phase="check", attempt=1), DONE | result) == last
+    assert phase_after_run(last, Rotation(generation=2, phase="check", attempt=1), RolloutResult(**result)) == last
 
 
 def test_a_completed_phase_is_recorded_with_the_clients_that_it_found() -> None:
     now = Rotation(generation=2, phase="check", attempt=1)
-    assert phase_after_run(Rotation(), now, DONE | {"refused": ["192.0.2.9: x"]}).refused == ("192.0.2.9: x",)
-    assert phase_after_run(Rotation(), now, DONE | {"refused": [], "accepted": []}).has_passed_check
-    assert not phase_after_run(Rotation(), now, DONE | {"refused": []}).has_passed_check, "a rollout of version 0.2.0"
-    assert phase_after_run(Rotation(), Rotation(generation=2, phase="trust"), DONE).phase == "trust"
+    assert phase_after_run(Rotation(), now, RolloutResult(refused=["192.0.2.9: x"])).refused == ("192.0.2.9: x",)
+    assert phase_after_run(Rotation(), now, RolloutResult(refused=[], accepted=[])).has_passed_check
+    assert not phase_after_run(Rotation(), now, RolloutResult(refused=[])).has_passed_check, (
+        "a rollout of version 0.2.0"
+    )
+    assert phase_after_run(Rotation(), Rotation(generation=2, phase="trust"), RolloutResult()).phase == "trust"
 
 
 @pytest.mark.parametrize("end", ["", "\n", "\n\n", " \r\n"])

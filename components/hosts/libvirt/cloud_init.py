@@ -59,7 +59,7 @@ def user_data(login: Login, host_key: HostKey) -> str:
 
 
 def instance_id(name: str, user: str, interface: Interface) -> str:
-    """An ID that changes with the user and the network of a VM: only then does cloud-init run again."""
+    """An ID that changes with the user and the network of a VM: then cloud-init runs again."""
     digest = hashlib.sha256(f"{user}\n{network_config(interface)}".encode()).hexdigest()
     return f"{name}-{digest[:DIGITS]}"
 
@@ -70,7 +70,7 @@ def meta_data(instance: str, hostname: str) -> str:
 
 
 def network_config(interface: Interface) -> str:
-    """The network configuration, version 2: the interface is found by its MAC address, and has a static address."""
+    """The network configuration, version 2: a static address for the interface with this MAC."""
     ethernet: dict[str, object] = {
         "match": {"macaddress": interface.mac.lower()},
         "dhcp4": False,
@@ -78,9 +78,8 @@ def network_config(interface: Interface) -> str:
         "addresses": [interface.address],
     }
     if interface.gateway and ":" in interface.gateway:
-        ethernet["gateway6"] = (
-            interface.gateway
-        )  # cloud-init of Debian 12 writes a wrong route to ::/0
+        # cloud-init of Debian 12 writes a wrong route to ::/0.
+        ethernet["gateway6"] = interface.gateway
     elif interface.gateway:
         ethernet["routes"] = [{"to": "0.0.0.0/0", "via": interface.gateway}]
     if interface.nameservers:

@@ -1,65 +1,32 @@
 """Domains that conflict with a new VM.
 
-Either a killed run created the domain, but did not record it, or another member or stack has the same MAC address.
+Either a killed run created the domain, but did not record it, or another member or stack has the
+same MAC address.
 """
 
-import asyncio
 from xml.etree import ElementTree
 
 import pulumi
 
-SECONDS = 60
-
-
-class HypervisorError(Exception):
-    """A request to a hypervisor failed."""
-
-
-async def virsh(uri: str, *arguments: str) -> tuple[int, str, str]:
-    """The exit code, standard output and standard error, which can have warnings although the command succeeded."""
-    try:
-        process = await asyncio.create_subprocess_exec(
-            "virsh",
-            "--quiet",
-            "--connect",
-            uri,
-            *arguments,
-            stdout=asyncio.subprocess.PIPE,
-            stderr=asyncio.subprocess.PIPE,
-        )
-    except FileNotFoundError:
-        raise HypervisorError(
-            "virsh is not on PATH: install libvirt-clients on this machine"
-        ) from None
-    try:
-        output, errors = await asyncio.wait_for(process.communicate(), SECONDS)
-    except TimeoutError:
-        process.kill()
-        raise HypervisorError(
-            f"{uri} did not answer 'virsh {arguments[0]}' within {SECONDS} s"
-        ) from None
-    return (
-        process.returncode or 0,
-        output.decode(errors="replace"),
-        errors.decode(errors="replace").strip(),
-    )
+from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError, virsh
 
 
 def description_of(domain_xml: str) -> str:
     """The description in a domain's XML; empty if it has none."""
-    found = ElementTree.fromstring(domain_xml).findtext("description")  # noqa: S314  written by the hypervisor
-    return (found or "").strip()
+    domain = ElementTree.fromstring(domain_xml)  # noqa: S314  written by the hypervisor
+    return domain.findtext("description", "").strip()
 
 
-def has_same_owner(one: str, other: str) -> bool:
+def has_same_owner(description: str, other: str) -> bool:
     """Whether two descriptions have the same member of the same cluster, on any network."""
-    return one.partition(" on ")[0] == other.partition(" on ")[0]
+    return description.partition(" on ")[0] == other.partition(" on ")[0]
 
 
 async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
-    """Removes a domain with this name if this stack created it; HypervisorError if its description is another one.
+    """Removes the domain if this stack created it; HypervisorError if it has another owner.
 
-    Call this just before the domain is created: then a domain of this stack is not in the state. Its disks stay.
+    Call this just before the domain is created: then a domain of this stack is not in the state.
+    Its disks stay.
     """
     missing, xml, _ = await virsh(uri, "dumpxml", domain)
     if missing:
@@ -70,7 +37,8 @@ async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
             "rename the cluster, or remove the domain by hand"
         )
     pulumi.log.warn(
-        f"a killed run left the domain {domain} on {uri}: it is created again, and its disks are kept"
+        f"a killed run left the domain {domain} on {uri}: "
+        "it is created again, and its disks are kept"
     )
     await virsh(uri, "destroy", domain)  # fails if it is not running; the next command decides
     failed, _, reason = await virsh(uri, "undefine", domain, "--nvram")
@@ -87,28 +55,29 @@ def macs_of(domain_xml: str) -> frozenset[str]:
 
 
 async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> None:
-    """HypervisorError if another member's domain has this MAC address: it was renamed or is being replaced."""
-    _, names, *_ = await virsh(uri, "list", "--all", "--name")
+    """HypervisorError if another member has this MAC address: it was renamed or is replaced."""
+    _, names, _ = await virsh(uri, "list", "--all", "--name")
     for name in names.split():
-        if (
-            not (name.startswith(f"{prefix}-") and name.endswith("-vm"))
-            or name == f"{prefix}-{member}-vm"
-        ):
+        is_of_this_stack = name.startswith(f"{prefix}-") and name.endswith("-vm")
+        if not is_of_this_stack or name == f"{prefix}-{member}-vm":
             continue
-        gone, xml, *_ = await virsh(uri, "dumpxml", name)
+        gone, xml, _ = await virsh(uri, "dumpxml", name)
         if not gone and mac.lower() in macs_of(xml):
             other = name.removeprefix(f"{prefix}-").removesuffix("-vm")
             raise HypervisorError(
-                f"{other} has the MAC address {mac} on {uri}, so no VM is created for {member}. A member cannot be "
-                f"renamed: if {member} is the same member, restore the name {other}. If {member} replaces {other}, "
-                f"remove {other} from the configuration and run 'pulumi up', then add {member} and run it again"
+                f"{other} has the MAC address {mac} on {uri}, so no VM is created for {member}. "
+                "A member cannot be renamed: "
+                f"if {member} is the same member, restore the name {other}. "
+                f"If {member} replaces {other}, remove {other} from the configuration "
+                f"and run 'pulumi up', then add {member} and run it again"
             )
 
 
 async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, mac: str) -> None:
     """HypervisorError if a VM of another stack runs with this MAC address on this network.
 
-    That stack may have lost its state. A second VM with the same addresses would disturb its running cluster.
+    That stack may have lost its state. A second VM with the same addresses would disturb its
+    running cluster.
     """
     _, running, _ = await virsh(uri, "list", "--name")
     for name in running.split():
@@ -117,9 +86,11 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
         gone, xml, _ = await virsh(uri, "dumpxml", name)
         if not gone and mac.lower() in macs_of(xml) and f" on {network}, " in description_of(xml):
             raise HypervisorError(
-                f"the VM {name} of another stack runs on {uri} with the MAC address {mac}, so no VM is created for "
-                f"{member}. Write another `mac` and `address` for {member}. Or, if the other cluster is not needed any "
-                f"more, save a snapshot of it and run 'virsh --connect {uri} shutdown {name}'. "
+                f"the VM {name} of another stack runs on {uri} with the MAC address {mac}, "
+                f"so no VM is created for {member}. "
+                f"Write another `mac` and `address` for {member}. "
+                "Or, if the other cluster is not needed any more, "
+                f"save a snapshot of it and run 'virsh --connect {uri} shutdown {name}'. "
                 "Then run 'pulumi up' again"
             )
 
@@ -137,7 +108,10 @@ def domain_hooks(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
 
 
 def data_volume_hooks(uri: str, member: str, network: str, mac: str) -> pulumi.ResourceHookBinding:
-    """The hook before a data volume is created: if the domain failed later, the protected volume would have to stay."""
+    """The hook before a data volume is created.
+
+    If the domain failed later, the protected volume would have to stay.
+    """
 
     async def hook(arguments: pulumi.ResourceHookArgs) -> None:
         name = str((arguments.new_inputs or {})["name"])

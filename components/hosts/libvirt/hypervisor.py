@@ -14,7 +14,7 @@ SHORT = 12  # hex digits of a checksum in a volume's name
 
 @dataclass(frozen=True, kw_only=True)
 class BaseVolumes:
-    """The volume IDs that VMs on one hypervisor start from. Without a kernel, the image has a boot loader."""
+    """The volume IDs that VMs start from. Without a kernel, the image has a boot loader."""
 
     image: pulumi.Output[str]
     kernel: pulumi.Output[str] | None
@@ -39,37 +39,30 @@ class Hypervisor(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:hosts:Hypervisor", name, opts)
-        self.name, self.spec = name, spec
+        self.name = name
+        self.spec = spec
         self.prefix = prefix
         self.provider = libvirt.Provider(name, uri=spec.uri, opts=self.child())
-        disk = self._volume(f"{name}-image", source.source, source.checksum, "qcow2")
-        kernel = (
-            self._volume(f"{name}-kernel", source.kernel, source.kernel_checksum)
-            if source.kernel
-            else None
-        )
-        initrd = (
-            self._volume(f"{name}-initrd", source.initrd, source.initrd_checksum)
-            if source.initrd
-            else None
-        )
-        self.base = BaseVolumes(
-            image=disk.id,
-            kernel=kernel.id if kernel else None,
-            initrd=initrd.id if initrd else None,
-            cmdlines=source.cmdlines,
-        )
-        self.last_stored = [volume for volume in (disk, kernel, initrd) if volume]
+        self.last_stored = []
+        disk = self._store_file("image", source.source, source.checksum, "qcow2")
+        kernel = initrd = None
+        if source.kernel:
+            kernel = self._store_file("kernel", source.kernel, source.kernel_checksum)
+        if source.initrd:
+            initrd = self._store_file("initrd", source.initrd, source.initrd_checksum)
+        self.base = BaseVolumes(image=disk, kernel=kernel, initrd=initrd, cmdlines=source.cmdlines)
         self.register_outputs({"uri": spec.uri})
 
-    def _volume(
-        self, name: str, source: str, sha256: str, volume_format: str = "raw"
-    ) -> libvirt.Volume:
-        # Another image is another resource: a replacement of this one would first delete all VMs that use it. So
-        # another source of the same image is ignored. The name of the volume has the name of the hypervisor, because
-        # the provider adopts an existing volume, and one of two resources would delete the volume of the other.
-        return libvirt.Volume(
-            f"{name}-{sha256[:SHORT]}",
+    def _store_file(
+        self, kind: str, source: str, sha256: str, volume_format: str = "raw"
+    ) -> pulumi.Output[str]:
+        """Creates the volume for a file of the image. Returns its ID."""
+        # Another image is another resource: a replacement of this one would first delete all VMs
+        # that use it. So another source of the same image is ignored. The name of the volume has
+        # the name of the hypervisor, because the provider adopts an existing volume, and one of two
+        # resources would delete the volume of the other.
+        volume = libvirt.Volume(
+            f"{self.name}-{kind}-{sha256[:SHORT]}",
             name=pulumi.Output.concat(self.prefix, f"-{self.name}-{sha256[:SHORT]}"),
             pool=self.spec.pool,
             source=str(image.local_path(source, sha256)),
@@ -81,3 +74,6 @@ class Hypervisor(Component):
                 hooks=image.image_hooks(source, sha256),
             ),
         )
+        self.last_stored.append(volume)
+        volume_id: pulumi.Output[str] = volume.id
+        return volume_id

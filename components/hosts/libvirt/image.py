@@ -1,4 +1,4 @@
-"""The image of the VMs: on this machine, with a verified SHA-256 checksum, before a hypervisor gets it."""
+"""Gets the image of the VMs onto this machine and checks it, before a hypervisor gets it."""
 
 import asyncio
 from pathlib import Path

@@ -38,20 +38,25 @@ class Machine(Component):
     ) -> None:
         name = f"{spec.name}-{member}"
         super().__init__("etcd:hosts:Machine", name, opts)
-        self.name, self.member, self.declared = name, member, declared
-        self.spec, self.hypervisor, self.operator = spec, hypervisor, operator
+        self.name = name
+        self.member = member
+        self.declared = declared
+        self.spec = spec
+        self.hypervisor = hypervisor
+        self.operator = operator
         host_key = tls.PrivateKey(f"{name}-host-key", algorithm="ED25519", opts=self.child())
-        # The volumes of a pool are created one at a time: for each new volume, libvirt reads all files again, and a
-        # file that is still being written looks shorter than it is ("corrupted-image: EOF", seen with three seeds at
-        # once). The first volume waits for the machines before it, and the others wait for the first.
-        data = self._data(hypervisor.last_stored, turn=after)
-        root = self._root([data])
-        documents = self._documents(host_key)
-        first = self._seed(documents, [root])
-        hypervisor.last_stored = [first]
-        domain = self._domain(root, data, first)
-        self.volumes = [volume.id for volume in (data, root, first)]
-        self.former_seed = self._former_seed(domain, first, documents)
+        # The volumes of a pool are created one at a time: for each new volume, libvirt reads all
+        # files again, and a file that is still being written looks shorter than it is
+        # ("corrupted-image: EOF", seen with three seeds at once). The first volume waits for the
+        # machines before it, and the others wait for the first.
+        data = self._create_data_volume(hypervisor.last_stored, turn=after)
+        root = self._create_root_volume([data])
+        documents = self._seed_documents(host_key)
+        seed_volume = self._create_seed_volume(documents, [root])
+        hypervisor.last_stored = [seed_volume]
+        domain = self._create_domain(root, data, seed_volume)
+        self.volumes = [data.id, root.id, seed_volume.id]
+        self.former_seed = self._keep_former_seed(domain, seed_volume, documents)
         self.host = SshTarget(
             name=member,
             address=str(declared.address),
@@ -71,27 +76,28 @@ class Machine(Component):
 
         A replaced root volume keeps its ID. So the values that replace it are added.
         """
-        assert self.spec.image is not None  # noqa: S101  configuration refuses VMs without an image
-        generation = (
-            f"{self.spec.image.checksum[:8]}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
-        )
+        assert self.spec.image is not None  # noqa: S101  VMs without an image are refused
+        image = self.spec.image.checksum[:8]
+        generation = f"{image}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
         return pulumi.Output.concat(data.id, " ", root.id, " ", generation)
 
-    def _owned(self, **options: object) -> pulumi.ResourceOptions:
+    def _options(self, **options: object) -> pulumi.ResourceOptions:
         return self.child(provider=self.hypervisor.provider, delete_before_replace=True, **options)
 
-    def _volume_name(self, what: str) -> pulumi.Output[str]:
-        return pulumi.Output.concat(self.hypervisor.prefix, f"-{self.member}-{what}")
+    def _name_on_hypervisor(self, kind: str) -> pulumi.Output[str]:
+        return pulumi.Output.concat(self.hypervisor.prefix, f"-{self.member}-{kind}")
 
-    def _data(self, after: list[pulumi.Resource], *, turn: list[pulumi.Resource]) -> libvirt.Volume:
-        # CRITICAL: never rename this resource or its volume. The member would start without its data.
+    def _create_data_volume(
+        self, after: list[pulumi.Resource], *, turn: list[pulumi.Resource]
+    ) -> libvirt.Volume:
+        # CRITICAL: never rename this resource or its volume. The member would lose its data.
         return libvirt.Volume(
             f"{self.name}-data",
-            name=in_turn(self._volume_name("data"), turn),
+            name=in_turn(self._name_on_hypervisor("data"), turn),
             pool=self.hypervisor.spec.pool,
             size=self.spec.machine.data_disk * GIB,
             format="qcow2",
-            opts=self._owned(
+            opts=self._options(
                 protect=self.spec.machine.protect_data,
                 depends_on=after,
                 ignore_changes=["xml"],
@@ -102,54 +108,65 @@ class Machine(Component):
             xml=private_mode_xml(),
         )
 
-    def _root(self, after: list[pulumi.Resource]) -> libvirt.Volume:
-        again = f"-{self.declared.rebuild}" if self.declared.rebuild else ""
+    def _create_root_volume(self, after: list[pulumi.Resource]) -> libvirt.Volume:
+        suffix = f"-{self.declared.rebuild}" if self.declared.rebuild else ""
         return libvirt.Volume(
             f"{self.name}-root",
-            name=self._volume_name(f"root{again}"),
+            name=self._name_on_hypervisor(f"root{suffix}"),
             pool=self.hypervisor.spec.pool,
             base_volume_id=self.hypervisor.base.image,
             size=self.spec.machine.root_disk * GIB,
             format="qcow2",
             xml=private_mode_xml(),
-            opts=self._owned(depends_on=after, ignore_changes=["xml"]),
+            opts=self._options(depends_on=after, ignore_changes=["xml"]),
         )
 
-    def _documents(self, host_key: tls.PrivateKey) -> seed.SeedDocuments:
-        login = self.operator.public_key_openssh.apply(
-            lambda key: cloud_init.Login(user=self.spec.machine.user, authorized_key=key.strip())
-        )
-        keys = pulumi.Output.all(host_key.private_key_openssh, host_key.public_key_openssh).apply(
-            lambda pair: cloud_init.HostKey(private=pair[0], public=pair[1].strip())
-        )
-        user_data: pulumi.Output[str] = pulumi.Output.all(login, keys).apply(
-            lambda b: cloud_init.user_data(b[0], b[1])
-        )
-        public = pulumi.Output.all(host_key.public_key_openssh, self.operator.public_key_openssh)
-        return seed.SeedDocuments(
-            digest=public.apply(lambda known: seed.digest(self._instance, known)),
-            meta_data=cloud_init.meta_data(self._instance, self.member),
-            network_config=cloud_init.network_config(self._interface),
-            user_data=pulumi.Output.secret(user_data),
-        )
-
-    def _seed(self, documents: seed.SeedDocuments, after: list[pulumi.Resource]) -> libvirt.Volume:
-        there, pool = self._volume_name("seed"), self.hypervisor.spec.pool
-        return seed.create_volume(
-            self.name, there, pool, documents, opts=self._owned(depends_on=after)
-        )
-
-    def _former_seed(
-        self, domain: libvirt.Domain, first: libvirt.Volume, documents: seed.SeedDocuments
-    ) -> pulumi.Output[str]:
-        def kept(cloudinit: str, volume_id: str) -> str:
-            if seed.is_attached(cloudinit, volume_id):
-                return ""
-            return seed.keep_former_seed(
-                self.name, self.member, self.hypervisor.spec.pool, documents, self._owned()
+    def _seed_documents(self, host_key: tls.PrivateKey) -> seed.SeedDocuments:
+        def user_data(keys: list[str]) -> str:
+            operator_public, host_private, host_public = keys
+            return cloud_init.user_data(
+                cloud_init.Login(
+                    user=self.spec.machine.user, authorized_key=operator_public.strip()
+                ),
+                cloud_init.HostKey(private=host_private, public=host_public.strip()),
             )
 
-        return pulumi.Output.all(domain.cloudinit, first.id).apply(lambda known: kept(*known))
+        operator_key = self.operator.public_key_openssh
+        public_keys = pulumi.Output.all(host_key.public_key_openssh, operator_key)
+        all_keys = pulumi.Output.all(
+            operator_key, host_key.private_key_openssh, host_key.public_key_openssh
+        )
+        return seed.SeedDocuments(
+            digest=public_keys.apply(lambda keys: seed.digest(self._instance_id, keys)),
+            meta_data=cloud_init.meta_data(self._instance_id, self.member),
+            network_config=cloud_init.network_config(self._interface),
+            user_data=pulumi.Output.secret(all_keys.apply(user_data)),
+        )
+
+    def _create_seed_volume(
+        self, documents: seed.SeedDocuments, after: list[pulumi.Resource]
+    ) -> libvirt.Volume:
+        return seed.create_volume(
+            self.name,
+            self._name_on_hypervisor("seed"),
+            self.hypervisor.spec.pool,
+            documents,
+            opts=self._options(depends_on=after),
+        )
+
+    def _keep_former_seed(
+        self, domain: libvirt.Domain, seed_volume: libvirt.Volume, documents: seed.SeedDocuments
+    ) -> pulumi.Output[str]:
+        """Keeps the seed of an earlier release if the VM reads it. Returns the member then."""
+
+        def keep_if_read(values: list[str]) -> str:
+            cloudinit, volume_id = values
+            if seed.is_attached(cloudinit, volume_id):
+                return ""
+            seed.keep_former_seed(self.name, self.hypervisor.spec.pool, documents, self._options())
+            return self.member
+
+        return pulumi.Output.all(domain.cloudinit, seed_volume.id).apply(keep_if_read)
 
     @property
     def _interface(self) -> cloud_init.Interface:
@@ -166,24 +183,25 @@ class Machine(Component):
         return str(self.hypervisor.spec.network or self.hypervisor.spec.bridge)
 
     @property
-    def _instance(self) -> str:
+    def _instance_id(self) -> str:
         return cloud_init.instance_id(
             f"{self.spec.name}-{self.member}", self.spec.machine.user, self._interface
         )
 
-    def _domain(
-        self, root: libvirt.Volume, data: libvirt.Volume, first: libvirt.Volume
+    def _create_domain(
+        self, root: libvirt.Volume, data: libvirt.Volume, seed_volume: libvirt.Volume
     ) -> libvirt.Domain:
-        network, base = self.hypervisor.spec, self.hypervisor.base
+        network = self.hypervisor.spec
+        base = self.hypervisor.base
         return libvirt.Domain(
             f"{self.name}-domain",
-            name=self._volume_name("vm"),
-            # The provider does not apply another network or bridge, and a VM reads its seed only when it boots. So
-            # these are in the description: another description replaces the domain.
+            name=self._name_on_hypervisor("vm"),
+            # The provider does not apply another network or bridge, and a VM reads its seed only
+            # when it boots. So these are in the description: another one replaces the domain.
             description=pulumi.Output.concat(
                 f"etcd-cluster {self.member} of ",
                 self.hypervisor.prefix,
-                f" on {self._network}, told as {self._instance}",
+                f" on {self._network}, told as {self._instance_id}",
             ),
             type=network.domain_type,
             cpu=libvirt.DomainCpuArgs(mode=CPU_MODE[network.domain_type]),
@@ -194,7 +212,7 @@ class Machine(Component):
                 libvirt.DomainDiskArgs(volume_id=root.id),
                 libvirt.DomainDiskArgs(volume_id=data.id),
             ],
-            cloudinit=first.id.apply(seed.cloudinit_input),
+            cloudinit=seed_volume.id.apply(seed.cloudinit_input),
             kernel=base.kernel,
             initrd=base.initrd,
             cmdlines=base.cmdlines,
@@ -205,14 +223,15 @@ class Machine(Component):
                     mac=self.declared.mac.upper(),
                 )
             ],
-            # SPICE, the default of the provider, is not in the QEMU of every distribution. Every account of the
-            # hypervisor could connect to a port, even on 127.0.0.1. The socket is in a directory of QEMU's own user.
+            # SPICE, the default of the provider, is not in the QEMU of every distribution. Every
+            # account of the hypervisor could connect to a port, even on 127.0.0.1. The socket is in
+            # a directory of QEMU's own user.
             graphics=libvirt.DomainGraphicsArgs(type="vnc", listen_type="socket"),
             consoles=[libvirt.DomainConsoleArgs(type="pty", target_type="serial", target_port="0")],
-            opts=self._owned(
+            opts=self._options(
                 # None of these replaces a running VM. A VM that is replaced gets the new values.
                 ignore_changes=["cloudinit", "graphics"],
-                replace_with=[first],
+                replace_with=[seed_volume],
                 hooks=conflicts.domain_hooks(network.uri, self.member, self.declared.mac),
                 replace_on_changes=["kernel", "initrd", "networkInterfaces[*].mac"],
             ),

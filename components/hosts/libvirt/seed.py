@@ -1,4 +1,4 @@
-"""The volume that a VM reads at its first boot. It is no CloudInitDisk, which can hang a refresh."""
+"""The volume that a VM reads at its first boot. A CloudInitDisk could hang a refresh."""
 
 import asyncio
 import hashlib
@@ -9,7 +9,7 @@ from pathlib import Path
 import pulumi
 import pulumi_libvirt as libvirt
 
-from etcd_cluster.components.hosts.libvirt.conflicts import HypervisorError
+from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 
 FOLDER = Path(".cache/seeds")  # relative, as state outlives a checkout
@@ -30,49 +30,52 @@ class SeedDocuments:
 
 
 def digest(instance: str, keys: list[str]) -> str:
-    """A part of the volume's name: a VM with another instance ID, or with other keys, reads another seed."""
+    """A part of the volume's name: another instance ID, or other keys, give another seed."""
     return hashlib.sha256("\n".join([instance, *keys]).encode()).hexdigest()[:DIGITS]
 
 
 def create_volume(
     name: str,
-    there: pulumi.Output[str],
+    name_prefix: pulumi.Output[str],
     pool: str,
     documents: SeedDocuments,
     *,
     opts: pulumi.ResourceOptions,
 ) -> libvirt.Volume:
-    """The volume of the VM `name`; `there` begins its name on the hypervisor."""
+    """The volume of the VM `name`; `name_prefix` begins its name on the hypervisor."""
     image = FOLDER / pulumi.get_stack() / name / "seed.iso"  # exists during the upload only
-    # libvirt reads the format from the content and reports `iso`, which is a change for the provider.
-    more = pulumi.ResourceOptions(
+    # libvirt reads the format from the content, and the provider takes its `iso` for a change.
+    seed_options = pulumi.ResourceOptions(
         ignore_changes=["format", "source", "xml"], hooks=_hooks(image, documents)
     )
     return libvirt.Volume(
         f"{name}-seed",
-        name=pulumi.Output.concat(there, "-", documents.digest),
+        name=pulumi.Output.concat(name_prefix, "-", documents.digest),
         pool=pool,
         source=str(image),
         format="raw",
         xml=private_mode_xml(),
-        opts=pulumi.ResourceOptions.merge(opts, more),
+        opts=pulumi.ResourceOptions.merge(opts, seed_options),
     )
 
 
 def cloudinit_input(volume_id: str) -> str:
-    """The input of the domain: the provider expects the ID of a CloudInitDisk, and uses the part before `;`."""
+    """The input of the domain.
+
+    The provider expects the ID of a CloudInitDisk, and uses the part before `;`.
+    """
     return f"{volume_id};seed"
 
 
 def is_attached(cloudinit: str, volume_id: str) -> bool:
-    """Whether the domain reads this volume. Otherwise it reads the CloudInitDisk of an earlier release."""
+    """Whether the domain reads this volume, and not the CloudInitDisk of an earlier release."""
     return cloudinit == cloudinit_input(volume_id)
 
 
 def keep_former_seed(
-    name: str, member: str, pool: str, documents: SeedDocuments, opts: pulumi.ResourceOptions
-) -> str:
-    """Keeps the CloudInitDisk, which the VM needs at each boot until the VM is replaced. Returns the member."""
+    name: str, pool: str, documents: SeedDocuments, opts: pulumi.ResourceOptions
+) -> None:
+    """Keeps the CloudInitDisk, which the VM needs at each boot until it is replaced."""
     libvirt.CloudInitDisk(
         f"{name}-seed",
         pool=pool,
@@ -81,7 +84,6 @@ def keep_former_seed(
         network_config=documents.network_config,
         opts=opts,
     )
-    return member
 
 
 def _hooks(path: Path, documents: SeedDocuments) -> pulumi.ResourceHookBinding:
@@ -91,7 +93,7 @@ def _hooks(path: Path, documents: SeedDocuments) -> pulumi.ResourceHookBinding:
 
     async def write(_: pulumi.ResourceHookArgs) -> None:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        await _write(path, documents)
+        await _write_image(path, documents)
 
     def remove(_: pulumi.ResourceHookArgs) -> None:
         shutil.rmtree(path.parent, ignore_errors=True)
@@ -99,7 +101,7 @@ def _hooks(path: Path, documents: SeedDocuments) -> pulumi.ResourceHookBinding:
     return pulumi.ResourceHookBinding(before_create=[write], after_create=[remove])
 
 
-async def _write(path: Path, documents: SeedDocuments) -> None:
+async def _write_image(path: Path, documents: SeedDocuments) -> None:
     texts = {
         "meta-data": documents.meta_data,
         "network-config": documents.network_config,
@@ -125,8 +127,11 @@ async def _write(path: Path, documents: SeedDocuments) -> None:
 
 def warn_of_refresh(members: list[str]) -> None:
     """Names the VMs whose seed still is a CloudInitDisk, and the refresh that does not read it."""
-    if former := sorted(filter(None, members)):
-        pulumi.log.warn(
-            f"A plain 'pulumi refresh' can hang, because {', '.join(former)} {'has' if len(former) == 1 else 'have'} "
-            f"a seed from an earlier release. Until these VMs are rebuilt, run: {SAFE_REFRESH}"
-        )
+    former = sorted(filter(None, members))
+    if not former:
+        return
+    verb = "has" if len(former) == 1 else "have"
+    pulumi.log.warn(
+        f"A plain 'pulumi refresh' can hang, because {', '.join(former)} {verb} "
+        f"a seed from an earlier release. Until these VMs are rebuilt, run: {SAFE_REFRESH}"
+    )

@@ -9,12 +9,13 @@ from xml.etree import ElementTree
 import pulumi
 import pulumi_libvirt as libvirt
 
-from etcd_cluster.components.hosts.libvirt.conflicts import virsh
+from etcd_cluster.components.hosts.libvirt.virsh import virsh
 
 MODE = "600"
 XSLT = f"""\
 <xsl:stylesheet version="1.0" xmlns:xsl="http://www.w3.org/1999/XSL/Transform">
-  <xsl:template match="@*|node()"><xsl:copy><xsl:apply-templates select="@*|node()"/></xsl:copy></xsl:template>
+  <xsl:template match="@*|node()"><xsl:copy>\
+<xsl:apply-templates select="@*|node()"/></xsl:copy></xsl:template>
   <xsl:template match="permissions/mode/text()">{MODE}</xsl:template>
 </xsl:stylesheet>
 """
@@ -23,45 +24,46 @@ SECONDS = 30
 
 
 def private_mode_xml() -> libvirt.VolumeXmlArgs | None:
-    """Creates a new volume with this mode. The default of the provider is 644, and it needs xsltproc for another mode.
+    """Gives a new volume this mode, in place of the provider's 644.
 
-    Without xsltproc, `close` changes the mode after the volume was created.
+    The provider needs xsltproc for this. Without it, `close_volumes` changes the mode afterwards.
     """
     return libvirt.VolumeXmlArgs(xslt=XSLT) if shutil.which("xsltproc") else None
 
 
 async def close_volumes(uri: str, volumes: list[str]) -> None:
-    """Closes volumes that every account of the hypervisor can read, mostly of earlier releases. Warns if that fails."""
-    if not (exposed := await _exposed(uri, volumes)):
+    """Closes volumes that every account of the hypervisor can read. Warns if that fails."""
+    exposed = await _exposed_volumes(uri, volumes)
+    if not exposed:
         return
-    command = f"chmod {MODE} {' '.join(map(shlex.quote, exposed))}"
-    if reason := await _run(uri, command):
+    command = f"chmod {MODE} {shlex.join(exposed)}"
+    if reason := await _run_as_root(uri, command):
         pulumi.log.warn(
-            f"Every account of the hypervisor {uri} can read data and keys of members in {', '.join(exposed)}. "
-            f"Pulumi could not change that ({reason}). Run on the hypervisor, as root: {command}"
+            f"Every account of the hypervisor {uri} can read data and keys of members in "
+            f"{', '.join(exposed)}. Pulumi could not change that ({reason}). "
+            f"Run on the hypervisor, as root: {command}"
         )
 
 
-async def _exposed(uri: str, volumes: list[str]) -> list[str]:
-    _, printed, _ = await virsh(
-        uri, "; ".join(f"vol-dumpxml {shlex.quote(volume)}" for volume in volumes)
-    )
-    found = ElementTree.fromstring(f"<volumes>{printed}</volumes>").iterfind("volume/target")  # noqa: S314  libvirt's
-    modes = {one.findtext("path", ""): one.findtext("permissions/mode", "0") for one in found}
-    return sorted(path for path, mode in modes.items() if int(mode, 8) & OTHERS)
+async def _exposed_volumes(uri: str, volumes: list[str]) -> list[str]:
+    commands = "; ".join(f"vol-dumpxml {shlex.quote(volume)}" for volume in volumes)
+    _, xml, _ = await virsh(uri, commands)
+    document = ElementTree.fromstring(f"<volumes>{xml}</volumes>")  # noqa: S314  written by libvirt
+    exposed = set()
+    for target in document.iterfind("volume/target"):
+        mode = int(target.findtext("permissions/mode", "0"), 8)
+        if mode & OTHERS:
+            exposed.add(target.findtext("path", ""))
+    return sorted(exposed)
 
 
-async def _run(uri: str, command: str) -> str:
-    """Runs the command on the hypervisor. Returns the reason if it failed, otherwise an empty text."""
-    place = urlsplit(uri)
-    login = f"{place.username}@{place.hostname}" if place.username else str(place.hostname)
+async def _run_as_root(uri: str, command: str) -> str:
+    """Runs the command on the hypervisor. Returns why it failed; empty if it succeeded."""
     as_root = f'if [ "$(id -u)" = 0 ]; then {command}; else sudo -n {command}; fi'
-    argv = (
-        ["ssh", "-o", "BatchMode=yes", login, as_root] if place.hostname else ["sh", "-c", as_root]
-    )
     try:
         process = await asyncio.create_subprocess_exec(
-            *argv,
+            *_shell_of_hypervisor(uri),
+            as_root,
             stdin=asyncio.subprocess.DEVNULL,
             stdout=asyncio.subprocess.DEVNULL,
             stderr=asyncio.subprocess.PIPE,
@@ -69,4 +71,14 @@ async def _run(uri: str, command: str) -> str:
         _, errors = await asyncio.wait_for(process.communicate(), SECONDS)
     except (OSError, TimeoutError) as error:
         return str(error) or f"no answer within {SECONDS} s"
-    return errors.decode(errors="replace").strip() or "it failed" if process.returncode else ""
+    if process.returncode == 0:
+        return ""
+    return errors.decode(errors="replace").strip() or "it failed"
+
+
+def _shell_of_hypervisor(uri: str) -> list[str]:
+    place = urlsplit(uri)
+    if not place.hostname:
+        return ["sh", "-c"]
+    login = f"{place.username}@{place.hostname}" if place.username else place.hostname
+    return ["ssh", "-o", "BatchMode=yes", login]

@@ -14,6 +14,8 @@ from etcd_cluster.config.preflight import Check
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.operations.state.authorities import Rotation
 
+STORE_NAME = re.compile(r"[\w.+-]+")
+
 
 class Record(BaseModel):
     """Frozen; unknown keys are errors. Cached properties are computed once."""
@@ -21,7 +23,7 @@ class Record(BaseModel):
     model_config = ConfigDict(defer_build=True, frozen=True, extra="forbid")
 
     def __copy__(self) -> Self:
-        """Copies without cached properties: after `model_copy(update=...)` they would have the former values."""
+        """Copies without cached properties, which `model_copy(update=...)` would make stale."""
         copied = super().__copy__()
         for derived in copied.__dict__.keys() - type(self).model_fields.keys():
             del copied.__dict__[derived]
@@ -40,7 +42,7 @@ class SshAccess(Record):
 
 
 class Revision(Record):
-    """The release, settings and credentials of a member, by the names of their directories on the host."""
+    """The release, settings and credentials of a member, by the names of their directories."""
 
     release: str  # "3.6.16-0c5e1f2a": version and digest of its checksums
     settings: str  # digest
@@ -55,14 +57,12 @@ class Revision(Record):
     @property
     def stores(self) -> tuple[str, ...]:
         """Its three directories, relative to /opt/etcd; none if the revision is not decided."""
-        named = {
+        names = {
             "releases": self.release,
             "settings": self.settings,
             "credentials": self.credentials,
         }
-        return tuple(
-            f"{kind}/{name}" for kind, name in named.items() if re.fullmatch(r"[\w.+-]+", name)
-        )
+        return tuple(f"{kind}/{name}" for kind, name in names.items() if STORE_NAME.fullmatch(name))
 
     @property
     def variables(self) -> dict[str, str]:
@@ -78,9 +78,8 @@ class Revision(Record):
     @cached_property
     def id(self) -> str:
         """The name of the revision's directory."""
-        return hashlib.sha256(
-            "\n".join([self.release, self.settings, self.credentials]).encode()
-        ).hexdigest()[:16]
+        text = "\n".join([self.release, self.settings, self.credentials])
+        return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
 UNDECIDED = Revision(release="", settings="", credentials="", restart="")
@@ -94,9 +93,7 @@ class DesiredMember(Record):
     host: SshAccess
     host_identity: str  # changes when the machine was rebuilt
     data_volume: bool = False  # its data are on a volume of their own, which outlives the VM
-    revision: Revision = (
-        UNDECIDED  # the default is for `shutdown` and `guard`, which do not use the revision
-    )
+    revision: Revision = UNDECIDED  # `shutdown` and `guard` get none
 
 
 LimitName = Literal["connect", "observe", "bootstrap", "step", "whole"]
@@ -134,64 +131,48 @@ class DesiredPreflight(Record):
 
 
 class Desired(Record):
-    """The desired state of the cluster."""
+    """The desired state of the cluster.
+
+    components/operation_input.py writes it. Stacks have recorded its keys, so they must not change.
+    """
 
     cluster: str
     stack: str  # organisation/project/stack: the name under which a run locks hosts
     client_port: int = 2379
     peer_port: int = 2380
     metrics_port: int = 2381
-    client_networks: tuple[
-        str, ...
-    ] = ()  # CIDRs that may connect to the client port; none: all addresses
-    metrics_networks: tuple[
-        str, ...
-    ] = ()  # CIDRs that may connect to the metrics port; none: no address
+    client_networks: tuple[str, ...] = ()  # CIDRs for the client port; none: all addresses
+    metrics_networks: tuple[str, ...] = ()  # CIDRs for the metrics port; none: no address
     on_leave: Literal["keep_data", "delete_data"] = "keep_data"  # what `vacate` does
     members: tuple[DesiredMember, ...]
-    downgrade: str = (
-        ""  # `release.downgrade`: the minor version to which etcd may downgrade its data
-    )
-    pause_after: int = (
-        0  # a change that restarts members pauses after this number of them; 0: no pause
-    )
-    stamps: str = (
-        ""  # not used here: new values make Pulumi see a change, even if all else is the same
-    )
-    leaving_urls: tuple[
-        str, ...
-    ] = ()  # peer URLs of members that leave: tolerated until they are removed
-    # All cluster tokens of this stack begin with it, and those of no other stack. Recorded commands call it `founder`.
+    downgrade: str = ""  # `release.downgrade`: the minor version to which etcd may downgrade
+    pause_after: int = 0  # a change pauses after it has restarted so many members; 0: no pause
+    stamps: str = ""  # not read: another value makes Pulumi run the command again
+    # Peer URLs of members that leave: tolerated until they are removed.
+    leaving_urls: tuple[str, ...] = ()
+    # All cluster tokens of this stack begin with it, and those of no other stack. Recorded commands
+    # call it `founder`.
     token_prefix: str = Field(default="", validation_alias=AliasChoices("founder", "token_prefix"))
     known_cluster: str = ""  # the ID of the cluster that an earlier run of this stack bootstrapped
-    restored_cluster: str = (
-        ""  # the ID of the cluster that was restored from a snapshot of `known_cluster`
-    )
-    last_machine: str = ""  # the identity of the machine for which this member's `guard` was created, or last waited
+    restored_cluster: str = ""  # the ID after a restore from a snapshot of `known_cluster`
+    # The identity of the machine for which this member's `guard` was created, or last waited.
+    last_machine: str = ""
     vm_deleted: bool = False  # the stack has no VM for the member of this command any more
     export_error: str = ""  # why the other members could not be read from the stack
-    unconfigured: tuple[
-        str, ...
-    ] = ()  # members that the stack has recorded, and the configuration does not have
-    returning: str = (
-        ""  # the release with which a leaving member joins again; empty: it does not join again
-    )
-    clients: Mapping[str, datetime] = Field(
-        default={}
-    )  # when the certificate of each client expires
-    client_copies: Mapping[str, datetime] = Field(
-        default={}
-    )  # the same for the first one that may be in use
-    renew_clients: timedelta = timedelta(
-        0
-    )  # `pulumi up` renews these certificates so long before they expire
-    renewal: Rotation | None = None  # of the certificate authorities; None if there is none
-    recovery_page: SecretStr = SecretStr(
-        ""
-    )  # how to get a backup from the store when the stack is gone
-    store_login: SecretStr = SecretStr(
-        ""
-    )  # the configured login to the backup store; hosts may have a former one
+    # Members that the stack has recorded, and the configuration does not have.
+    unconfigured: tuple[str, ...] = ()
+    # The release with which a leaving member joins again; empty: it does not join again.
+    returning: str = ""
+    # When the certificate of each client expires, and when the first one that may be in use.
+    clients: Mapping[str, datetime] = Field(default={})
+    client_copies: Mapping[str, datetime] = Field(default={})
+    # `pulumi up` renews these certificates so long before they expire.
+    renew_clients: timedelta = timedelta(0)
+    renewal: Rotation | None = None  # the rotation of the certificate authorities, if there is one
+    # How to get a backup from the store when the stack is gone.
+    recovery_page: SecretStr = SecretStr("")
+    # The configured login to the backup store. Hosts may have a former one.
+    store_login: SecretStr = SecretStr("")
     limits: DesiredLimits = DesiredLimits()
     preflight: DesiredPreflight = DesiredPreflight()
 
@@ -224,4 +205,7 @@ class Desired(Record):
     @cached_property
     def _members(self) -> dict[str, Member]:
         ports = self.ports
-        return {w.name: Member(name=w.name, address=w.address, ports=ports) for w in self.members}
+        return {
+            target.name: Member(name=target.name, address=target.address, ports=ports)
+            for target in self.members
+        }

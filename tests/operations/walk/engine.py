@@ -14,7 +14,7 @@ from functools import cache, partial
 import pulumi
 
 from etcd_cluster.components.cluster import probe
-from etcd_cluster.components.pki.rotation import phase_after_run
+from etcd_cluster.components.pki.rotation import RolloutResult, phase_after_run
 from etcd_cluster.operations.commands.shared import arguments
 from etcd_cluster.operations.commands.shared.on_hosts import run as run_command
 from etcd_cluster.operations.errors import OperationError, RefusalError
@@ -165,8 +165,11 @@ class Up:
             stdout = operation("converge", stdin=stdin, previous=last.stdout if last else "")
             self.run.change()
             self.stack.rollout = Recorded(stdin, stdout, self.world.count())
-        result = {"applied": True, "refused": None, "accepted": None} | json.loads(self.stack.rollout.stdout)
-        if result["waiting"]:
+        output = json.loads(self.stack.rollout.stdout)
+        result = RolloutResult(
+            waiting=output["waiting"], refused=output.get("refused"), accepted=output.get("accepted")
+        )
+        if result.waiting:
             pulumi.log.warn("the change of c is paused")
         self.stack.completed = phase_after_run(self.stack.completed, self.renewal, result)
 
