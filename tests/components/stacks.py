@@ -1,6 +1,7 @@
 """Configurations for the program."""
 
 import base64
+from pathlib import Path
 from typing import Any
 
 import pulumi
@@ -14,6 +15,13 @@ VIRTUAL: dict[str, Any] = {
     "release": RELEASE,
     "hypervisors": {"hv": {"uri": "qemu:///system", "network": "default", "subnet": "192.0.2.0/24"}},
     "image": {"source": "https://example.org/debian.qcow2", "sha256": "cd" * 32},
+}
+RESTIC = {"url": "https://example.org/restic.bz2?token=t0ken", "sha256": "ef" * 32}
+S3 = {"store": "s3:https://s3.example.org:9000/backups", "credentials": "ID:SE:CRET", "restic": RESTIC}
+# VMs of the first release read their seed from a CloudInitDisk.
+FORMER = {
+    "libvirt:index/domain:Domain": {"cloudinit": "/pool/seed;uuid"},
+    "pulumi:pulumi:readStackOutputs": {"outputs": {"cluster_id": "c1"}},
 }
 
 
@@ -45,3 +53,10 @@ def rollout_gate(*, has_cluster: bool, is_refused: bool) -> WriteGate:
     """The gate of a run. The ID of the cluster never becomes known in a run whose rollout is refused."""
     cluster_id = pulumi.Output.from_input(pulumi.UNKNOWN if is_refused else "c1")
     return WriteGate(has_cluster=has_cluster, cluster_id=cluster_id)
+
+
+def own_program(folder: Path, *lines: str) -> Path:
+    """Writes a program that uses EtcdCluster, as users do."""
+    path = folder / "__main__.py"
+    path.write_text("\n".join(["import pulumi", "from etcd_cluster import EtcdCluster", *lines, ""]))
+    return path

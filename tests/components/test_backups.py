@@ -10,14 +10,11 @@ from etcd_cluster.components import outputs
 from etcd_cluster.components.members.backup import plain_files, secret_files
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
-from tests.components.stacks import RELEASE, existing, host_key
-from tests.components.test_own_program import program
+from tests.components.stacks import RELEASE, RESTIC, S3, existing, host_key, own_program
 from tests.program import OUTPUTS, Program, run
 
-RESTIC = {"url": "https://example.org/restic.bz2?token=t0ken", "sha256": "ef" * 32}
 KEY = "-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n-----END OPENSSH PRIVATE KEY-----\n"
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3")}
-S3 = {"store": "s3:https://s3.example.org:9000/backups", "credentials": "ID:SE:CRET", "restic": RESTIC}
 PASSWORD = outputs.backup_password(OUTPUTS["tls:index/privateKey:PrivateKey"]["private_key_pem"])
 
 
@@ -34,7 +31,9 @@ def plain(of: ClusterSpec, member: int = 0) -> dict[str, str]:
 def installed(tmp_path_factory: pytest.TempPathFactory) -> Program:
     """The resources of a stack with backups on an S3 server."""
     config = CONFIG | {"backup": S3}
-    return run({}, program=program(tmp_path_factory.mktemp("own"), f"EtcdCluster(probe=False, **{config!r}).export()"))
+    return run(
+        {}, program=own_program(tmp_path_factory.mktemp("own"), f"EtcdCluster(probe=False, **{config!r}).export()")
+    )
 
 
 def test_secrets_are_only_on_standard_input(installed: Program) -> None:

@@ -74,7 +74,7 @@ def test_only_an_intermediate_authority_for_the_request_is_accepted(signed: Path
 def test_clients_that_trust_an_accepted_authority_also_trust_members_of_the_next_one(
     signed: Path, tmp_path: Path, name: str
 ) -> None:
-    """In a renewal without `revoke_former`, the former authority signs the next one, and that one signs members."""
+    """In a rotation without `revoke_former`, the former authority signs the next one, and that one signs members."""
     curve = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
     for common_name in ("g3", "m1"):
         openssl(tmp_path, f"req -new {curve} -keyout {common_name}.key -out {common_name}.csr -subj /CN={common_name}")

@@ -3,8 +3,7 @@
 import json
 
 from etcd_cluster.components.hosts.libvirt.conflicts import has_same_owner
-from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, virtual
-from tests.components.test_recorded import FORMER
+from tests.components.stacks import FORMER, RELEASE, VIRTUAL, existing, host_key, virtual
 from tests.program import PUBLIC_KEY, Program, run
 
 

@@ -61,7 +61,7 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
 
 
 @pytest.mark.parametrize(
-    ("renewal", "fix"),
+    ("rotation", "fix"),
     [
         (Rotation(generation=2, phase="sign", revoked=True), "renewal is done. Then set certificates.authority"),
         (DONE, "Set certificates.authority.generation to 3, with revoke_former: now"),
@@ -70,7 +70,7 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
         (Rotation(generation=3), ""),
     ],
 )
-def test_the_warning_stays_until_members_refuse_that_generation(state: State, renewal: Rotation, fix: str) -> None:
+def test_the_warning_stays_until_members_refuse_that_generation(state: State, rotation: Rotation, fix: str) -> None:
     state.resources["urn::c-pki"] = {"type": recorded.PKI, "outputs": {kept_keys.OUTPUT: {"2": ["client-admin"]}}}
-    assert kept_keys.warn_of_kept_keys("c", renewal) == ({"2": ["client-admin"]} if fix else {})
+    assert kept_keys.warn_of_kept_keys("c", rotation) == ({"2": ["client-admin"]} if fix else {})
     assert [fix in warning for warning in state.warnings] == ([True] if fix else [])

@@ -5,14 +5,15 @@ from typing import Any
 
 import pytest
 
-from tests.components.test_backups import CONFIG, S3
-from tests.components.test_own_program import program
+from tests.components.stacks import RELEASE, S3, existing, own_program
 from tests.program import Program, run
+
+CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3")}
 
 
 def with_backup(folder: Path, **backup: Any) -> Program:
     config = CONFIG | {"backup": S3 | backup}
-    return run({}, program=program(folder, f"EtcdCluster(probe=False, **{config!r}).export()"))
+    return run({}, program=own_program(folder, f"EtcdCluster(probe=False, **{config!r}).export()"))
 
 
 def before(resources: Program, name: str) -> set[str]:

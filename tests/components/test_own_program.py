@@ -5,27 +5,21 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.version import VERSION
-from tests.components.stacks import RELEASE, existing
-from tests.components.test_recorded import released
+from tests.components.recorded import released
+from tests.components.stacks import RELEASE, existing, own_program
 from tests.program import run
 
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
 
 
-def program(folder: Path, *lines: str) -> Path:
-    path = folder / "__main__.py"
-    path.write_text("\n".join(["import pulumi", "from etcd_cluster import EtcdCluster", *lines, ""]))
-    return path
-
-
 def test_arguments_make_the_same_cluster_as_a_configuration(tmp_path: Path) -> None:
-    own = run({}, program=program(tmp_path, f"EtcdCluster(probe=False, **{CONFIG!r}).export()"))
+    own = run({}, program=own_program(tmp_path, f"EtcdCluster(probe=False, **{CONFIG!r}).export()"))
     assert released(own) == released(run(CONFIG))
 
 
 def test_a_cluster_has_typed_outputs_beside_other_resources(tmp_path: Path) -> None:
     lines = ("cluster = EtcdCluster()", "pulumi.Stash('own', input=cluster.members['m1']['client_url'])")
-    assert run(CONFIG, program=program(tmp_path, *lines))["own"].inputs["input"] == "https://192.0.2.21:2379"
+    assert run(CONFIG, program=own_program(tmp_path, *lines))["own"].inputs["input"] == "https://192.0.2.21:2379"
 
 
 def test_an_interrupt_ends_the_program_without_a_traceback(tmp_path: Path) -> None:
@@ -35,12 +29,12 @@ def test_an_interrupt_ends_the_program_without_a_traceback(tmp_path: Path) -> No
         "EtcdCluster()",
         "assert signal.getsignal(signal.SIGINT) == signal.SIG_DFL",
     )
-    run(CONFIG, program=program(tmp_path, *lines))
+    run(CONFIG, program=own_program(tmp_path, *lines))
 
 
 def test_a_second_cluster_in_a_stack_is_refused_with_the_fix(tmp_path: Path) -> None:
     with pytest.raises(AssertionError, match=r"has an EtcdCluster already.* pulumi stack init NAME"):
-        run(CONFIG, program=program(tmp_path, "EtcdCluster()", "EtcdCluster()"))
+        run(CONFIG, program=own_program(tmp_path, "EtcdCluster()", "EtcdCluster()"))
 
 
 def test_a_stack_that_a_later_version_has_changed_is_refused_with_both_versions() -> None:
@@ -54,5 +48,5 @@ def test_an_argument_that_is_no_plain_value_is_named(tmp_path: Path) -> None:
     with pytest.raises(AssertionError, match="the argument ssh of EtcdCluster"):
         run(
             CONFIG,
-            program=program(tmp_path, "EtcdCluster(name='c', ssh={'private_key': pulumi.Output.from_input('x')})"),
+            program=own_program(tmp_path, "EtcdCluster(name='c', ssh={'private_key': pulumi.Output.from_input('x')})"),
         )

@@ -14,8 +14,7 @@ from etcd_cluster.operations.state.backups import BackupAttempt, HostBackups
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_planner import changed
-from tests.operations.plan.test_preview import DOWN, unreachable, with_settings
+from tests.operations.observations import DOWN, changed, unreachable, with_settings
 from tests.operations.targets import desired
 
 

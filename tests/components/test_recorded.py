@@ -7,24 +7,12 @@ from typing import Any
 
 import pytest
 
-from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, virtual
-from tests.program import Program, run
+from tests.components.recorded import released
+from tests.components.stacks import FORMER, RELEASE, VIRTUAL, existing, host_key, virtual
+from tests.program import run
 
 # Written once, by the program of 39062f2: `released` of its resources. Never write it again.
 GOLDEN = Path(__file__).parent / "golden/recorded.json"
-INPUTS = {
-    "command:local:Command": ("create", "update", "delete", "triggers", "stdin"),
-    "command:remote:Command": ("triggers",),
-    "command:remote:CopyToRemote": ("triggers", "remotePath"),
-    "libvirt:index/volume:Volume": ("name", "pool", "size", "format", "baseVolumeId"),
-    "libvirt:index/domain:Domain": ("name", "description", "type", "vcpu", "memory", "disks", "consoles"),
-    "libvirt:index/cloudInitDisk:CloudInitDisk": ("metaData", "userData", "networkConfig", "pool"),
-    "pulumi:index:Stash": ("input",),
-    "tls:index/selfSignedCert:SelfSignedCert": ("subject", "validityPeriodHours", "allowedUses"),
-    "tls:index/certRequest:CertRequest": ("subject", "dnsNames", "ipAddresses"),
-    "tls:index/locallySignedCert:LocallySignedCert": ("validityPeriodHours", "earlyRenewalHours", "allowedUses"),
-    "tls:index/privateKey:PrivateKey": ("algorithm", "ecdsaCurve"),
-}
 PROGRAMS: dict[str, dict[str, Any]] = {
     "existing hosts": {"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3")},
     "a release that is pushed": {
@@ -37,11 +25,6 @@ PROGRAMS: dict[str, dict[str, Any]] = {
 }
 
 
-# VMs of the first release read their seed from a CloudInitDisk.
-FORMER = {
-    "libvirt:index/domain:Domain": {"cloudinit": "/pool/seed;uuid"},
-    "pulumi:pulumi:readStackOutputs": {"outputs": {"cluster_id": "c1"}},
-}
 # The directory with the settings and scripts of a member: another script changes its name, and restarts no member.
 SETTINGS = re.compile(r'(\\"settings\\": \\")[0-9a-f]{16}')
 
@@ -49,17 +32,6 @@ SETTINGS = re.compile(r'(\\"settings\\": \\")[0-9a-f]{16}')
 def same_scripts(resources: dict[str, Any]) -> dict[str, Any]:
     """The resources as if their members had the same scripts. The digest `restart` stays."""
     return json.loads(SETTINGS.sub(r"\g<1>any", json.dumps(resources)))
-
-
-def released(program: Program) -> dict[str, dict[str, Any]]:
-    """Each resource by its type and name: its parent, and the inputs that matter to a stack that has it."""
-    return {
-        f"{one.type} {name}": {
-            "parent": one.parent,
-            **{key: one.inputs[key] for key in INPUTS.get(one.type, ()) if key in one.inputs},
-        }
-        for name, one in program.items()
-    }
 
 
 @pytest.mark.parametrize("of", PROGRAMS)

@@ -6,9 +6,8 @@ import pulumi
 import pytest
 
 from etcd_cluster.components.hosts.libvirt import seed
-from etcd_cluster.components.hosts.libvirt.conflicts import HypervisorError
-from tests.components.stacks import VIRTUAL, virtual
-from tests.components.test_recorded import FORMER
+from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError
+from tests.components.stacks import FORMER, VIRTUAL, virtual
 from tests.program import run
 
 CLOUD_INIT_DISK = "libvirt:index/cloudInitDisk:CloudInitDisk"
