@@ -52,7 +52,7 @@ Program = dict[str, Registered]
 
 
 class Providers(mocks.Mocks):
-    """Replaces every provider. A test can set the outputs for a type of resource."""
+    """Replaces every provider. A test can set the outputs for a type of resource, or for one by its name."""
 
     def __init__(self, outputs) -> None:
         self.outputs = OUTPUTS | outputs
@@ -61,7 +61,8 @@ class Providers(mocks.Mocks):
         """Returns an ID and the outputs of the provider. Resources of existing hosts are slow."""
         if args.name.endswith("-vacate"):
             time.sleep(SLOWLY)
-        return f"{args.name}-id", {**args.inputs, **self.outputs.get(args.typ, {})}
+        outputs = self.outputs.get(args.name, self.outputs.get(args.typ, {}))
+        return f"{args.name}-id", {**args.inputs, **outputs}
 
     def call(self, args: mocks.MockCallArgs) -> tuple[dict[str, Any], list[Any]]:
         """The outputs that the test has set for this function."""
@@ -94,13 +95,15 @@ def run(
     config: dict[str, Any],
     outputs: dict[str, dict[str, Any]] | None = None,
     program: Path = PROJECT / "__main__.py",
+    *,
+    preview: bool = True,
 ) -> Program:
     """The resources that the program registers with this configuration.
 
     The program runs in a new process, because the SDK has global state. It connects to no host. `outputs` has the
-    outputs of a provider by type of resource, if they differ from the usual ones.
+    outputs of a provider by type or name of resource, if they differ from the usual ones.
     """
-    arguments = json.dumps([{"probe": False, **config}, outputs or {}, str(program)])
+    arguments = json.dumps([{"probe": False, **config}, outputs or {}, str(program), preview])
     done = subprocess.run(
         [sys.executable, "-m", "tests.program"], input=arguments, capture_output=True, text=True, cwd=PROJECT
     )
@@ -108,8 +111,8 @@ def run(
     return {name: Registered(**fields) for name, fields in json.loads(done.stdout).items()}
 
 
-async def _run(monitor: Monitor, config: dict[str, Any], program: str) -> None:
-    mocks.set_mocks(monitor.mocks, project="etcd-cluster", stack="test", preview=True, monitor=monitor)
+async def _run(monitor: Monitor, config: dict[str, Any], program: str, preview: bool) -> None:
+    mocks.set_mocks(monitor.mocks, project="etcd-cluster", stack="test", preview=preview, monitor=monitor)
     values = {f"etcd-cluster:{k}": v if isinstance(v, str) else json.dumps(v) for k, v in config.items()}
     pulumi.runtime.set_all_config(values)
     registered = asyncio.get_running_loop().create_future()
@@ -124,7 +127,7 @@ async def _run(monitor: Monitor, config: dict[str, Any], program: str) -> None:
 
 if __name__ == "__main__":
     gc.disable()  # this process ends after one run
-    arguments, outputs, path = json.load(sys.stdin)
-    seen = Monitor(outputs)
-    asyncio.run(_run(seen, arguments, path))
-    json.dump({name: asdict(one) for name, one in seen.program.items()}, sys.stdout, default=str)
+    config, outputs, path, preview = json.load(sys.stdin)
+    monitor = Monitor(outputs)
+    asyncio.run(_run(monitor, config, path, preview))
+    json.dump({name: asdict(resource) for name, resource in monitor.program.items()}, sys.stdout, default=str)

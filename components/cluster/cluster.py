@@ -119,8 +119,9 @@ class Cluster(Component):
         # After an interrupted run, the state has the former input of the rollout, but the new input
         # of the memberships. If the former configuration is restored, the memberships change again,
         # and with their output the input of the rollout.
-        stamps = pulumi.Output.all(*(membership.stdout for membership in self._memberships))
-        stdin = replace(desired, stamps=stamps.apply(" ".join)).as_stdin()
+        outputs = [_stdout(membership, "a membership") for membership in self._memberships]
+        stamps = pulumi.Output.all(*outputs).apply(" ".join)
+        stdin = replace(desired, stamps=stamps).as_stdin()
         after_memberships = self.child(depends_on=self._memberships)
         rollout = local_command(
             f"{name}-rollout",
@@ -135,7 +136,7 @@ class Cluster(Component):
         is_applied = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
         self.applied = pulumi.Output.unsecret(is_applied)
         rollout.stdout.apply(lambda _: self._check.warn_unless_rolled_out())
-        output = rollout.stdout.apply(json.loads)
+        output = _stdout(rollout, "the rollout").apply(json.loads)
         self.cluster_id = output.apply(lambda result: str(result["cluster_id"]))
         self.waiting = output.apply(lambda result: _warn_of_pause(name, result.get("waiting", [])))
         self.refused = output.apply(lambda result: result.get("refused"))
@@ -181,6 +182,24 @@ def _membership_input(desired: DesiredInput) -> DesiredInput:
     """
     members = [member.without_identity() for member in desired.members]
     return replace(desired, members=members, renewal=None)
+
+
+def _stdout(resource: command.local.Command, title: str) -> pulumi.Output[str]:
+    """The output of a command; RunError if Pulumi has left it out, or has gone on after its error.
+
+    An unknown value would not do: the program would go on, and export unknown values in place of
+    the outputs that the next run needs.
+    """
+
+    def require_output(stdout: str | None) -> str:
+        if stdout is None:
+            raise pulumi.RunError(
+                f"this run is not complete, because {title} has failed or was left out. "
+                "Repair the other errors of this run, then run 'pulumi up' again, without --target"
+            )
+        return stdout
+
+    return resource.stdout.apply(require_output)
 
 
 def _warn_of_pause(cluster: str, waiting: list[str]) -> list[str]:

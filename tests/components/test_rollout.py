@@ -5,7 +5,10 @@ import os
 import subprocess
 from pathlib import Path
 
-from tests.program import Program
+import pytest
+
+from tests.components.stacks import RELEASE, existing
+from tests.program import Program, run
 
 PROJECT = Path(__file__).parents[2]
 
@@ -35,3 +38,12 @@ def test_a_member_joins_again_after_its_machine_was_replaced(on_vms: Program) ->
     assert membership["update"].endswith("operations join m1 --machine c-m1-domain-id")
     assert membership["create"] == membership["update"]
     assert "c-m2-domain-id" not in json.dumps(membership), "a deadlock: that machine waits for this membership"
+
+
+@pytest.mark.parametrize(("skipped", "title"), [("c-m1-membership", "a membership"), ("c-rollout", "the rollout")])
+def test_a_command_that_pulumi_has_skipped_ends_the_run_with_the_reason(skipped: str, title: str) -> None:
+    """With --continue-on-error, a command after a failed `install` has no output."""
+    config = {"name": "c", "release": RELEASE, "members": existing("m1")}
+    with pytest.raises(AssertionError, match=f"RunError: this run is not complete, because {title} has") as failure:
+        run(config, {skipped: {}}, preview=False)
+    assert "TypeError" not in str(failure.value)
