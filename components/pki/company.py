@@ -137,12 +137,13 @@ def certificate_fault(signed: str, requested: str) -> str:
 def _extension_fault(certificate: "x509.Certificate") -> str:
     """Why the certificate cannot sign what the cluster needs; empty if it can."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
+    from cryptography.x509.oid import ExtendedKeyUsageOID  # noqa: PLC0415
 
     extensions = {type(extension.value): extension.value for extension in certificate.extensions}
     constraints = extensions.get(x509.BasicConstraints)
     key_usage = extensions.get(x509.KeyUsage)
     purposes = extensions.get(x509.ExtendedKeyUsage)
-    needed_purposes = {x509.ExtendedKeyUsageOID.SERVER_AUTH, x509.ExtendedKeyUsageOID.CLIENT_AUTH}
+    needed_purposes = {ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH}
     if not isinstance(constraints, x509.BasicConstraints) or not constraints.ca:
         return (
             f"cannot sign other certificates. {SIGN_AGAIN}, as an intermediate authority (CA:TRUE)"

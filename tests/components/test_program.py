@@ -84,7 +84,7 @@ from unittest.mock import patch
 from etcd_cluster import EtcdCluster
 from etcd_cluster.remote import artifacts
 
-with patch.object(artifacts, "digest", wraps=artifacts.digest) as digest:
+with patch.object(artifacts, "file_sha256", wraps=artifacts.file_sha256) as digest:
     EtcdCluster()
 assert digest.call_count == 1, digest.call_count
 """
