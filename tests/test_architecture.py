@@ -11,19 +11,21 @@ PROJECT = Path(__file__).parents[1]
 PACKAGE = "etcd_cluster"
 LINKED = {"components", "config"}  # folders of the top level, which are imported by their links in the package
 OPERATIONS_FOLDER = PROJECT / PACKAGE / "operations"
-LAYERS = {"components", "config", "etcd", "operations", "remote"}
+LAYERS = {"components", "config", "etcd", "operations", "remote", "shell"}
 OURS = LAYERS | {"lab", "toolchain", "tests", "bench"}
 MAY_IMPORT = {
-    "etcd": {"etcd"},
+    "shell": {"shell"},
+    "etcd": {"etcd", "shell"},
     "config": {"config", "etcd", "pulumi"},
-    "remote": {"remote", "pulumi", "pulumi_command"},
-    "operations": {"operations", "etcd", "config"},
+    "remote": {"remote", "shell", "pulumi", "pulumi_command"},
+    "operations": {"operations", "etcd", "config", "shell"},
     "components": {
         "components",
         "config",
         "etcd",
         "operations",
         "remote",
+        "shell",
         "pulumi",
         "pulumi_command",
         "pulumi_tls",

@@ -8,6 +8,7 @@ from etcd_cluster.etcd.members import Member
 from etcd_cluster.etcd.render import render_config
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import Version
+from etcd_cluster.shell import library
 
 HERE = Path(__file__).parent
 DIGITS = 16
@@ -33,8 +34,8 @@ def settings_files(settings: Settings, member: Member, version: Version) -> dict
         GUARD: (HERE / "guard.sh").read_text(),
         STOP: (HERE / "stop.sh").read_text(),
         ETCDCTL: (HERE / "etcdctl.sh").read_text(),
-        CHECKSUM: (HERE / CHECKSUM).read_text(),
-        **{f"check/{name}": (HERE / "check" / name).read_text() for name in CHECKS},
+        CHECKSUM: library.with_parts(library.source_line("checksums")),
+        **{f"check/{name}": library.program_text(HERE / "check" / name) for name in CHECKS},
     }
 
 

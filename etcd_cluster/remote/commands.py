@@ -14,6 +14,7 @@ import pulumi
 import pulumi_command as command
 
 from etcd_cluster.remote.host import JumpTarget, SshTarget
+from etcd_cluster.shell import library
 
 SCRIPTS = Path(__file__).parent / "scripts"
 DIAL_SECONDS = 15
@@ -82,10 +83,10 @@ def agent_problem(path: str) -> str:
 
 
 def script_text(*names: str, **values: str) -> str:
-    """One script: first the values as shell variables, then `lib.sh`, then the named scripts."""
+    """One script: first the values as shell variables, then the named scripts."""
     assignments = [f"{name}={shlex.quote(value)}" for name, value in values.items()]
-    files = [(SCRIPTS / name).read_text() for name in ("lib.sh", *names)]
-    return "\n".join([*assignments, *files])
+    files = [SCRIPTS / name for name in names]
+    return "\n".join([*assignments, library.script_text("for_install", *files)])
 
 
 def shell_input(script: str, data: str) -> str:

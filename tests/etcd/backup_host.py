@@ -68,7 +68,7 @@ class Host:
         self.root, self.bin, self.store = path, path / "current/bin", path / "backup/store"
         for folder in (self.bin, self.store, path / "current/settings", path / "data", path / "path"):
             folder.mkdir(parents=True)
-        (path / "current/settings/checksum.sh").symlink_to(SCRIPTS.parent / "checksum.sh")
+        (path / "current/settings/checksum.sh").symlink_to(SCRIPTS.parents[1] / "shell/checksums.sh")
         (path / "backup/bin").mkdir()
         (path / "backup/bin/causes").write_text(store_causes.causes_table())
         self.identity()

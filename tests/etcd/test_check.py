@@ -5,7 +5,10 @@ from pathlib import Path
 
 import pytest
 
-CHECK = Path(__file__).parents[2] / "etcd_cluster/etcd/check"
+from etcd_cluster.etcd.files import settings_files
+from etcd_cluster.etcd.versions import Version
+from tests.etcd.cases import TYPICAL
+
 TABLE = """\
 +------------------------+------+---------+-----------------+--------+-----------+
 |        ENDPOINT        |  ID  | VERSION | STORAGE VERSION | ERRORS | IS LEADER |
@@ -22,6 +25,11 @@ def root(tmp_path: Path) -> Path:
     (tmp_path / "ssl/tools.key").touch()
     (tmp_path / "endpoints").write_text("https://192.0.2.1:2379\n")
     (tmp_path / "current/bin").mkdir(parents=True)
+    (tmp_path / "current/settings/check").mkdir(parents=True)
+    (tmp_path / "check").symlink_to("current/settings/check")
+    for name, text in settings_files(*TYPICAL, Version.parse("3.6.16")).items():
+        (tmp_path / "current/settings" / name).write_text(text)
+        (tmp_path / "current/settings" / name).chmod(0o755)
     return tmp_path
 
 
@@ -40,7 +48,7 @@ def saved(root: Path, tmp_path: Path, snapshot: bytes) -> None:
 
 def check(root: Path, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
     environment = {"PATH": f"{root}/path:/usr/bin:/bin", "ETCD_ROOT": str(root)}
-    return subprocess.run([CHECK / name, *arguments], env=environment, capture_output=True, text=True)
+    return subprocess.run([root / "check" / name, *arguments], env=environment, capture_output=True, text=True)
 
 
 def test_status_shows_only_columns_that_fit_into_a_terminal_and_fails_if_a_member_is_unreachable(root: Path) -> None:

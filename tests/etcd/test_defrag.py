@@ -43,7 +43,7 @@ def defragment(place, sync):
     (place.bin / "sync").write_text(f"#!/bin/bash\n{sync}\n")
     for program in (place.root / "current/bin/etcdctl", place.bin / "sync"):
         program.chmod(0o755)
-    return place.run("defrag", "defragment", MAINTENANCE=f"{place.root}/lock", ENDPOINT="", USED="1", SECONDS_EACH="9")
+    return place.run("defrag", MAINTENANCE=f"{place.root}/lock", ENDPOINT="", USED="1", SECONDS_EACH="9")
 
 
 def test_the_directory_of_the_new_database_is_synced_after_a_defragmentation(tmp_path):

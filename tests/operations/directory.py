@@ -67,19 +67,19 @@ class Place:
         self.upload(f"settings/{digest}/etcd.yml", f"settings: {digest}\n")
         self.upload(f"settings/{digest}/etcd.service", "[Service]\n")
 
-    def run(self, name: str, *parts: str, **values: str) -> subprocess.CompletedProcess[str]:
-        text = Script(name, self.values | values, parts=parts).shell_input
+    def run(self, name: str, *_: str, **values: str) -> subprocess.CompletedProcess[str]:
+        text = Script(name, self.values | values).shell_input
         done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, env=self.environment)
         done.stdout, done.stderr = done.stdout.removeprefix(BEGUN), done.stderr.removeprefix(BEGUN)
         return done
 
     def bootstrap(self, revision: str, settings: str, release: str = "1") -> subprocess.CompletedProcess[str]:
         made = {"REVISION": revision, "SETTINGS": settings, "CREDENTIALS": "c", "RELEASE": release, "RESTART": "r"}
-        return self.run("bootstrap", "firewall", "revision", INITIAL="initial: it's new\n", **CLUSTER_FILES, **made)
+        return self.run("bootstrap", INITIAL="initial: it's new\n", **CLUSTER_FILES, **made)
 
     def start_learner(self, revision: str, settings: str) -> subprocess.CompletedProcess[str]:
         made = {"REVISION": revision, "SETTINGS": settings, "CREDENTIALS": "c", "RELEASE": "1", "RESTART": "r"}
-        return self.run("start_learner", "revision", INITIAL="initial: existing\n", **made)
+        return self.run("start_learner", INITIAL="initial: existing\n", **made)
 
     def update_firewall(self, **values: str) -> subprocess.CompletedProcess[str]:
-        return self.run("update_firewall", "firewall", **CLUSTER_FILES | values)
+        return self.run("update_firewall", **CLUSTER_FILES | values)

@@ -2,10 +2,10 @@
 
 import shlex
 from dataclasses import dataclass, field, replace
-from functools import cache
 from pathlib import Path
 
 from etcd_cluster.etcd import paths
+from etcd_cluster.shell import library
 
 FOLDER = Path(__file__).parent / "scripts"
 
@@ -32,18 +32,13 @@ BEGUN = "etcd-cluster: begun\n"
 CHANGED = 65  # exit code: the host has changed after the step was planned
 
 
-@cache
-def _read_script(name: str) -> str:
-    return (FOLDER / f"{name}.sh").read_text()
-
-
 @dataclass(frozen=True)
 class Script:
     """A script to run on a host, and its variables."""
 
     name: str
     values: dict[str, str] = field(default_factory=dict)
-    parts: tuple[str, ...] = ()  # files with functions that the script needs
+    parts: tuple[str, ...] = ()  # not used: a script names the parts of the library itself
 
     def with_signature(self, run: str) -> "Script":
         """The same script for this run. It fails if another run has locked the host meanwhile."""
@@ -51,7 +46,7 @@ class Script:
 
     @property
     def text(self) -> str:
-        """The text for a shell: the variables as quoted assignments, lib.sh, the parts, the script.
+        """The text for a shell: the variables as quoted assignments, then the script.
 
         The braces make the shell read the whole text before it runs anything. So a broken
         connection cannot run half a script, and no program in the script can read the rest of it.
@@ -59,8 +54,8 @@ class Script:
         """
         variables = {**PLACES, **self.values}
         assignments = [f"{name}={shlex.quote(value)}" for name, value in variables.items()]
-        files = map(_read_script, ("lib", *self.parts, self.name))
-        return "\n".join(["{", *assignments, *files, "} 3<&0 </dev/null", ""])
+        script = library.script_text("for_commands", FOLDER / f"{self.name}.sh")
+        return "\n".join(["{", *assignments, script, "} 3<&0 </dev/null", ""])
 
     @property
     def shell_input(self) -> str:

@@ -1,20 +1,22 @@
+# shellcheck shell=bash
 # Installs settings and credentials. Arguments: the directory for the settings, the bundle with etcd.yml, and the parent
 # directory for the credentials. COMMON is the bundle of the other settings. Standard input has the name of the directory
 # for the credentials, then their bundle. Runs last.
-# shellcheck shell=bash
+source "$LIBRARY/staging.sh"
+source "$LIBRARY/stores.sh"
 
 # store DESTINATION MODE OWNER < bundle. The name of a destination is a digest of its content, so a complete one stays.
 store() {
-    if is_complete "$1"; then
-        cat >/dev/null
-        sync "${1%/*}" # the run that created it may have been killed before this
-        return
-    fi
-    staging "$1"
-    unpack
-    chown -R "$3" "$STAGING"
-    find "$STAGING" -type d -exec chmod "$2" {} +
-    publish "$1"
+  if is_complete "$1"; then
+    cat >/dev/null
+    sync "${1%/*}" # the run that created it may have been killed before this
+    return
+  fi
+  begin_staging "$1"
+  unpack_bundle
+  chown -R "$3" "$STAGING"
+  find "$STAGING" -type d -exec chmod "$2" {} +
+  publish_store "$1"
 }
 
 store "$1" 0755 root:root <<<"$COMMON${2%$'\n'}"

@@ -149,8 +149,8 @@ def test_other_members_join_without_the_reminder() -> None:
         ("prepare_restore", "$file does not exist. Run 'pulumi up', which uploads it", (INSTALL, AGAIN)),
         (
             "prepare_restore",
-            "MiB in $ROOT/data, but only $((free >> 20)) MiB are free. Free up space",
-            (FreeSpace(member="m1", path="$ROOT/data"), AGAIN),
+            "MiB in $3, but only $((free >> 20)) MiB are free. Free up space",
+            (FreeSpace(member="m1", path="$3"), AGAIN),
         ),
         ("rescue_snapshot", "the data of $NAME are damaged. Use another member or a backup", (UP,)),
     ],

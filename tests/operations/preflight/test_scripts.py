@@ -48,7 +48,7 @@ def asked(place: Path, *questions: str, ports: str = "1", address: str = "127.0.
     said = "".join(f"{question}\n" for question in questions)
     done = subprocess.run(
         ["bash", "-s"],
-        input=Script("preflight", given, parts=("free_space",)).text + said,
+        input=Script("preflight", given).text + said,
         capture_output=True,
         text=True,
         env={"PATH": path},
@@ -178,7 +178,7 @@ def test_an_incomplete_upload_is_deleted_and_the_free_space_is_printed(place: Pa
     home = place / "bin/home"
     home.mkdir()
     (home / ".etcd-cluster-1.archive").write_text("half")
-    script = Script("remove_upload", {"UPLOAD": ".etcd-cluster-1.archive"}, parts=("free_space",))
+    script = Script("remove_upload", {"UPLOAD": ".etcd-cluster-1.archive"})
     printed = subprocess.run(
         ["bash", "-s"],
         input=script.text,

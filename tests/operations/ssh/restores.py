@@ -24,6 +24,4 @@ def prepare(
     given |= {"NAME": "m1", "PEER_URL": PEER_URL, "MEMBERS": f"m2={OTHER_URL},m1={PEER_URL}"}
     given |= {"SETTINGS": "s", "CREDENTIALS": "c", "AUTH_SWITCH": "0"}
     place.settings("s")
-    return place.run(
-        "prepare_restore", "checksum", RECORD=json.dumps({"token": restore, "backup": "b1"}), **given | values
-    )
+    return place.run("prepare_restore", RECORD=json.dumps({"token": restore, "backup": "b1"}), **given | values)

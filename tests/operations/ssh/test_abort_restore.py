@@ -69,15 +69,15 @@ class Member(Place):
         return texts | {name: str((self.root / name).readlink()) for name in ("current", "proved")}
 
     def restore(self) -> Iterator[subprocess.CompletedProcess[str]]:
-        yield self.run("begin_restore", "firewall", "restore", **CLOSED)
-        yield self.run("replace_data", "revision", **REPLACE)
+        yield self.run("begin_restore", **CLOSED)
+        yield self.run("replace_data", **REPLACE)
         yield self.run("mark_last_good", REVISION="two")
 
     def abort(self) -> Iterator[subprocess.CompletedProcess[str]]:
         if (self.root / "restore/begun.json").exists():
-            yield self.run("begin_abort", "restore", TOKEN="t2")
-            yield self.run("return_former_data", "revision", TOKEN="t2")
-            yield self.run("finish_abort", "firewall", "restore", **CLOSED)
+            yield self.run("begin_abort", TOKEN="t2")
+            yield self.run("return_former_data", TOKEN="t2")
+            yield self.run("finish_abort", **CLOSED)
 
 
 def succeeds(scripts: Iterator[subprocess.CompletedProcess[str]]) -> bool:

@@ -31,7 +31,7 @@ def drop_in(place: Place) -> str:
 
 def observed(place: Place) -> str:
     values = {"ENDPOINT": "e", "SECONDS_EACH": "1", "CLIENT": "c:1", "PEER": "p:1"}
-    return place.run("observe", "served_certificates", **values).stdout
+    return place.run("observe", **values).stdout
 
 
 def test_only_a_host_without_user_namespaces_gets_a_weaker_unit(place: Place) -> None:

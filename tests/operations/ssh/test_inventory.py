@@ -26,7 +26,7 @@ def place(tmp_path: Path) -> Place:
 
 
 def observed(place: Place) -> ObservedHost:
-    printed = place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1", STORES=" ".join(STORES))
+    printed = place.run("observe", ENDPOINT="e", SECONDS_EACH="1", STORES=" ".join(STORES))
     host = parse_host(etcd("m1"), printed.stdout)
     assert isinstance(host, ObservedHost), printed.stderr
     return host

@@ -38,7 +38,7 @@ def rescue(place: Place, version: str = "", state: str = "inactive") -> subproce
     if version:
         (place.root / "current").mkdir()
         (place.root / "current/bin").symlink_to(release(version))
-    return place.run("rescue_snapshot", "sandbox", NAME="m1", SECONDS_EACH="60")
+    return place.run("rescue_snapshot", NAME="m1", SECONDS_EACH="60")
 
 
 def contents(folder: Path) -> dict[str, str]:

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.etcd.render import render_initial
-from etcd_cluster.operations.ssh.script import FOLDER, Script
+from etcd_cluster.operations.ssh.script import Script
 from tests.forged import forged, stranger
 from tests.operations.directory import Place
 from tests.operations.targets import etcd
@@ -80,7 +80,7 @@ def test_files_of_a_start_without_a_write_ahead_log_are_archived(place: Place) -
     place.settings("s")
     for start in (place.start_learner, place.bootstrap):
         place.upload("data/member/snap/db", start.__name__)
-        assert " data\n" not in place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout
+        assert " data\n" not in place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout
         assert start("one", "s").stderr == ""
         [kept] = (place.root / "data").glob("left-*/snap/db")
         assert kept.read_text() == start.__name__
@@ -124,11 +124,9 @@ def test_an_expired_certificate_is_reported_if_the_member_has_no_quorum(place: P
             place.upload(f"credentials/c/{file}", text)
     place.settings("s")
     place.bootstrap("one", "s")
-    assert "expired" not in place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout, (
-        "the member has never run"
-    )
+    assert "expired" not in place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout, "the member has never run"
     (place.root / "proved").symlink_to("revisions/one")
-    said = place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout
+    said = place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout
     assert "its peer certificate has expired" in said
     assert "its server certificate" not in said
 
@@ -157,18 +155,13 @@ def test_a_script_with_letters_of_several_bytes_is_read_to_its_end(place: Place)
     assert (place.root / "endpoints").read_text() == "größe 東京\n"
 
 
-def test_every_script_has_valid_syntax() -> None:
-    for path in FOLDER.glob("*.sh"):
-        subprocess.run(["bash", "-n", str(path)], check=True)
-
-
 def test_the_reason_of_the_last_crash_is_in_the_journal_lines(place: Place) -> None:
     stack = ["", "goroutine 1 [running]:", *(["main.main(0x1, {0x2, 0x3})", "\t/src/main.go:1 +0x1"] * 9)]
     failed = "etcd.service: Failed with result 'exit-code'."
     told = "\n".join(["panic: the reason", *stack, failed, "beginning anew"])
     (place.bin / "journalctl").write_text(f"#!/bin/bash\ncat <<'END'\n{told}\nEND\n")
     (place.bin / "journalctl").chmod(0o755)
-    said = place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout
+    said = place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout
     assert f"panic: the reason\n{failed}\n" in said
     assert "beginning anew" not in said
 

@@ -11,8 +11,8 @@ from threading import Thread
 import pytest
 
 from etcd_cluster.etcd.members import LOOPBACK
-from etcd_cluster.operations.ssh.script import FOLDER
 from etcd_cluster.operations.state.observed import ServedCertificate
+from etcd_cluster.shell.library import FOLDER
 from tests.forged import Authority, forged, of_company, stranger
 
 AUTHORITIES = {"client": stranger(), "peer": stranger()}
@@ -76,7 +76,7 @@ class Place:
                     "set -euo pipefail",
                     *(f"{name}='{value}'" for name, value in values.items()),
                     (FOLDER / "served_certificates.sh").read_text(),
-                    "served",
+                    "served_certificates",
                 ]
             )
             done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, check=True, timeout=60)

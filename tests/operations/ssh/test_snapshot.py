@@ -18,7 +18,7 @@ def kept(place: Place, snapshot: bytes) -> subprocess.CompletedProcess[str]:
     for name, text in {"etcdctl": f'cp {place.root}/given "${{@: -1}}"', "etcdutl": "exit 0"}.items():
         place.upload(f"releases/1/{name}", f"#!/bin/bash\n{text}\n")
         (place.root / "releases/1" / name).chmod(0o755)
-    return place.run("snapshot", "checksum", ENDPOINT="e", NAME="before.db", SIZE="1", SECONDS_EACH="1")
+    return place.run("snapshot", ENDPOINT="e", NAME="before.db", SIZE="1", SECONDS_EACH="1")
 
 
 def test_only_the_complete_snapshot_stays_and_files_of_a_killed_run_are_deleted(place: Place) -> None:
@@ -42,7 +42,7 @@ def test_the_space_that_a_killed_run_uses_counts_as_free_because_the_next_snapsh
     place: Place,
 ) -> None:
     def room() -> int:
-        printed = place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout
+        printed = place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout
         return int(printed.partition(" snapshot_room\n")[2].split()[0])
 
     before = room()

@@ -55,9 +55,9 @@ def test_a_table_is_outdated_if_a_start_of_nftables_would_delete_it(place: Place
     assert again.read_text().splitlines()[1:] == ["[Service]", *(f"{when}={load}" for when in AFTER)]
     (place.root.parent / boot).mkdir()
     (place.root.parent / boot / "etcd-firewall.service").symlink_to("../etcd-firewall.service")
-    looked = [place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout]
+    looked = [place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout]
     again.unlink()
-    looked.append(place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout)
+    looked.append(place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout)
     assert [" files\n" in said for said in looked] == [True, False]
 
 

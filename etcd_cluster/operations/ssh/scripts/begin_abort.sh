@@ -1,13 +1,18 @@
 # shellcheck shell=bash
 # From here on, the restore cannot be finished any more: records this, and stops etcd. Needs TOKEN.
+source "$LIBRARY/data.sh"
+source "$LIBRARY/files.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/service.sh"
+
 undo="$ROOT/restore/undo"
 lock
 grep -qsxE 'possible|begun|returned' "$undo/state" || stop_with 65 "the restore cannot be given up on this host any more"
 if [[ "$(<"$undo/state")" == possible ]]; then
   mount_data
   # Somebody has deleted the former data. The restored ones must not start with the former identity.
-  if lost_former_data "$TOKEN"; then rm "$undo/had_data"; fi
-  put "$undo/state" <<<begun
+  if has_lost_former_data "$TOKEN"; then rm "$undo/had_data"; fi
+  put_file "$undo/state" <<<begun
   sync "$undo"
 fi
 halt_etcd

@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # From here on, the restore has to be finished or given up: records this, keeps all clients out, and stops etcd. After a
 # boot, etcd does not start again before the restore does it. Needs what firewall.sh needs.
+source "$LIBRARY/files.sh"
+source "$LIBRARY/firewall.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/service.sh"
+
 undo="$ROOT/restore/undo"
 
 save_former_state() { # everything that the restore changes, except the data
@@ -14,7 +19,7 @@ save_former_state() { # everything that the restore changes, except the data
   systemctl show -p UnitFileState -p ActiveState etcd.service >"$undo/unit"
   [[ ! -e "$ROOT/data/member" ]] || : >"$undo/had_data"
   find "$undo" ! -type l -exec sync {} +
-  put "$undo/state" <<<possible
+  put_file "$undo/state" <<<possible
   sync "$undo"
 }
 

@@ -1,13 +1,20 @@
 # shellcheck shell=bash
 # Prepares a host for a new cluster: firewall, initial-* settings and first revision. Starts nothing.
 # Needs INITIAL, REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART, and what firewall.sh needs.
+source "$LIBRARY/data.sh"
+source "$LIBRARY/files.sh"
+source "$LIBRARY/firewall.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/revisions.sh"
+source "$LIBRARY/service.sh"
+
 lock
 require_no_data
-if loaded; then
+if is_loaded; then
   systemctl disable --now --quiet etcd.service
   require_no_data
 fi
 archive_data
 update_firewall
-put "$ROOT/initial.yml" <<<"$INITIAL"
-activate "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
+put_file "$ROOT/initial.yml" <<<"$INITIAL"
+activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"

@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Exits with 67 if this member has v2 data, which etcd 3.6 cannot read. It uses the etcdutl of the running release: other
 # releases may not have this check, and after an interrupted run `current` may be another release.
+source "$LIBRARY/files.sh"
+source "$LIBRARY/locks.sh"
+
 lock
 checker="/proc/$(systemctl show -p MainPID --value etcd.service)/cwd/bin/etcdutl"
 [[ -x "$checker" ]] || stop_with 65 "etcd does not run on this host any more"

@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Removes the former values of all keys, and waits until this member has freed their space. etcd also waits if another
 # member has asked for the same compaction before. Needs ENDPOINT, REVISION, SECONDS_EACH.
+source "$LIBRARY/etcdctl.sh"
+source "$LIBRARY/locks.sh"
+
 lock
 answer=$(here --command-timeout="${SECONDS_EACH}s" compaction --physical "$REVISION" 2>&1) ||
   [[ "$answer" == *"required revision has been compacted"* ]] || stop_with 66 "${answer##*$'\n'}"

@@ -2,6 +2,8 @@
 # Closes the connections between this host and PEER, an address and port, if PEER does not answer. Otherwise a member
 # that writes to a dead member can remove it only after this write has failed: for up to ten seconds it answers no
 # client and does not work as leader.
+source "$LIBRARY/locks.sh"
+
 lock
 address=${PEER%:*} port=${PEER##*:}
 # shellcheck disable=SC2016 # for the inner shell

@@ -1,6 +1,10 @@
 # shellcheck shell=bash
 # Restarts the member without the former certificate authorities, with a copy of its credentials.
 # Needs FORMER, the credentials to copy, and REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART.
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/revisions.sh"
+source "$LIBRARY/service.sh"
+
 lock
 from="$ROOT/credentials/$FORMER" made="$ROOT/credentials/$CREDENTIALS"
 [[ -d "$from" ]] || stop_with 66 "$from does not exist. Run 'pulumi up', which uploads it"
@@ -11,7 +15,7 @@ for file in peer-ca.crt client-ca.crt; do # the new authority is the last one
 done
 sed '/^-----END CERTIFICATE/q' "$from/server.crt" >"$made/server.crt"
 (cd "$made" && sha256sum -- *.crt *.key >.sums)
-activate "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
+activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
 # etcd logs refused clients as warnings, and the level debug would bury them. Only this revision reads this file.
 sed -i -E 's/^log-level: "(error|debug)"$/log-level: "warn"/' "$ROOT/revisions/$REVISION/cfg/etcd.yml"
-restart
+restart_etcd

@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # Loads the former firewall, starts etcd if it ran before the restore, and deletes the files of the restore. Needs what
 # firewall.sh needs, for a host that had no firewall.
+source "$LIBRARY/firewall.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/restores.sh"
+source "$LIBRARY/units.sh"
+
 undo="$ROOT/restore/undo"
 lock
 grep -qsx returned "$undo/state" || stop_with 65 "the former data are not back on this host"

@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Prints facts that only `status` shows, one word and its value on each line. Changes nothing; needs ROOT, UNIT, HELD.
 # The kernel lists the locks. An attempt to take the lock could block a run.
+source "$LIBRARY/etcdctl.sh"
+source "$LIBRARY/stores.sh"
+
 inode=$(stat -c %i "$HELD" 2>/dev/null || echo none)
 if grep -q "FLOCK .*:$inode " /proc/locks; then echo "held $(<"$HELD")"; fi
 
@@ -15,12 +18,11 @@ for file in "$revision"/ssl/*.crt; do
 done
 
 for store in bin settings ssl; do
-  if [[ -e "$revision/$store/.sums" ]]; then
-    # sha256sum prints "NAME: FAILED" or "NAME: FAILED open or read".
-    (cd "$revision/$store" && sha256sum --quiet --check .sums 2>/dev/null || true) |
-      sed -n "s|^\(.*\): FAILED.*|changed $(readlink -f "$revision/$store")/\1|p"
+  directory=$(readlink -f "$revision/$store" || echo "$revision/$store")
+  if [[ -e "$directory/.sums" ]]; then
+    changed_files "$directory" | while IFS= read -r file; do echo "changed $directory/$file"; done
   else
-    echo "changed $(readlink -f "$revision/$store" || echo "$revision/$store")/.sums"
+    echo "changed $directory/.sums"
   fi
 done
 cat "$revision/settings/etcd.yml" "$ROOT/initial.yml" 2>/dev/null | cmp -s - "$revision/cfg/etcd.yml" ||

@@ -1,8 +1,11 @@
 # shellcheck shell=bash
 # Prints what this host has of the installation, one word and its value on each line. Changes nothing.
-login=$(getent passwd "${SUDO_USER:-root}" || true)
-echo "shell ${login##*:}"
-echo "unmounted $(unmounted)"
+source "$LIBRARY/data.sh"
+source "$LIBRARY/login.sh"
+source "$LIBRARY/stores.sh"
+
+echo "shell $(login_shell)"
+echo "unmounted $(missing_mount)"
 if [[ -e "$ROOT/identity.json" || -e "$ROOT/initial.yml" ]]; then echo "member yes"; fi
 if getent passwd etcd >/dev/null; then echo "user yes"; fi
 for store in "$ROOT"/{releases,settings,credentials}/*; do

@@ -3,6 +3,13 @@
 # SECONDS_EACH, the STORES of the desired revision, and what served_certificates.sh needs. This script takes CPU time
 # from the running member, so it starts no program for work that the shell can do itself. In a subshell, `exec` saves a
 # process.
+source "$LIBRARY/data.sh"
+source "$LIBRARY/etcdctl.sh"
+source "$LIBRARY/restores.sh"
+source "$LIBRARY/served_certificates.sh"
+source "$LIBRARY/service.sh"
+source "$LIBRARY/stores.sh"
+
 mark=$RANDOM$RANDOM$RANDOM output=""
 
 report() { # NAME VALUE
@@ -25,7 +32,7 @@ from_file() { # NAME FILE
 ask() { # NAME ARGUMENTS...: writes the output of etcdctl to a file. The settings of Go save a fifth of its CPU time
   local name="$1"
   shift
-  GOGC=off GOMAXPROCS=1 timeout -k 1 "$((SECONDS_EACH + 1))" "$ROOT/current/bin/etcdctl" -w json --endpoints="$ENDPOINT" \
+  GOGC=off GOMAXPROCS=1 timeout -k 1 "$((SECONDS_EACH + 1))" "$ETCDCTL" -w json --endpoints="$ENDPOINT" \
     --dial-timeout="${SECONDS_EACH}s" --command-timeout="${SECONDS_EACH}s" \
     "${AS_TOOLS[@]}" "$@" >"$scratch/$name" 2>"$scratch/$name.error" || : >"$scratch/$name"
 }
@@ -35,14 +42,13 @@ ask_member() {
   scratch=$(mktemp -d "$TMPDIR/etcd-operations.XXXXXX")
   trap 'rm -rf "$scratch"' EXIT
   if compgen -G "$ROOT/data/member/snap/db.tmp.*" >/dev/null; then report defragmenting yes; fi
-  as_tools
   ask status endpoint status &
   ask members member list &
-  if [[ -n "$former" && "$certificates" != "$former" ]]; then served >"$scratch/served" & fi
+  if [[ -n "$former" && "$certificates" != "$former" ]]; then served_certificates >"$scratch/served" & fi
   wait
   # If etcdctl gets no connection, it reports only a timeout. So look for the reason here.
   if [[ ! -s "$scratch/status" ]]; then
-    [[ -e "$scratch/served" ]] || served >"$scratch/served"
+    [[ -e "$scratch/served" ]] || served_certificates >"$scratch/served"
     read_file settings "$ROOT/revisions/$running/cfg/etcd.yml"
     [[ -z "$settings" || "$settings" == *"$ENDPOINT"* ]] ||
       echo "etcd was started with another ports.client, which cannot change in a running cluster: restore the former value" >"$scratch/status.error"
@@ -92,7 +98,7 @@ end_of_journal() {
   fi
 }
 
-# Whether the files and links that `activate` has made are still there.
+# Whether the files and links that `activate_revision` has made are still there.
 # shellcheck disable=SC2153  # UNIT is given
 is_activated() {
   local link
@@ -144,15 +150,15 @@ from_file prepared "$ROOT/restore/prepared.json"
 from_file begun "$ROOT/restore/begun.json"
 if [[ -e "$ROOT/restore/undo/state" ]]; then
   from_file undo "$ROOT/restore/undo/state"
-  token=$(sed -nE 's/.*"token": ?"([^"]*)".*/\1/p' "$ROOT/restore/begun.json" 2>/dev/null || true)
-  if lost_former_data "$token" && [[ -z "$(unmounted)" ]]; then report former_data lost; fi
+  token=$(restore_token begun.json)
+  if has_lost_former_data "$token" && [[ -z "$(missing_mount)" ]]; then report former_data lost; fi
 fi
 # Not one that is being made: its name ends in .new. After the restored data were moved into their place, it is empty.
 if compgen -G "$ROOT/data/restored-*[0-9a-f]" >/dev/null; then report beside there; fi
 firewall_state
 if has_data; then
   report data there
-elif [[ -e "$ROOT/identity.json" || "$unit" == *LoadState=loaded* ]] && place=$(unmounted) && [[ -n "$place" ]]; then
+elif [[ -e "$ROOT/identity.json" || "$unit" == *LoadState=loaded* ]] && place=$(missing_mount) && [[ -n "$place" ]]; then
   report unmounted "$place"
   # Such data are not lost: `start` mounts them, and the next observation finds them.
   [[ ! -e "$ROOT/identity.json" ]] || report data there
@@ -170,7 +176,7 @@ if [[ -e "$ROOT/backup/bin/state" ]]; then # a host that does not answer in time
   report backups "$(timeout -k 1 2 "$ROOT/backup/bin/state" 2>/dev/null || echo unknown)"
 fi
 # Before the unit is active, etcd does not listen, and etcdctl would only wait.
-if [[ "$process" != 0 && "$unit" == *ActiveState=active* && -x "$ROOT/current/bin/etcdctl" ]]; then
+if [[ "$process" != 0 && "$unit" == *ActiveState=active* && -x "$ETCDCTL" ]]; then
   ask_member
 elif [[ -n "$last_good" ]]; then
   expired

@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # Answers questions about this host, which arrive on descriptor 3, until the connection closes. A dot ends each answer.
 # Leaves no files, and writes none at all if the member's etcd runs. Needs ROOT, UNIT, PORTS, ADDRESS.
+source "$LIBRARY/download.sh"
+source "$LIBRARY/files.sh"
+source "$LIBRARY/login.sh"
+source "$LIBRARY/packets.sh"
+
 running="" listening=""
 trap 'if [[ -n "$listening" ]]; then unlisten; fi' EXIT
 
@@ -14,14 +19,13 @@ report() { # WORD TEXT
 }
 
 system() {
-  local version login
+  local version
   report os "$(. /etc/os-release && echo "${PRETTY_NAME:-${ID:-unknown}}")"
   version=$(systemctl --version | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
   report systemd "${version:-0}"
   report architecture "$(uname -m)"
   report hostname "$(uname -n)"
-  login=$(getent passwd "${SUDO_USER:-root}" || true)
-  report shell "${login##*:}"
+  report shell "$(login_shell)"
   report memory "$(sed -n 's/^MemTotal: *\([0-9]*\) kB/\1/p' /proc/meminfo)"
   { ip -o address show 2>/dev/null || true; } | awk '{ sub("/.*", "", $4); print "address", $4 }'
   # The addresses that the firewall of a running member allows.
@@ -92,7 +96,7 @@ directory() {
     if [[ -e "$ROOT/$kept" ]]; then report mark "$kept"; fi
   done
   if mountpoint -q "$place"; then report mounted yes; fi
-  df -B1 --output=avail,fstype,target "$(existing "$place")" | awk 'NR == 2 { print "disk", $1, $2, $3 }'
+  df -B1 --output=avail,fstype,target "$(nearest_directory "$place")" | awk 'NR == 2 { print "disk", $1, $2, $3 }'
 }
 
 # Writes as etcd writes its log: small synchronous writes, one at a time, into a file that already has its full size.
@@ -116,14 +120,14 @@ facts() {
   local measuring=""
   processes
   # The measurement mostly waits for the disk, so the other facts are gathered at the same time.
-  if [[ -z "$running" ]]; then exec 4< <(measure "$(existing "$ROOT/data")") && measuring=$!; fi
+  if [[ -z "$running" ]]; then exec 4< <(measure "$(nearest_directory "$ROOT/data")") && measuring=$!; fi
   system
   programs
   synchronised
   holders
   leftovers
-  free_space upload "$(login_home)"
-  free_space release "$ROOT/releases"
+  print_free_space upload "$(login_home)"
+  print_free_space release "$ROOT/releases"
   directory
   if [[ -n "$measuring" ]]; then cat <&4 && wait "$measuring"; fi
 }
@@ -170,13 +174,9 @@ reach() { # TARGETS...
 # Prints why the first byte of URL cannot be downloaded. Does nothing if DIRECTORY, which is for the release, already
 # exists.
 download() { # URL DIRECTORY
-  local output url cut=23 # curl's exit code if its output is closed
+  local output cut=23 # curl's exit code if its output is closed
   if [[ -d "$2" ]] || ! type -P curl >/dev/null; then return; fi
-  # The URL may contain a token, and every user of the host can read the arguments of a process.
-  url=${1//\\/\\\\}
-  url=${url//\"/\\\"}
-  output=$({ curl --fail --silent --show-error --location --retry 1 --max-time 10 --range 0-0 --config - <<<"url = \"$url\"" |
-    head --bytes=1 >/dev/null; } 2>&1) ||
+  output=$({ curl_url "$1" --retry 1 --max-time 10 --range 0-0 | head --bytes=1 >/dev/null; } 2>&1) ||
     [[ $? == "$cut" ]] || echo "${output##*curl: }"
 }
 

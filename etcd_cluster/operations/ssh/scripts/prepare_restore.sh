@@ -1,16 +1,22 @@
 # shellcheck shell=bash
 # Restores the snapshot in restore/etcd.db into a directory beside the data of the member, which may run meanwhile. When
 # the directory is complete, writes restore/prepared.json: RECORD with the new IDs of the cluster and the member. Needs
-# RELEASE, SETTINGS and CREDENTIALS of the revision, SHA256 of the snapshot, TOKEN, NAME, PEER_URL, MEMBERS, BUMP, RECORD,
-# and checksum.sh. AUTH_SWITCH is 0, or the offset of the byte in the snapshot that turns authentication off.
+# RELEASE, SETTINGS and CREDENTIALS of the revision, SHA256 of the snapshot, TOKEN, NAME, PEER_URL, MEMBERS, BUMP, RECORD.
+# AUTH_SWITCH is 0, or the offset of the byte in the snapshot that turns authentication off.
+source "$LIBRARY/checksums.sh"
+source "$LIBRARY/data.sh"
+source "$LIBRARY/files.sh"
+source "$LIBRARY/json.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/restores.sh"
+source "$LIBRARY/space.sh"
+
 snapshot="$ROOT/restore/etcd.db"
 restored="$ROOT/data/restored-$TOKEN"
 etcdutl="$ROOT/releases/$RELEASE/etcdutl"
 
-token_of() { sed -nE 's/.*"token": ?"([^"]*)".*/\1/p' "$ROOT/restore/$1" 2>/dev/null || true; }
-
 is_prepared() {
-  [[ -d "$restored" && ("$(token_of prepared.json)" == "$TOKEN" || "$(token_of begun.json)" == "$TOKEN") ]]
+  [[ -d "$restored" && ("$(restore_token prepared.json)" == "$TOKEN" || "$(restore_token begun.json)" == "$TOKEN") ]]
 }
 
 require_revision() {
@@ -26,20 +32,17 @@ switch_authentication() { # 0 or 1. `auth disable` sets the same byte, but needs
 }
 
 require_snapshot() {
-  local sum
   switch_authentication 1 # a run that was killed may have left it off
-  sum=$(sha256_of "$snapshot") || true
-  [[ "$sum" == "$SHA256" ]] || stop_with 66 "$snapshot is not the snapshot of this restore. Run the command again"
+  has_checksum "$snapshot" "$SHA256" ||
+    stop_with 66 "$snapshot is not the snapshot of this restore. Run the command again"
 }
 
 require_space() { # the member needs room too: each file of its log has 64 MiB
-  local size needed free
+  local size needed why
   size=$(stat -c %s "$snapshot")
-  needed=$((size + (size >> 3) + (128 << 20)))
-  free=$(df -B1 --output=avail "$ROOT/data" | tail -n 1)
-  ((free > needed)) ||
-    stop_with 66 "the restored data need $((needed >> 20)) MiB in $ROOT/data, but only $((free >> 20)) MiB are free. \
-Free up space, for example delete archived data ($ROOT/data/left-*), then run the command again"
+  needed=$(($(with_margin "$size") + (128 << 20)))
+  why=$(check_space "the restored data need" "$needed" "$ROOT/data") ||
+    stop_with 66 "$why, for example delete archived data ($ROOT/data/left-*), then run the command again"
 }
 
 restore() { # sets LOG
@@ -60,14 +63,14 @@ run the command again"
 }
 
 new_id() { # FIELD: prints it from the line about this member in the log of the restore
-  grep -F "[\"$PEER_URL\"]" <<<"$LOG" | sed -nE "s/.*\"$1\": ?\"([0-9a-f]+)\".*/\1/p"
+  grep -F "[\"$PEER_URL\"]" <<<"$LOG" | json_field "$1"
 }
 
 record_ids() { # writes prepared.json
   local cluster member revision file="$ROOT/restore/prepared.json"
   cluster=$(new_id cluster-id) && member=$(new_id added-peer-id) && [[ "$cluster" && "$member" ]] ||
     stop_with 66 "etcdutl did not print the IDs of the restored member: $(tail -n 1 <<<"$LOG")"
-  revision=$(sed -nE 's/.*"latest-revision": ?([0-9]+).*/\1/p' <<<"$LOG" | head -n 1)
+  revision=$(json_field latest-revision <<<"$LOG" | head -n 1)
   echo "${RECORD%\}}, \"revision\": ${revision:-0}, \"cluster_id\": \"$cluster\", \"member_id\": \"$member\"}" >"$file.new"
   sync "$file.new"
   mv -T "$restored.new" "$restored"
@@ -76,7 +79,7 @@ record_ids() { # writes prepared.json
 }
 
 lock
-begun=$(token_of begun.json)
+begun=$(restore_token begun.json)
 [[ "${begun:-$TOKEN}" == "$TOKEN" ]] ||
   stop_with 65 "another restore has begun on this host. Run the command of that restore again: it continues"
 if is_prepared; then exit 0; fi

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # Stops the member, and reboots its host. It is one script, so that a killed run leaves no stopped member.
+source "$LIBRARY/locks.sh"
+
 lock
 lock_maintenance
 trap '' HUP PIPE

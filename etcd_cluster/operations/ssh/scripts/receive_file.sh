@@ -2,21 +2,18 @@
 # Writes the lines on descriptor 3, each one a part of the file in Base64, to FILE, and answers each with a dot. An
 # empty line is the end. The first answer is 'there' if FILE already has the checksum SHA256, otherwise 'started'.
 # Leaves no part of the file if this run or its connection ends, or after SILENCE seconds without a line. Needs SIZE.
+source "$LIBRARY/checksums.sh"
+source "$LIBRARY/space.sh"
+
 umask 077
 directory=${FILE%/*}
 mkdir -p "$directory"
 
-has_checksum() { # FILE
-  [[ -e "$1" && "$(sha256_of "$1")" == "$SHA256" ]]
-}
-
-require_space() {
-  local needed=$((SIZE + (SIZE >> 3))) free
-  # The restored data need room there too.
-  [[ "$(stat -c %d "$directory")" != "$(stat -c %d "$ROOT/data")" ]] || needed=$((needed * 2))
-  free=$(df -B1 --output=avail "$directory" | tail -n 1)
-  ((free > needed)) || stop_with 66 "a restore needs $((needed >> 20)) MiB in $directory, but only $((free >> 20)) MiB \
-are free. Free up space, then run the command again"
+require_space() { # the restored data need room too
+  local needed why
+  needed=$(doubled_beside_data "$(with_margin "$SIZE")" "$directory")
+  why=$(check_space "a restore needs" "$needed" "$directory") ||
+    stop_with 66 "$why, then run the command again"
 }
 
 receive() {
@@ -36,7 +33,7 @@ receive() {
 # A run that was killed may still write to the same file.
 exec 4<"$directory"
 flock -w 20 4 || stop_with 75 "another run writes to $directory. Wait until it ends, then try again"
-if has_checksum "$FILE"; then
+if has_checksum "$FILE" "$SHA256"; then
   echo there
   exit 0
 fi
@@ -44,7 +41,7 @@ rm -f "$FILE"
 require_space
 trap 'rm -f "$FILE.part"' EXIT
 receive
-has_checksum "$FILE.part" ||
+has_checksum "$FILE.part" "$SHA256" ||
   stop_with 66 "$FILE did not arrive on this host as it was sent: its checksum is wrong. Run the command again"
 sync "$FILE.part"
 mv -fT "$FILE.part" "$FILE"

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # Gives the user etcd its files. If this user was deleted and created again, it can have another ID.
+source "$LIBRARY/locks.sh"
+
 lock
 chown root:etcd "$ROOT/credentials"
 chown etcd:etcd "$ROOT/data"

@@ -2,6 +2,10 @@
 # Moves the data of the member aside, and the restored ones into their place. Each line can be done already. The identity
 # is written last: if it has the token of the restored cluster, everything before it is complete.
 # Needs TOKEN, INITIAL, IDENTITY, REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART.
+source "$LIBRARY/files.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/revisions.sh"
+
 lock
 restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
 [[ -e "$ROOT/restore/begun.json" ]] || stop_with 65 "no restore has begun on this host"
@@ -15,8 +19,8 @@ if [[ -e "$restored/member" ]]; then
   mv -T "$restored/member" "$ROOT/data/member"
 fi
 sync "$ROOT/data"
-put "$ROOT/initial.yml" <<<"$INITIAL"
-activate "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
-put "$ROOT/identity.json" <<<"$IDENTITY"
+put_file "$ROOT/initial.yml" <<<"$INITIAL"
+activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
+put_file "$ROOT/identity.json" <<<"$IDENTITY"
 sync "$ROOT"
 rm -rf "$restored"

@@ -1,7 +1,14 @@
 # shellcheck shell=bash
 # Saves a snapshot of a member that does not answer, and prints its path. Starts a copy of the data as a cluster of one
 # member, in a sandbox without network: the last writes of the former cluster can be missing. The data of the member do
-# not change, and its etcd stops only while they are copied. Needs NAME of the member, SECONDS_EACH and sandbox.sh.
+# not change, and its etcd stops only while they are copied. Needs NAME of the member, and SECONDS_EACH.
+source "$LIBRARY/checksums.sh"
+source "$LIBRARY/data.sh"
+source "$LIBRARY/files.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/sandbox.sh"
+source "$LIBRARY/space.sh"
+
 copy="$REAL/data/rescue"
 file="$ROOT/snapshots/rescued.db"
 sandbox=etcd-rescue-sandbox
@@ -14,10 +21,9 @@ clean() {
 }
 
 require_space() { # DIRECTORY BYTES
-  local free
-  free=$(df -B1 --output=avail "$1" | tail -n 1)
-  ((free > $2)) || stop_with 66 "a copy of the data of $NAME needs $(($2 >> 20)) MiB in $1, but only $((free >> 20)) \
-MiB are free. Free up space, then run the command again"
+  local why
+  why=$(check_space "a copy of the data of $NAME needs" "$2" "$1") ||
+    stop_with 66 "$why, then run the command again"
 }
 
 copy_data() {

@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # Deletes the restored data, and gives the member its former data, identity and revision. Each line can be done already.
-# Starts nothing. Needs TOKEN, and revision.sh.
+# Starts nothing. Needs TOKEN.
+source "$LIBRARY/data.sh"
+source "$LIBRARY/files.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/revisions.sh"
+
 undo="$ROOT/restore/undo" restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
 
 return_data() {
@@ -20,11 +25,11 @@ saved_revision() { # LINK: prints the revision that it named; nothing if there w
 return_files() {
   local file current last_good
   for file in initial.yml identity.json; do
-    if [[ -e "$undo/$file" ]]; then put "$ROOT/$file" <"$undo/$file"; else rm -f "$ROOT/$file"; fi
+    if [[ -e "$undo/$file" ]]; then put_file "$ROOT/$file" <"$undo/$file"; else rm -f "$ROOT/$file"; fi
   done
   current=$(saved_revision current)
   last_good=$(saved_revision proved)
-  if [[ -n "$last_good" ]]; then link "revisions/$last_good" "$ROOT/proved"; else rm -f "$ROOT/proved"; fi
+  if [[ -n "$last_good" ]]; then put_link "revisions/$last_good" "$ROOT/proved"; else rm -f "$ROOT/proved"; fi
   if [[ -n "$current$last_good" && -e "$ROOT/initial.yml" ]]; then activate_existing "${current:-$last_good}"; fi
   sync "$ROOT"
 }
@@ -36,5 +41,5 @@ grep -qsxE 'begun|returned' "$undo/state" || stop_with 65 "the restore is not be
 mount_data
 return_data
 return_files
-put "$undo/state" <<<returned
+put_file "$undo/state" <<<returned
 sync "$undo"

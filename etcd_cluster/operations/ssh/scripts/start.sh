@@ -1,9 +1,8 @@
 # shellcheck shell=bash
 # Starts the member. Waits for it only with WAIT, because etcd is ready only when the cluster has quorum.
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/service.sh"
+
 lock
-mount_data
-enable_unit etcd.service
-adapt_unit
-systemctl reset-failed etcd.service 2>/dev/null || true
-systemctl start --no-block etcd.service
+start_etcd
 [[ -z "${WAIT:-}" ]] || await_ready

@@ -1,6 +1,10 @@
 # shellcheck shell=bash
 # Switches to another revision; restarts the member if RESTARTED is yes.
 # Needs REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART, RESTARTED.
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/revisions.sh"
+source "$LIBRARY/service.sh"
+
 lock
-activate "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
-[[ "$RESTARTED" != yes ]] || restart
+activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
+[[ "$RESTARTED" != yes ]] || restart_etcd

@@ -1,12 +1,16 @@
 # shellcheck shell=bash
 # Uninstalls etcd from the host of MEMBER. If the host now belongs to another stack (its token does not begin with
 # TOKEN_PREFIX), or to another member, this script changes nothing and prints 'foreign' or the name of that member. With DATA
-# 'keep', the data get a dated name; with 'delete' they are deleted. Units without this first line were not installed by
-# this program, so they stay.
-ours() { [[ -f "$1" ]] && grep -q '^# Put here by etcd-cluster' "$1"; }
+# 'keep', the data get a dated name; with 'delete' they are deleted. Units that this program did not install stay.
+source "$LIBRARY/data.sh"
+source "$LIBRARY/firewall.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/login.sh"
+source "$LIBRARY/time_servers.sh"
+source "$LIBRARY/units.sh"
 
 remove_unit() { # FILE
-  ours "$1" || return 0
+  is_ours "$1" || return 0
   systemctl disable --now --quiet "${1##*/}"
   rm -rf "$1" "$1.d"
 }
@@ -36,12 +40,6 @@ remove_files() {
   [[ ! -e "$ROOT/restore/undo/unit" ]] || rm -rf "$ROOT/restore/undo"
   rmdir "$ROOT/restore" 2>/dev/null || true
   rmdir "$ROOT/data" "$ROOT" 2>/dev/null || true
-}
-
-remove_time_servers() { # chrony stays installed
-  [[ -e "$TIME_SOURCES" ]] || return 0
-  rm "$TIME_SOURCES"
-  chronyc reload sources >/dev/null 2>&1 || true
 }
 
 remove_uploads() { # incomplete uploads of interrupted runs
@@ -75,7 +73,7 @@ rm -f "$AFTER_FLUSH"
 rmdir "${AFTER_FLUSH%/*}" 2>/dev/null || true
 systemctl daemon-reload
 systemctl reset-failed etcd.service 2>/dev/null || true
-hosts_block ''
+replace_hosts_block ''
 archive_or_delete_data
 remove_files
 remove_time_servers

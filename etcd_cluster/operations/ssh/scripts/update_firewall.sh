@@ -1,5 +1,9 @@
 # shellcheck shell=bash
 # Updates the firewall for the current list of members. Does not restart etcd.
+source "$LIBRARY/firewall.sh"
+source "$LIBRARY/locks.sh"
+source "$LIBRARY/units.sh"
+
 lock
 mkdir -p "$ROOT"
 update_firewall

@@ -1,43 +1,44 @@
 # shellcheck shell=bash
-# Creates a revision and switches `current` to it; starts and stops nothing.
-activate() { # REVISION RELEASE SETTINGS CREDENTIALS RESTART
+# Creates a revision and switches `current` to it. Starts and stops nothing.
+source "$LIBRARY/files.sh"
+source "$LIBRARY/service.sh"
+
+compose_configuration() { # REVISION: joins its settings and the initial-* settings into the file that etcd reads
+  cat "$ROOT/revisions/$1/settings/etcd.yml" "$ROOT/initial.yml" | put_file "$ROOT/revisions/$1/cfg/etcd.yml"
+}
+
+activate_revision() { # REVISION RELEASE SETTINGS CREDENTIALS RESTART
   local made="$ROOT/revisions/$1" place
   for place in "releases/$2/etcd" "releases/$2/etcdctl" "settings/$3/etcd.yml" "settings/$3/etcd.service" \
     "credentials/$4/server.crt"; do
     [[ -e "$ROOT/$place" ]] || stop_with 66 "$ROOT/$place does not exist. Run 'pulumi up', which uploads it"
   done
   mkdir -p "$made/cfg"
-  link "../../releases/$2" "$made/bin"
-  link "../../settings/$3" "$made/settings"
-  link "../../credentials/$4" "$made/ssl"
-  put "$made/restart" <<<"$5"
-  compose "$1"
+  put_link "../../releases/$2" "$made/bin"
+  put_link "../../settings/$3" "$made/settings"
+  put_link "../../credentials/$4" "$made/ssl"
+  put_file "$made/restart" <<<"$5"
+  compose_configuration "$1"
   touch "$made"
   install_unit "$made/settings/etcd.service"
   # An etcdctl that this program did not install is not replaced.
   [[ -e "$WRAPPER" || -L "$WRAPPER" ]] || ln -s "$ROOT/current/settings/etcdctl" "$WRAPPER"
-  link current/cfg "$ROOT/cfg"
-  link current/ssl "$ROOT/ssl"
-  link current/settings/check "$ROOT/check"
+  put_link current/cfg "$ROOT/cfg"
+  put_link current/ssl "$ROOT/ssl"
+  put_link current/settings/check "$ROOT/check"
   # This link must be the last one: it shows that everything before it is complete.
-  link "revisions/$1" "$ROOT/current"
+  put_link "revisions/$1" "$ROOT/current"
   keep_last_three
 }
 
 activate_existing() { # REVISION
   local made="$ROOT/revisions/$1" place parts=()
   for place in bin settings ssl; do parts+=("$(basename "$(readlink "$made/$place")")"); done
-  activate "$1" "${parts[@]}" "$(<"$made/restart")"
-}
-
-restart() {
-  systemctl reset-failed etcd.service 2>/dev/null || true
-  systemctl restart --no-block etcd.service
-  await_ready
+  activate_revision "$1" "${parts[@]}" "$(<"$made/restart")"
 }
 
 install_unit() { # FILE
-  cmp -s "$1" "$UNIT" || put "$UNIT" <"$1"
+  cmp -s "$1" "$UNIT" || put_file "$UNIT" <"$1"
   adapt_unit
 }
 

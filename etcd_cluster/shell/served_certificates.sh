@@ -2,7 +2,8 @@
 # The certificates that the ports of a running member serve. etcd reads its certificates at each new handshake, but open
 # connections keep the former ones. So a healthy member can still have bad new certificates. Needs ROOT, SECONDS_EACH,
 # and CLIENT and PEER: address and port of each.
-served() { # prints for each port: its name, the served serial, the serial of the file, the error that a client finds
+
+served_certificates() { # prints for each port: its name, the served serial, the serial of the file, the error that a client finds
   if type -P openssl >/dev/null; then
     # During a restore, the firewall closes the client port to all other addresses.
     handshake client "$CLIENT" server client-ca.crt "127.0.0.1:${CLIENT##*:}"
@@ -17,10 +18,10 @@ handshake() { # PORT PLACE CERTIFICATE AUTHORITIES [ADDRESS AND PORT TO CONNECT 
   address="${address#[}"
   output=$(timeout "$SECONDS_EACH" openssl s_client -connect "${5:-$2}" -CAfile "$ROOT/current/ssl/$4" -verify_ip "${address%]}" \
     -partial_chain -cert "$own.crt" -key "$own.key" 2>&1 </dev/null || true)
-  printf '%s %s %s %s\n' "$1" "$(serial <<<"$output")" "$(serial <"$own.crt")" \
+  printf '%s %s %s %s\n' "$1" "$(serial_of <<<"$output")" "$(serial_of <"$own.crt")" \
     "$(sed -n 's/^Verification error: //p' <<<"$output" | head -n 1)"
 }
 
-serial() { # < text that contains a certificate; prints - if it contains none
+serial_of() { # < text that contains a certificate; prints - if it contains none
   openssl x509 -noout -serial 2>/dev/null | sed 's/^serial=//' | grep . || echo -
 }

@@ -1,1 +1,0 @@
-../../../etcd/defrag/defragment.sh

@@ -1,1 +1,0 @@
-../../../etcd/backup/sandbox.sh

@@ -1,0 +1,47 @@
+# shellcheck shell=bash
+# The data directory of the member.
+
+has_data() { # without a write-ahead log, the other files have no data of a member
+  compgen -G "$ROOT/data/member/wal/*.wal" >/dev/null
+}
+
+require_no_data() {
+  if has_data || [[ -e "$ROOT/identity.json" ]]; then
+    stop_with 65 "$ROOT has data or an identity, but had none a moment ago. Check this host before a new member starts on it"
+  fi
+}
+
+missing_mount() { # prints the mount point that the data need, if nothing is mounted there
+  local needed
+  if findmnt --fstab --mountpoint "$ROOT/data" &>/dev/null && ! mountpoint -q "$REAL/data"; then
+    echo "$ROOT/data"
+    return
+  fi
+  # RequiresMountsFor= adds the mount units of the data directory and of its parents.
+  for needed in $(systemctl show -p Requires --value etcd.service); do
+    if [[ "$needed" == *.mount ]] && ! systemctl is-active --quiet -- "$needed"; then
+      systemctl show -p Where --value -- "$needed"
+      return
+    fi
+  done
+}
+
+# Only then the run reports an error of the mount. Otherwise only the journal shows it.
+mount_data() {
+  local place output
+  place=$(missing_mount)
+  [[ -n "$place" ]] || return 0
+  # With `nofail` in /etc/fstab, mount succeeds also without the disk.
+  output=$(mount "$place" 2>&1) || timeout 15 systemctl start "$place" 2>/dev/null || true
+  mountpoint -q "$place" || stop_with 66 "$place cannot be mounted${output:+ (${output%%$'\n'*})}. Attach its disk and \
+mount it, then run the command again. If the disk is lost, mount an empty file system there"
+}
+
+archive_data() { # etcd cannot start with these data again
+  [[ ! -e "$ROOT/data/member" ]] || mv -T "$ROOT/data/member" "$ROOT/data/left-$(date -u +%Y%m%dT%H%M%SZ)"
+}
+
+has_lost_former_data() { # TOKEN: whether the host had data before this restore, which are now neither in their place nor beside it
+  [[ -e "$ROOT/restore/undo/had_data" && ! -e "$ROOT/data/before-$1" ]] || return 1
+  [[ ! -e "$ROOT/data/member" ]] || grep -qsF "\"$1\"" "$ROOT/identity.json"
+}

@@ -1,0 +1,14 @@
+# shellcheck shell=bash
+# The record of a restore, in restore/.
+source "$LIBRARY/json.sh"
+
+restore_token() { # prepared.json or begun.json: prints nothing if the file does not exist
+  json_field token 2>/dev/null <"$ROOT/restore/$1" || true
+}
+
+delete_restore() {
+  rm -rf "$ROOT"/data/restored-* "$ROOT"/restore/etcd.db* # first, so that the record stays until they are deleted
+  rm -f "$ROOT"/restore/{prepared,begun}.json # without undo/, a record would be that of a restore to finish
+  rm -rf "$ROOT/restore"
+  sync "$ROOT"
+}
