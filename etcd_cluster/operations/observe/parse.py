@@ -82,7 +82,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         peers=members_in(values["files"]),
         status=_parse_status(values["status"]),
         entries=_parse_member_list(values["members"]),
-        complaint=_parse_etcdctl_error(values["status_error"] or values["members_error"]),
+        complaint=_complaint(values),
         served=tuple(map(ServedCertificate.read, values.get("served", "").splitlines())),
         clock=float(values["clock"]),
         disk_size=_number_or_zero(disk_size),
@@ -197,6 +197,18 @@ def _parse_entry(member: dict[str, Any]) -> Entry:
         client_url=(member.get("clientURLs") or [""])[0],
         learner=member.get("isLearner", False),
     )
+
+
+def _complaint(values: Mapping[str, str]) -> str:
+    """Why the member does not answer; empty if that is not known."""
+    if values["other_port"]:
+        return (
+            "etcd was started with another ports.client, which cannot change in a running cluster: "
+            "restore the former value"
+        )
+    if expired := values["expired"].split():
+        return f"its {expired[-1]} certificate has expired"
+    return _parse_etcdctl_error(values["status_error"] or values["members_error"])
 
 
 def _parse_etcdctl_error(text: str) -> str:

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.etcd.render import render_initial
+from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.ssh.script import Script
 from tests.forged import forged, stranger
 from tests.operations.directory import Place
@@ -126,9 +127,10 @@ def test_an_expired_certificate_is_reported_if_the_member_has_no_quorum(place: P
     place.bootstrap("one", "s")
     assert "expired" not in place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout, "the member has never run"
     (place.root / "proved").symlink_to("revisions/one")
+    place.upload("initial.yml", render_initial([etcd("m1")], etcd("m1"), state="new", token="t"))
     said = place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout
-    assert "its peer certificate has expired" in said
-    assert "its server certificate" not in said
+    assert parse_host(etcd("m1"), said).complaint == "its peer certificate has expired"
+    assert " expired\n peer\n" in said, "and not the server certificate"
 
 
 def test_variables_from_the_login_of_root_do_not_reach_etcdctl(place: Place) -> None:

@@ -32,7 +32,8 @@ from_file() { # NAME FILE
 ask() { # NAME ARGUMENTS...: writes the output of etcdctl to a file. The settings of Go save a fifth of its CPU time
   local name="$1"
   shift
-  GOGC=off GOMAXPROCS=1 timeout -k 1 "$((SECONDS_EACH + 1))" "$ETCDCTL" -w json --endpoints="$ENDPOINT" \
+  GOGC=off GOMAXPROCS=1 timeout -k 1 "$((SECONDS_EACH + 1))" \
+    "$ETCDCTL" -w json --endpoints="$ENDPOINT" \
     --dial-timeout="${SECONDS_EACH}s" --command-timeout="${SECONDS_EACH}s" \
     "${AS_TOOLS[@]}" "$@" >"$scratch/$name" 2>"$scratch/$name.error" || : >"$scratch/$name"
 }
@@ -50,8 +51,7 @@ ask_member() {
   if [[ ! -s "$scratch/status" ]]; then
     [[ -e "$scratch/served" ]] || served_certificates >"$scratch/served"
     read_file settings "$ROOT/revisions/$running/cfg/etcd.yml"
-    [[ -z "$settings" || "$settings" == *"$ENDPOINT"* ]] ||
-      echo "etcd was started with another ports.client, which cannot change in a running cluster: restore the former value" >"$scratch/status.error"
+    [[ -z "$settings" || "$settings" == *"$ENDPOINT"* ]] || report other_port yes
   fi
   from_file served "$scratch/served"
   for name in status members; do
@@ -79,13 +79,14 @@ firewall_state() {
 }
 
 # If a member finds no quorum when it starts, only its own host can show that its certificates have expired.
-expired() {
-  local name
+report_expired() {
+  local name names=""
   type -P openssl >/dev/null || return 0
   for name in server peer; do
     openssl x509 -checkend 0 -noout -in "$ROOT/current/ssl/$name.crt" &>/dev/null ||
-      report status_error "its $name certificate has expired"
+      names+=" $name"
   done
+  report expired "$names"
 }
 
 # The end of the journal. If etcd fails repeatedly, the lines before its last failure, because the lines of a new start
@@ -109,7 +110,9 @@ is_activated() {
 unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then unit=${unit/ActiveState=activating/ActiveState=failed}; fi
-process=0 running="" current="" release="" last_good="" last_good_release="" certificates="" former="" has_wrong_owner="" missing=""
+process=0 running="" has_wrong_owner="" missing=""
+current="" release="" certificates=""
+last_good="" last_good_release="" former=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
 while read -r place owner target; do
   case $place in
@@ -179,6 +182,6 @@ fi
 if [[ "$process" != 0 && "$unit" == *ActiveState=active* && -x "$ETCDCTL" ]]; then
   ask_member
 elif [[ -n "$last_good" ]]; then
-  expired
+  report_expired
 fi
 printf '%s%s\n%s end\n' "$mark" "$output" "$mark"
