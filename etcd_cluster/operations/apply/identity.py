@@ -60,7 +60,7 @@ def _prepare_recording(
         minor=host.identity.minor if host.identity else host.status.minor,
         origin=host.origin or origin,
     )
-    last_good = host.last_good if is_outdated(host, desired.target(host.name)) else host.current
+    last_good = _last_good_revision(host, desired)
     member = desired.member(host.name)
     variables = {
         "INITIAL": render_initial(desired.voters, member, state="existing", token=token),
@@ -71,3 +71,11 @@ def _prepare_recording(
     initial = InitialSettings(state="existing", token=token, cluster=members)
     changes = {"identity": identity, "initial": initial, "last_good": last_good}
     return _Recording(Script("record_member", variables), host.model_copy(update=changes))
+
+
+def _last_good_revision(host: ObservedHost, desired: Desired) -> str | None:
+    """Of a healthy member. An outdated one needs it too: its next change may have to roll back."""
+    is_current_running = host.running == host.current
+    if is_current_running or not is_outdated(host, desired.target(host.name)):
+        return host.current
+    return host.last_good

@@ -2,6 +2,7 @@
 
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.alarms import refuse_alarms
 from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.members import members_with_data, names_of, outdated_members
 from etcd_cluster.operations.plan.steps import (
@@ -12,6 +13,7 @@ from etcd_cluster.operations.plan.steps import (
     Start,
     SwitchRevision,
 )
+from etcd_cluster.operations.plan.upgrade import refuse_minor_during_bootstrap
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import health_issues
@@ -41,11 +43,13 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
 
     So a bootstrap was interrupted, or has failed on a member.
     """
-    if refusal := _refuse_broken_bootstrap(seen, desired):
+    if refusal := _refuse_broken_bootstrap(seen, desired) or refuse_alarms(seen, desired):
         return refusal
     names = names_of(desired.members)
     if not health_issues(seen, desired):
         return (RecordMembers(members=names),)
+    if refusal := refuse_minor_during_bootstrap(seen, desired):
+        return refusal
     if outdated := outdated_members(seen, desired):
         switch = SwitchRevision(members=outdated, reason="the bootstrap was interrupted")
         return (switch, *_start_and_record(seen, names))

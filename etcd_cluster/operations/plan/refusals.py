@@ -270,12 +270,25 @@ def members_changed_during_bootstrap(
     )
 
 
+def release_changed_during_bootstrap(holders: Iterable[str], begun: str, wanted: str) -> Refusal:
+    """The minor version was edited before the bootstrap was finished."""
+    note = f"This finishes the bootstrap. Change to {wanted} after that."
+    return refusal(
+        f"the bootstrap of this cluster began with etcd {begun}, "
+        f"but the configuration now has {wanted}. "
+        "No member was recorded as healthy yet.",
+        way(RevertKeys(keys=("release",)), UP, note=note),
+        _start_over_way(holders),
+    )
+
+
 def _start_over_way(holders: Iterable[str]) -> Way:
     return way(
         *_set_aside(holders, DATA),
         AGAIN,
         when="you do not need the data",
         note="This begins a new bootstrap.",
+        loses_data=True,
     )
 
 

@@ -7,7 +7,7 @@ from etcd_cluster.etcd.upgrades import Obstacle, upgrade_obstacle
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.plan import membership_refusals, refusals
 from etcd_cluster.operations.plan.downgrade import downgrade_target
-from etcd_cluster.operations.plan.members import unhealthy_members
+from etcd_cluster.operations.plan.members import members_with_data, unhealthy_members
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import (
@@ -97,6 +97,20 @@ def refuse_other_minor(
     wanted = _parse_version(release or desired.target(name).revision.version)
     if wanted and minors and wanted.minor not in minors:
         return membership_refusals.joining_with_another_minor(name, str(wanted), sorted(minors))
+    return None
+
+
+def refuse_minor_during_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the data of an unfinished bootstrap are from another minor version.
+
+    Such a bootstrap switches all members at once, without the checks of an upgrade or a downgrade.
+    """
+    holders = members_with_data(seen)
+    for name in holders:
+        begun = _running_version(seen[name])
+        wanted = _desired_version(desired.target(name))
+        if begun and wanted and begun.minor != wanted.minor:
+            return refusals.release_changed_during_bootstrap(holders, str(begun), str(wanted))
     return None
 
 

@@ -1,0 +1,57 @@
+"""Histories that begin with an interrupted bootstrap, and in which the advice once led nowhere."""
+
+import pytest
+
+from tests.operations.walk.commands import UP, command
+from tests.operations.walk.histories import add_m4, assert_leads_out, configure, fill_database, killed_when, remove_m1
+from tests.operations.walk.stack import NAMES, Configuration, Declared
+from tests.operations.walk.world import World
+
+
+def new_stack() -> World:
+    return World(Configuration(tuple(map(Declared, NAMES[:3]))))
+
+
+def unrecorded_cluster() -> World:
+    """All members serve clients, and none is recorded."""
+    return killed_when(lambda world: len(world.serving) == 3, new_stack())
+
+
+def half_recorded_cluster() -> World:
+    """All members serve clients, and only m1 is recorded."""
+    return killed_when(lambda world: world.machines["m1"].identity, new_stack())
+
+
+def test_a_member_that_is_removed_before_the_bootstrap_has_ended_costs_no_writes() -> None:
+    world = unrecorded_cluster()
+    remove_m1(world)
+    assert [way.loses_data for way in command(world, *UP).fix] == [False, True]
+    assert_leads_out(world)
+
+
+def test_the_release_of_the_bootstrap_is_the_former_one_although_no_run_has_succeeded() -> None:
+    world = half_recorded_cluster()
+    configure(world, version="3.7.3")
+    add_m4(world)
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("version", ["3.5.35", "3.7.3"])
+def test_data_of_an_unfinished_bootstrap_are_not_started_with_another_minor_version(version: str) -> None:
+    world = killed_when(lambda later: later.serving, new_stack())
+    configure(world, version=version)
+    assert "began with etcd 3.6.16" in command(world, *UP, "--skip-preview").words
+    assert_leads_out(world)
+
+
+def test_a_database_that_is_full_before_the_members_are_recorded_has_the_fix_of_the_alarm() -> None:
+    world = unrecorded_cluster()
+    fill_database(world)
+    assert_leads_out(world)
+
+
+def test_a_member_that_is_recorded_while_its_settings_change_can_be_rolled_back() -> None:
+    world = half_recorded_cluster()
+    configure(world, settings="refused")
+    assert "is healthy again" in command(world.copy(), *UP).words
+    assert_leads_out(killed_when(lambda later: len(later.serving) < 3, world))
