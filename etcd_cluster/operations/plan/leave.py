@@ -12,9 +12,10 @@ from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.steps import ArchiveData, Plan, Refusal, RemoveMember
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
+from etcd_cluster.operations.state.alarms import without_quota
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
-from etcd_cluster.operations.state.health import HealthIssue, health_issues
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
 from etcd_cluster.operations.state.member_list import (
     find_entry,
     is_entry_of,
@@ -140,6 +141,10 @@ def _issues_before_leave(seen: Observation, desired: Desired, name: str) -> list
     """The issues of all other members, and that of this member if it may still vote."""
     # With another host key, a new machine has the address. The member leaves its former machine.
     may_vote = name not in seen.reached and not seen.has_other_host_key(name)
+    is_stopped = name in seen.reached and is_down(seen[name])
+    if is_stopped or seen.has_other_host_key(name):
+        # Members with a full database still vote, and get a larger quota only after this repair.
+        desired = without_quota(desired)
     issues = [issue for issue in health_issues(seen, desired) if issue.member != name or may_vote]
     for peer_url in seen.failed:
         entry = find_entry(seen.member_list, peer_url)

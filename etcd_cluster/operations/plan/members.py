@@ -45,6 +45,11 @@ def members_with_data(seen: Observation) -> tuple[str, ...]:
     return names_of(host for host in seen.hosts if host.data)
 
 
+def members_in_firewalls(seen: Observation) -> set[str]:
+    """The members that the firewalls of recorded members name, also if they are not configured."""
+    return {peer for name in seen.identities for peer in seen[name].peers}
+
+
 def voting_entries(entries: Iterable[Entry]) -> list[Entry]:
     """The member list without learners."""
     return [entry for entry in entries if not entry.learner]

@@ -3,12 +3,12 @@
 from etcd_cluster.operations.plan import membership_refusals
 from etcd_cluster.operations.plan.join import plan_join
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members import names_of
+from etcd_cluster.operations.plan.members import members_in_firewalls, names_of
 from etcd_cluster.operations.plan.steps import Plan, Refusal, RemoveMember, Step
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues, is_down
 from etcd_cluster.operations.state.member_list import leaving_urls, listed_entry, with_other_members
-from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def plan_membership(seen: Observation, desired: Desired) -> Plan | Refusal:
@@ -85,8 +85,14 @@ def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
     """
     if seen.has_quorum or any(map(is_down, seen.hosts)):
         return None
-    members = {peer for name in seen.identities for peer in seen[name].peers}
-    removed = members.difference(names_of(desired.members))
-    if not removed or 2 * len(removed) < len(members):
+    learners = [host.name for host in seen.hosts if _may_be_learner(host)]
+    voters = members_in_firewalls(seen).difference(learners)
+    removed = voters.difference(names_of(desired.members))
+    if not removed or 2 * len(removed) < len(voters):
         return None
     return membership_refusals.only_a_minority_configured(removed, restore_ways(seen, desired))
+
+
+def _may_be_learner(host: ObservedHost) -> bool:
+    """If etcd does not answer, only the identity shows that the member is a voter."""
+    return host.status.learner if host.status else host.identity is None

@@ -4,7 +4,7 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members import quorum_of
+from etcd_cluster.operations.plan.members import members_in_firewalls, names_of, quorum_of
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
@@ -44,7 +44,9 @@ def issues_blocking_quorum(seen: Observation, desired: Desired) -> list[HealthIs
     if seen.has_quorum:
         return []
     voters = {host.name for host in seen.hosts if _can_vote_after_repair(host, seen)}
-    if len(voters) < quorum_of(len(desired.members)):
+    # Members that are not configured any more vote until they are removed.
+    leaving = members_in_firewalls(seen).difference(names_of(desired.members))
+    if len(voters) + len(leaving) < quorum_of(len(desired.members) + len(leaving)):
         return []
     issues = health_issues(seen, desired)
     return [issue.without_journal() for issue in issues if issue.member in voters and issue.fix]

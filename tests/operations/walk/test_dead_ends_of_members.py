@@ -1,0 +1,68 @@
+"""Histories in which the members change beside another fault, and the advice once led nowhere."""
+
+from tests.operations.walk.commands import UP, command
+from tests.operations.walk.etcd import settle
+from tests.operations.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    cluster,
+    damage_data,
+    fill_database,
+    killed_when,
+    rebuild_m1,
+    remove_m1,
+)
+from tests.operations.walk.world import Machine
+
+
+def test_a_full_database_does_not_keep_a_damaged_member_from_leaving() -> None:
+    world = cluster()
+    damage_data(world, "m3")
+    remove_m1(world)
+    add_m4(world)
+    settle(world)
+    command(world, *UP, "--skip-preview")
+    fill_database(world)
+    assert_leads_out(world)
+
+
+def test_a_full_database_does_not_keep_a_member_on_its_lost_host() -> None:
+    world = cluster()
+    world.machines["m3"].power = "lost"
+    world.machines["m3"].stop()
+    fill_database(world)
+    remove_m1(world)
+    settle(world)
+    command(world, *UP, "--skip-preview")
+    assert_leads_out(world)
+
+
+def test_a_member_that_votes_does_not_leave_while_the_database_is_full() -> None:
+    world = cluster()
+    fill_database(world)
+    rebuild_m1(world)
+    settle(world)
+    assert "m1 cannot leave yet" in command(world, *UP, "--skip-preview").words
+
+
+def test_a_learner_does_not_count_for_a_quorum_that_needs_a_removed_member() -> None:
+    world = cluster(2)
+    add_m4(world)
+    world = killed_when(lambda later: later.machines["m4"].opened, world)
+    world.machines["m1"] = Machine(key=2)
+    remove_m1(world)
+    settle(world)
+    assert "no quorum without m1" in command(world.copy(), *UP).words
+    assert_leads_out(world)
+
+
+def test_a_member_that_is_not_removed_yet_counts_for_the_quorum_that_a_repair_brings() -> None:
+    world = cluster(backup=False)
+    world.machines["m3"].power = "lost"
+    world.machines["m3"].stop()
+    remove_m1(world)
+    settle(world)
+    command(world, *UP, "--skip-preview")
+    world.machines["m2"].disk = "detached"
+    world.machines["m2"].stop()
+    assert_leads_out(world)
