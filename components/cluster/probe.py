@@ -161,7 +161,7 @@ def print_preview(
     print_warnings(result)
     # Pulumi installs the desired revisions before the plan starts.
     complete_hosts = [host.model_copy(update={"missing": ()}) for host in result.observation.hosts]
-    seen = result.observation.since(*complete_hosts)
+    seen = result.observation.with_hosts(*complete_hosts)
     expected = preview(seen, desired, result.recreated, joining)
     is_ours = refuse_hosts(seen, desired) is None
     installation = ""

@@ -267,10 +267,6 @@ class Observation(Record):
         hosts = tuple(newer_by_name.get(host.name, host) for host in self.hosts)
         return self.model_copy(update={"hosts": hosts})
 
-    def since(self, *hosts: ObservedHost) -> "Observation":
-        """The former name of `with_hosts`."""
-        return self.with_hosts(*hosts)
-
     @cached_property
     def reached(self) -> dict[str, ObservedHost]:
         """The reachable hosts, by the name of their member."""

@@ -15,7 +15,6 @@ from etcd_cluster.operations.state.fixes import (
     WriteHostKey,
     way,
 )
-from etcd_cluster.operations.state.observed import OTHER_HOST_KEY as OTHER_HOST_KEY  # noqa: PLC0414
 from etcd_cluster.operations.state.observed import Observation
 
 

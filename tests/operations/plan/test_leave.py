@@ -9,8 +9,7 @@ from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.plan.leave import plan_leave, why_nothing_to_leave
 from etcd_cluster.operations.plan.steps import ArchiveData, Refusal, RemoveMember
 from etcd_cluster.operations.state.member_list import find_entry
-from etcd_cluster.operations.state.observed import Observation, Unreachable
-from etcd_cluster.operations.state.unreachable import OTHER_HOST_KEY
+from etcd_cluster.operations.state.observed import OTHER_HOST_KEY, Observation, Unreachable
 from tests.operations.drawn import confirmed, situation
 from tests.operations.observations import BARE, DOWN, changed, kinds, removed, without
 from tests.operations.runs import run
