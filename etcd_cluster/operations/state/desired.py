@@ -181,6 +181,11 @@ class Desired(Record):
         """The ports of every member."""
         return Ports(client=self.client_port, peer=self.peer_port, metrics=self.metrics_port)
 
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The names of all members, in their order."""
+        return tuple(target.name for target in self.members)
+
     def member(self, name: str) -> Member:
         """The etcd member of that name; KeyError if it is not in the configuration."""
         return self._members[name]
