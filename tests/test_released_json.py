@@ -11,9 +11,8 @@ from typing import Any
 import pytest
 
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands import show
-from etcd_cluster.operations.commands.shared import arguments
 from tests import released
+from tests.operations.commands.calls import answer_on
 from tests.operations.world import world
 
 MODELS = {  # command -> the model that it prints
@@ -77,7 +76,7 @@ def test_observe_prints_the_same_values_under_the_keys_of_both_releases() -> Non
     hosts = world(3)
     asyncio.run(converge(hosts.wanted, hosts))
     hosts.machines["m3"].reachable = False
-    answer = asyncio.run(show.answer(arguments.read(["observe", "--json", "--stack", "s"]), hosts.wanted, hosts))
+    answer = asyncio.run(answer_on(hosts, hosts.wanted, "observe", "--json"))
     seen = json.loads(answer.text)
     assert seen["silent"] == seen["unreachable"] != []
     host = seen["hosts"][0]

@@ -1,103 +1,106 @@
-"""The command line of operations; its verbs and options are in commands/arguments.py.
+"""The program `etcd-cluster`: runs one command, and prints its result or its error.
 
-The commands take long to import, so they are imported only if the result is not known yet.
+The commands are listed in commands/shared/catalog.py.
 """
 
-import gc
+import os
 import signal
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import suppress
+from dataclasses import replace
 from types import TracebackType
+from typing import Any
 
-from etcd_cluster.operations.commands.shared import arguments
-from etcd_cluster.operations.commands.shared.arguments import Arguments
+from etcd_cluster.operations.commands.shared.arguments import parse_arguments
+from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions, Subcommand
+from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
+from etcd_cluster.operations.commands.shared.selected_stack import is_terminal, read_selected_stack
 from etcd_cluster.operations.detach import detach
 from etcd_cluster.operations.errors import OperationError, RefusalError, StoppedError
+from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.stack.cache import SharedResult, shared_result
-from etcd_cluster.operations.stack.no_cluster import has_no_cluster_note
-from etcd_cluster.operations.stack.previous_output import join_output, previous_text
 
-ENDS = {RefusalError.exit_code: "refused", StoppedError.exit_code: "ended"}
+ENDINGS = {RefusalError.exit_code: "refused", StoppedError.exit_code: "ended"}
 
 
 def main() -> int:
     """The exit code."""
-    asked = arguments.read()
-    gc.freeze()  # as in `_importing`: most commands of a `pulumi up` import nothing else
-    if asked.command in arguments.CHANGES:
-        detach(lambda: _main(asked))
-    return _main(asked)
-
-
-def _main(asked: Arguments) -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    sys.excepthook = _crashed
+    sys.excepthook = _print_traceback
+    arguments = sys.argv[1:]
     try:
-        return _answered(asked, "" if asked.stack else sys.stdin.read())
-    except OperationError as error:
-        print_progress(f"{asked.command} {ENDS.get(error.exit_code, 'failed')}: {error}", last=True)
-        if asked.json:
-            from etcd_cluster.operations.plan.steps import error_json  # noqa: PLC0415  slow to import
-
-            sys.stdout.write(error_json(error) + "\n")
-        return error.exit_code
+        command, options = _read_command_line(arguments)
+        if command.detaches:
+            detach(lambda: _run_and_print(command, options))
+        return _run_and_print(command, options)
     except KeyboardInterrupt:
-        print_progress(
-            f"{asked.command} was interrupted. Run the command again to continue", last=True
-        )
+        name = arguments[0] if arguments else PROGRAM
+        print_progress(f"{name} was interrupted. Run the command again to continue", last=True)
         return StoppedError.exit_code
+    finally:
+        _flush_output()
 
 
-def _crashed(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+def _read_command_line(arguments: list[str]) -> tuple[Subcommand[Any], CommandOptions]:
+    try:
+        with without_garbage_collection():
+            return parse_arguments(arguments)
+    except BrokenPipeError:  # the reader of --help has enough
+        sys.exit(0)
+
+
+def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
+    try:
+        answer = _run_command(command, options)
+    except OperationError as error:
+        _print_error(error, options)
+        return error.exit_code
+    _print_result(answer.text)
+    return answer.code
+
+
+def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
+    """Without --stack, a person means the selected stack, and a program sends the desired state."""
+    if options.stack or command.stack_option is None:
+        return command.action(options, "")
+    if not is_terminal():
+        stdin = sys.stdin.read() if sys.stdin else ""
+        return command.action(options, stdin)
+    stack = read_selected_stack()
+    if command.changes_cluster:
+        print_progress(f"using the selected stack: {stack}")
+    return command.action(replace(options, stack=stack), "")
+
+
+def _print_error(error: OperationError, options: CommandOptions) -> None:
+    ending = ENDINGS.get(error.exit_code, "failed")
+    print_progress(f"{options.command} {ending}: {error}", last=True)
+    if options.json:
+        # The planner is slow to import.
+        from etcd_cluster.operations.plan.steps import error_json  # noqa: PLC0415
+
+        _print_result(error_json(error))
+
+
+def _print_result(text: str) -> None:
+    with suppress(BrokenPipeError):  # the reader has enough, such as `head`
+        sys.stdout.write(f"{text}\n")
+
+
+def _flush_output() -> None:
+    """If the reader has closed the pipe, discards the rest: Python would print an error at exit."""
+    try:
+        sys.stdout.flush()
+    except BrokenPipeError:
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+
+
+def _print_traceback(
+    kind: type[BaseException], error: BaseException, trace: TracebackType | None
+) -> None:
     import traceback  # noqa: PLC0415  slow to import, and rarely needed
 
     print_progress("".join(traceback.format_exception(kind, error, trace)), last=True)
-
-
-@contextmanager
-def _importing() -> Iterator[None]:
-    """Keeps garbage collections away from the imported modules: also the last one, which takes 0.1 s otherwise."""
-    gc.disable()
-    yield
-    gc.freeze()
-    gc.enable()
-
-
-def _answered(asked: Arguments, wanted: str) -> int:
-    code, result = 0, _known(asked, wanted)
-    if result is None:
-        with _importing():
-            from etcd_cluster.operations.commands.shared.on_hosts import run  # noqa: PLC0415
-        answer = run(asked, wanted)
-        code, result = answer.code, SharedResult("", answer.text)
-    if result.words:
-        print_progress(result.words)
-    sys.stdout.write(
-        (join_output(asked.machine) if asked.command == "join" else result.text) + "\n"
-    )
-    return code
-
-
-def _known(asked: Arguments, wanted: str) -> SharedResult | None:
-    """The result, if it is known already or shared with the commands of other members; otherwise None."""
-    if asked.command == "join" and asked.machine and previous_text("machine") == asked.machine:
-        return SharedResult("", "")
-    if asked.command == "join" and has_no_cluster_note(wanted):
-        return SharedResult(
-            f"no host has a member yet, so {asked.member} has no cluster to join", ""
-        )
-    if asked.command != "preflight" or asked.member is None or asked.stack:
-        return None
-
-    def find() -> dict[str, SharedResult]:
-        with _importing():
-            from etcd_cluster.operations.commands.preflight import found  # noqa: PLC0415
-        return found(asked, wanted)
-
-    question = " ".join([asked.command, *(["again"] if asked.again else [])])
-    return shared_result(question, wanted, asked.member, find)
 
 
 if __name__ == "__main__":

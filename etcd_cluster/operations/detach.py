@@ -12,40 +12,42 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 
 def detach(work: Callable[[], int]) -> NoReturn:
-    """Runs `work` in a child process and exits with its exit code. If this process dies, the child gets a SIGTERM.
+    """Runs `work` in a child process, and exits with its exit code.
 
-    Pulumi kills its commands when it is interrupted. The child keeps their output open, so Pulumi still waits for it.
+    If this process dies, the child gets a SIGTERM. Pulumi kills its commands when it is
+    interrupted. The child keeps their output open, so Pulumi still waits for it.
     """
-    alive, mine = os.pipe()
+    child_end, parent_end = os.pipe()
     signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)  # until the child can receive them
     child = os.fork()
     if child:
-        os.close(alive)
-        os._exit(
-            _forward_signals(child, mine)
-        )  # this process has printed nothing, and needs no cleanup
-    os.close(mine)
+        os.close(child_end)
+        # This process has printed nothing, and needs no cleanup.
+        os._exit(_forward_signals(child, parent_end))
+    os.close(parent_end)
     os.setsid()  # a terminal interrupts the whole process group
-    Thread(target=_stop_without_parent, args=[alive], daemon=True).start()
+    Thread(target=_stop_without_parent, args=[child_end], daemon=True).start()
     signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
     sys.exit(work())
 
 
-def _forward_signals(child: int, mine: int) -> int:
-    def forward(number: int, _: object) -> None:
+def _forward_signals(child: int, pipe: int) -> int:
+    """Sends signals on to the child until it ends, and returns its exit code."""
+
+    def forward_signal(number: int, _: object) -> None:
         with suppress(OSError):  # the child has just ended
-            os.write(
-                mine, b"."
-            )  # Pulumi kills this process after an interrupt: that must not count as a second one
+            # Pulumi kills this process after an interrupt: that must not count as a second one.
+            os.write(pipe, b".")
             os.kill(child, number)
 
     for number in SIGNALS:
-        signal.signal(number, forward)
+        signal.signal(number, forward_signal)
     signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
-    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    _, status = os.waitpid(child, 0)
+    code = os.waitstatus_to_exitcode(status)
     return code if code >= 0 else 128 - code
 
 
-def _stop_without_parent(alive: int) -> None:
-    if not os.read(alive, 1):
+def _stop_without_parent(pipe: int) -> None:
+    if not os.read(pipe, 1):
         os.kill(os.getpid(), signal.SIGTERM)

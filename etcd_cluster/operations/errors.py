@@ -9,8 +9,8 @@ if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.fixes import Way
     from etcd_cluster.operations.state.health import HealthIssue
 
-# Parts of errors of etcd and etcdctl: an election, or a member that is busy or has just stopped. etcd may have made the
-# change all the same.
+# Parts of errors of etcd and etcdctl: an election, or a member that is busy or has just stopped.
+# etcd may have made the change all the same.
 RETRYABLE = (
     "no leader",  # "etcdserver: no leader", "no leader endpoint given at"
     "not leader",
@@ -21,16 +21,18 @@ RETRYABLE = (
 
 
 class OperationError(Exception):
-    """Ends an operation; `exit_code` is the exit code of the process. Its text is the problem, then the fix.
+    """Ends an operation. Its text is the problem, then the fix.
 
     `issues` are those of the members that the fix says to repair.
     """
 
-    exit_code = 1
+    exit_code = 1  # of the process
 
     def __init__(self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = ()) -> None:
         super().__init__(problem_with_fix(problem, fix))
-        self.problem, self.fix, self.issues = problem, fix, tuple(issues)
+        self.problem = problem
+        self.fix = fix
+        self.issues = tuple(issues)
 
 
 class RefusalError(OperationError):
@@ -61,9 +63,8 @@ class UnreachableError(OperationError):
     def __init__(
         self, name: str, reason: str, *, refused: bool = False, exists: bool = False
     ) -> None:
-        super().__init__(
-            f"{name}: {'no access to the host' if refused else 'the host is unreachable'}: {reason}"
-        )
+        problem = "no access to the host" if refused else "the host is unreachable"
+        super().__init__(f"{name}: {problem}: {reason}")
         self.name = name
         self.reason = reason
         self.refused = refused  # the host answers, but rejects the login or sudo
@@ -71,7 +72,7 @@ class UnreachableError(OperationError):
 
 
 class NotHealthyError(OperationError):
-    """A step was done, but its result did not come in time; `unhealthy` has the names of unhealthy members."""
+    """A step was done, but its result did not come in time; `unhealthy` has names of members."""
 
     def __init__(
         self,
@@ -106,7 +107,7 @@ class ScriptError(OperationError):
     @property
     def retryable(self) -> bool:
         """Whether etcd reported a problem that ends by itself."""
-        return any(words in self.stderr for words in RETRYABLE)
+        return any(part in self.stderr for part in RETRYABLE)
 
 
 class StoppedError(OperationError):

@@ -12,7 +12,7 @@ from etcd_cluster.operations.progress import bounded_text
 PROJECT = Path(__file__).parents[2]
 LONGEST_LINE = 64 * 1024  # bytes, of pulumi-command
 LONGEST_VARIABLE = 128 * 1024  # bytes with its name, of Linux
-COMMAND = "from etcd_cluster.operations.progress import say\n"
+COMMAND = "from etcd_cluster.operations.progress import print_progress\n"
 
 
 def printed(code: str) -> str:
@@ -26,7 +26,7 @@ def printed(code: str) -> str:
 
 @pytest.mark.parametrize("character", ["x", "└", "🙂"])
 def test_one_long_line_is_cut_and_keeps_its_beginning(character: str) -> None:
-    text = printed(f"say('m1: the host printed ' + {character!r} * 200_000)")
+    text = printed(f"print_progress('m1: the host printed ' + {character!r} * 200_000)")
     assert "m1: the host printed " in text
     assert "more characters]" in text
 
@@ -38,7 +38,10 @@ def test_a_long_text_keeps_its_beginning_and_its_end() -> None:
 
 
 def test_after_many_progress_lines_the_reason_of_a_failure_is_still_printed() -> None:
-    text = printed("[say(f'waiting for m{n}') for n in range(20_000)]; say('m1 failed' + '\\n└└└' * 40_000, last=True)")
+    text = printed(
+        "[print_progress(f'waiting for m{n}') for n in range(20_000)]; "
+        "print_progress('m1 failed' + '\\n└└└' * 40_000, last=True)"
+    )
     assert "waiting for m1\n" in text
     assert text.count("next progress lines are left out") == 1
     assert "m1 failed" in text
@@ -51,10 +54,10 @@ def test_usual_messages_are_printed_as_they_are() -> None:
 
 def test_the_traceback_of_an_unexpected_error_is_cut_too() -> None:
     code = """
-        from unittest.mock import Mock, patch
+        from unittest.mock import patch
         from etcd_cluster.operations import __main__
-        with patch.object(__main__, "_answered", side_effect=ValueError("x" * 200_000)):
-            __main__._main(Mock())
+        with patch.object(__main__, "parse_arguments", side_effect=ValueError("x" * 200_000)):
+            __main__.main()
         """
     done = subprocess.run(
         [sys.executable, "-c", dedent(code)], cwd=PROJECT, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True

@@ -1,15 +1,22 @@
 """`compare`: how the release, the settings and the VMs of two stacks differ."""
 
 import json
+from argparse import ArgumentParser
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.stack_names import in_one_organization, is_outputs_file
-from etcd_cluster.operations.commands.shared.arguments import Answer, Arguments
-from etcd_cluster.operations.commands.shared.histories import whole_history
-from etcd_cluster.operations.commands.status.table import draw_table
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    StackOption,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.histories import OTHER_STACK_HELP, whole_history
+from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.environments.history import (
     OUTPUT,
     history_from_outputs,
@@ -31,38 +38,65 @@ from etcd_cluster.operations.stack.outputs import read_outputs
 DIFFERENT = 4  # the exit code
 
 
-def answer(asked: Arguments) -> Answer:
+@dataclass(frozen=True, kw_only=True)
+class CompareOptions(CommandOptions):
+    """The options of `compare`."""
+
+    other: str
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares --with."""
+        parser.add_argument(
+            "--with", dest="other", metavar="STACK", required=True, help=OTHER_STACK_HELP
+        )
+
+
+def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
     """The differences, as a table or as JSON."""
-    names = (asked.stack or "", asked.other)
-    sources = in_one_organization(*names)
-    if sources[0] == sources[1]:
-        raise InvalidInputError(f"--stack and --with name the same stack, {names[0]}")
-    one, other = (effective_values(_values(source)) for source in sources)
-    keys = differing_keys(one, other)
+    stack, other = in_one_organization(options.stack, options.other)
+    if stack == other:
+        raise InvalidInputError(f"--stack and --with name the same stack, {options.stack}")
+    values = effective_values(_read_values(stack))
+    other_values = effective_values(_read_values(other))
+    keys = differing_keys(values, other_values)
     code = DIFFERENT if keys else 0
-    if asked.json:
-        both = {
+    if options.json:
+        differences = {
             key: {
-                name: effective_value(key, side.get(key))
-                for name, side in zip(names, (one, other), strict=True)
+                options.stack: effective_value(key, values.get(key)),
+                options.other: effective_value(key, other_values.get(key)),
             }
             for key in keys
         }
-        return Answer(json.dumps(both, indent=2), code)
+        return Answer(json.dumps(differences, indent=2), code)
+    both = f"{options.stack} and {options.other}"
     if not keys:
-        return Answer(f"{names[0]} and {names[1]} have the same release and settings")
-    rows = [(key, *format_pair(key, one.get(key), other.get(key))) for key in keys]
-    return Answer(draw_table(f"{names[0]} and {names[1]} differ:", ("key", *names), rows), code)
+        return Answer(f"{both} have the same release and settings")
+    rows = [(key, *format_pair(key, values.get(key), other_values.get(key))) for key in keys]
+    return Answer(draw_table(f"{both} differ:", ("key", options.stack, options.other), rows), code)
 
 
-def _values(stack: str) -> Mapping[str, str]:
+def _read_values(stack: str) -> Mapping[str, str]:
     """What the stack runs. If that was not recorded, its configuration."""
-    found = read_outputs(stack)
-    if OUTPUT in found or is_outputs_file(stack):
-        return running_values(whole_history(stack, history_from_outputs(stack, found)))
+    outputs = read_outputs(stack)
+    if OUTPUT in outputs or is_outputs_file(stack):
+        history = whole_history(stack, history_from_outputs(stack, outputs))
+        return running_values(history)
     print_progress(f"{stack} has not recorded what it runs, so its configuration is compared")
     try:
         spec = parse(read_without_secrets(stack), stack=stack)
-    except InvalidConfigError as refused:
-        raise OperationError(str(refused)) from None
-    return comparable_values(replace(spec, profile=spec.profile or default_profile(found)))
+    except InvalidConfigError as error:
+        raise OperationError(str(error)) from None
+    return comparable_values(replace(spec, profile=spec.profile or default_profile(outputs)))
+
+
+COMMAND = Subcommand(
+    name="compare",
+    group=CommandGroup.ENVIRONMENTS,
+    summary="show how the release, the settings and the VMs of two stacks differ",
+    example="--stack production --with staging",
+    options=CompareOptions,
+    action=compare_stacks,
+    stack_option=StackOption(allows_stdin=False),
+)

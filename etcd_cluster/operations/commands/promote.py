@@ -2,7 +2,9 @@
 
 import difflib
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from argparse import ArgumentParser
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from pydantic import ValidationError
@@ -13,8 +15,14 @@ from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.schema import NAMESPACE, Configuration
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.config.stack_names import in_one_organization, is_outputs_file
-from etcd_cluster.operations.commands.shared.arguments import Answer, Arguments
-from etcd_cluster.operations.commands.shared.histories import whole_history
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    StackOption,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.histories import OTHER_STACK_HELP, whole_history
 from etcd_cluster.operations.environments import config_changes, gate
 from etcd_cluster.operations.environments.edit import NotEditableError, edit_yaml
 from etcd_cluster.operations.environments.history import (
@@ -35,140 +43,184 @@ from etcd_cluster.operations.stack.project import configuration_file, read_yaml_
 PROMOTED = ("release", "settings")
 
 
-def answer(asked: Arguments) -> Answer:
+@dataclass(frozen=True, kw_only=True)
+class PromoteOptions(CommandOptions):
+    """The options of `promote`. `stack` is that of --to."""
+
+    source: str
+    image: bool
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares --from and --image."""
+        parser.add_argument(
+            "--from", dest="source", metavar="STACK", required=True, help=OTHER_STACK_HELP
+        )
+        parser.add_argument("--image", action="store_true", help="also write the image of the VMs")
+
+
+def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     """Changes the file, and returns its difference."""
-    stack, other = in_one_organization(asked.stack or "", asked.other)
-    if stack == other:
+    stack, source = in_one_organization(options.stack, options.source)
+    if stack == source:
         raise InvalidInputError(f"--from and --to name the same stack, {stack}")
     path = configuration_file(stack)
-    history = whole_history(other, history_from_outputs(other, read_outputs(other)))
+    history = whole_history(source, history_from_outputs(source, read_outputs(source)))
     if not path.exists():
         raise OperationError(
             f"{path} does not exist. Correct --to, or create the stack: pulumi stack init {stack}"
         )
     text, encoding = text_file.read_text_file(path)
-    configuration = normalize_mapping(read_without_secrets(stack), Configuration)
-    promotion = _promotion(stack, configuration)
+    configuration = _read_configuration(stack)
+    promotion = _parse_promotion(stack, configuration)
     written = read_yaml_mapping(path).get("config") or {}
+
     exceptions = promotion.exceptions if promotion else ()
-    promoted = (*PROMOTED, "image") if asked.image else PROMOTED
-    for key, place in _encrypted(written, promoted).items():
+    for key, place in _encrypted_places(written, image=options.image).items():
         print_progress(
-            f"{path.name}: {place} is encrypted, so {key} was not changed. To see what differs, run "
-            f"'etcd-cluster compare --stack {stack} --with {other}'. Then change {key} yourself"
+            f"{path.name}: {place} is encrypted, so {key} was not changed. To see what differs, "
+            f"run 'etcd-cluster compare --stack {stack} --with {source}'. "
+            f"Then change {key} yourself"
         )
         exceptions = (*exceptions, key)
-    runs = running_values(history)
-    profile = _profile(stack, configuration) if {PROFILE, *PROFILE_KEYS} & runs.keys() else None
-    changes = _changes(configuration, other, runs, exceptions, profile=profile, image=asked.image)
-    changes = config_changes.with_inherited(
-        changes, configuration, {key.partition(":")[2] for key in written}
-    )
-    new = _edited(path.name, text, changes)
-    if new == text:
-        return Answer("{}" if asked.json else f"nothing to promote: {path.name} was not changed")
-    waiting: list[str] = []
-    if promotion and in_one_organization(promotion.source, stack)[0] == other:
-        waiting = _waiting(stack, promotion.model_copy(update={"exceptions": exceptions}), history)
-    text_file.replace_text_file(path, new, encoding)
+
+    running = running_values(history)
+    changes = _find_changes(stack, configuration, source, running, exceptions, image=options.image)
+    written_keys = {key.partition(":")[2] for key in written}
+    changes = config_changes.with_inherited(changes, configuration, written_keys)
+    new_text = _text_with_changes(path.name, text, changes)
+    if new_text == text:
+        return Answer("{}" if options.json else f"nothing to promote: {path.name} was not changed")
+
+    reasons_to_wait: list[str] = []
+    if promotion and in_one_organization(promotion.source, stack)[0] == source:
+        promotion = promotion.model_copy(update={"exceptions": exceptions})
+        reasons_to_wait = _reasons_to_wait(stack, promotion, history)
+    text_file.replace_text_file(path, new_text, encoding)
     print_progress(
-        f"{path.name} was changed. 'pulumi preview --stack {stack}' shows what this changes in the cluster"
+        f"{path.name} was changed. "
+        f"'pulumi preview --stack {stack}' shows what this changes in the cluster"
     )
-    for change in waiting:
-        print_progress(f"{stack} refuses this change for now. {change}")
-    if asked.json:
+    for reason in reasons_to_wait:
+        print_progress(f"{stack} refuses this change for now. {reason}")
+    if options.json:
         return Answer(json.dumps(changes, indent=2))
-    return Answer(
-        "\n".join(
-            difflib.unified_diff(
-                text.splitlines(), new.splitlines(), path.name, path.name, lineterm=""
-            )
-        )
-    )
+    return Answer(_difference(path.name, text, new_text))
 
 
-def _promotion(stack: str, configuration: Mapping[str, object]) -> Promotion | None:
+def _read_configuration(stack: str) -> Mapping[str, object]:
+    return normalize_mapping(read_without_secrets(stack), Configuration)
+
+
+def _parse_promotion(stack: str, configuration: Mapping[str, object]) -> Promotion | None:
     written = configuration.get("promotion")
+    if not written:
+        return None
     try:
-        return Promotion.model_validate_json(json.dumps(written)) if written else None
+        return Promotion.model_validate_json(json.dumps(written))
     except ValidationError:
         raise OperationError(
-            f"promotion is not valid in the configuration of {stack}: 'pulumi preview' prints the errors"
+            f"promotion is not valid in the configuration of {stack}: "
+            "'pulumi preview' prints the errors"
         ) from None
 
 
-def _profile(stack: str, configuration: Mapping[str, object]) -> str | None:
+def _next_profile(stack: str, configuration: Mapping[str, object]) -> str | None:
     """The profile that the next run of the stack has."""
     written = configuration.get(PROFILE)
     return str(written) if written else default_profile(read_outputs(stack))
 
 
-def _encrypted(written: Mapping[str, object], keys: Iterable[str]) -> dict[str, str]:
-    """Those of the keys that have an encrypted value, each with the place of this value."""
-    places = {key: next(_secure(key, written.get(f"{NAMESPACE}:{key}")), "") for key in keys}
+def _encrypted_places(written: Mapping[str, object], *, image: bool) -> dict[str, str]:
+    """The keys to promote that have an encrypted value, each with the place of this value."""
+    keys = (*PROMOTED, "image") if image else PROMOTED
+    places = {key: next(_secure_places(key, written.get(f"{NAMESPACE}:{key}")), "") for key in keys}
     return {key: place for key, place in places.items() if place}
 
 
-def _secure(key: str, value: object) -> Iterator[str]:
-    if isinstance(value, dict):
-        yield from [key] if "secure" in value else []
-        for name, one in value.items():
-            yield from _secure(f"{key}.{name}", one)
+def _secure_places(key: str, value: object) -> Iterator[str]:
+    if not isinstance(value, dict):
+        return
+    if "secure" in value:
+        yield key
+    for name, inner in value.items():
+        yield from _secure_places(f"{key}.{name}", inner)
 
 
-def _changes(
+def _find_changes(
+    stack: str,
     configuration: Mapping[str, object],
-    other: str,
-    runs: Mapping[str, str],
+    source: str,
+    running: Mapping[str, str],
     exceptions: tuple[str, ...],
     *,
-    profile: str | None,
     image: bool,
 ) -> config_changes.ConfigChanges:
+    """What must change in the configuration of the stack, so that it runs what the source runs."""
+    needs_profile = {PROFILE, *PROFILE_KEYS} & running.keys()
+    profile = _next_profile(stack, configuration) if needs_profile else None
+    source_configuration = {} if is_outputs_file(source) else _read_configuration(source)
     files = LocalFiles()
-    theirs = (
-        {}
-        if is_outputs_file(other)
-        else normalize_mapping(read_without_secrets(other), Configuration)
-    )
-    now, there = (
-        parse_draft(one, files=files, secrets=frozenset()) for one in (configuration, theirs)
-    )
-    changes = config_changes.settings_changes(now, runs, exceptions, profile)
+    draft = parse_draft(configuration, files=files, secrets=frozenset())
+    source_draft = parse_draft(source_configuration, files=files, secrets=frozenset())
+    changes = config_changes.settings_changes(draft, running, exceptions, profile)
     if not gate.is_excepted("release", exceptions):
-        changes |= config_changes.release_changes(now, there, runs, files)
+        changes |= config_changes.release_changes(draft, source_draft, running, files)
     if image and not gate.is_excepted("image", exceptions):
-        changes |= config_changes.image_changes(there, runs, files)
+        changes |= config_changes.image_changes(source_draft, running, files)
     return changes
 
 
-def _edited(name: str, text: str, changes: config_changes.ConfigChanges) -> str:
-    places = {key: key.split(".") for key in changes}
+def _text_with_changes(name: str, text: str, changes: config_changes.ConfigChanges) -> str:
+    values = {_yaml_path(key): value for key, value in changes.items()}
     try:
-        return edit_yaml(
-            text,
-            {
-                ("config", f"{NAMESPACE}:{at[0]}", *at[1:]): changes[key]
-                for key, at in places.items()
-            },
-        )
+        return edit_yaml(text, values)
     except NotEditableError:
-        lines = "".join(
-            f"\n  {key}: {'(remove this key)' if value is None else value}"
-            for key, value in changes.items()
-        )
-        raise OperationError(
-            f"{name} was not changed: these values cannot be changed alone, for example because of a YAML alias. "
-            f"Write them yourself:{lines}"
-        ) from None
+        raise _write_yourself_error(name, changes) from None
 
 
-def _waiting(stack: str, promotion: Promotion, history: History) -> list[str]:
+def _yaml_path(key: str) -> tuple[str, ...]:
+    first, *rest = key.split(".")
+    return ("config", f"{NAMESPACE}:{first}", *rest)
+
+
+def _write_yourself_error(name: str, changes: config_changes.ConfigChanges) -> OperationError:
+    lines = ""
+    for key, value in changes.items():
+        lines += f"\n  {key}: {'(remove this key)' if value is None else value}"
+    return OperationError(
+        f"{name} was not changed: these values cannot be changed alone, for example because of "
+        f"a YAML alias. Write them yourself:{lines}"
+    )
+
+
+def _difference(name: str, text: str, new_text: str) -> str:
+    lines = difflib.unified_diff(text.splitlines(), new_text.splitlines(), name, name, lineterm="")
+    return "\n".join(lines)
+
+
+def _reasons_to_wait(stack: str, promotion: Promotion, source_history: History) -> list[str]:
     """The changes that `pulumi preview` will refuse, and until when."""
-    own = whole_history(stack, read_outputs(stack).get(OUTPUT) or {})
-    if not own:
+    history = whole_history(stack, read_outputs(stack).get(OUTPUT) or {})
+    if not history:
         return []
-    wanted = config_changes.promoted_values(running_values(history), promotion.exceptions)
-    wanted[PROFILE] = running_values(own).get(PROFILE, DEFAULT)
-    changes = gate.gated_changes(own, wanted, promotion.exceptions)
-    return gate.reasons_to_wait(changes, promotion, history, datetime.now(UTC))
+    values = config_changes.promoted_values(running_values(source_history), promotion.exceptions)
+    values[PROFILE] = running_values(history).get(PROFILE, DEFAULT)
+    changes = gate.gated_changes(history, values, promotion.exceptions)
+    return gate.reasons_to_wait(changes, promotion, source_history, datetime.now(UTC))
+
+
+COMMAND = Subcommand(
+    name="promote",
+    group=CommandGroup.ENVIRONMENTS,
+    summary=(
+        "write the release and the settings that one stack runs into the configuration file of "
+        "another one"
+    ),
+    example="--from staging --to production",
+    options=PromoteOptions,
+    action=promote_values,
+    stack_option=StackOption(
+        "--to", "the stack whose configuration file is changed", is_required=True
+    ),
+)

@@ -17,23 +17,27 @@ from etcd_cluster.operations.state.desired import Desired, DesiredMember
 if TYPE_CHECKING:
     from etcd_cluster.config.spec import ClusterSpec
 
-NEED_ONLY_LOGINS = {"vacate", "last-backup"}
-# These commands get only their own member, but may need the others too.
-NEED_ALL_MEMBERS = {"guard", "shutdown"}
 
-
-def refresh_desired(command: str, desired: Desired, name: str) -> Desired:
-    """The updated desired state. It is not changed for commands that get the current one."""
-    if command not in {"leave", *NEED_ONLY_LOGINS, *NEED_ALL_MEMBERS}:
-        return desired
+def refresh_logins(desired: Desired, name: str) -> Desired:
+    """The desired state with what the configuration has now. The stack is not read."""
     spec = _read_spec(desired)
-    if command not in NEED_ONLY_LOGINS:
-        desired = _refresh_from_stack(command, desired, name)
+    return desired if spec is None else with_configuration(desired, name, spec)
+
+
+def refresh_for_leave(desired: Desired, name: str) -> Desired:
+    """The desired state with current logins, and with the host keys of reinstalled hosts."""
+    spec = _read_spec(desired)
+    desired = _refresh_from_stack(desired, name, all_members=False)
     if spec is None:
         return desired
-    if command == "leave":  # it has to distinguish a reinstalled host from an unreachable one
-        desired = _with_written_keys(desired, name, spec)
-    return with_configuration(desired, name, spec)
+    return with_configuration(_with_written_keys(desired, name, spec), name, spec)
+
+
+def refresh_all_members(desired: Desired, name: str, *, keep_own_login: bool = False) -> Desired:
+    """The desired state of one member, with current logins and with all other members."""
+    spec = _read_spec(desired)
+    desired = _refresh_from_stack(desired, name, all_members=True, keep_own_login=keep_own_login)
+    return desired if spec is None else with_configuration(desired, name, spec)
 
 
 def refresh_for_restore(desired: Desired) -> tuple[Desired, tuple[DesiredMember, ...]]:
@@ -66,18 +70,16 @@ def _read_spec(desired: Desired) -> "ClusterSpec | None":
     return read_spec(desired.stack, desired.cluster)
 
 
-def _refresh_from_stack(command: str, desired: Desired, name: str) -> Desired:
+def _refresh_from_stack(
+    desired: Desired, name: str, *, all_members: bool, keep_own_login: bool = False
+) -> Desired:
     try:
         exported = export.export_stack(desired.stack)
     except OperationError as error:
         # For example, the passphrase was typed and is not in the environment.
         return desired.model_copy(update={"export_error": str(error)})
     return with_newest_state(
-        desired,
-        name,
-        exported,
-        all_members=command in NEED_ALL_MEMBERS,
-        keep_own_login=command == "guard",
+        desired, name, exported, all_members=all_members, keep_own_login=keep_own_login
     )
 
 

@@ -4,10 +4,9 @@ import asyncio
 from dataclasses import dataclass, field
 
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands import maintenance
-from etcd_cluster.operations.commands.shared import arguments
 from etcd_cluster.operations.errors import UnreachableError
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredPreflight
+from tests.operations.commands.calls import answer_on
 from tests.operations.world import World, world
 
 MIB = 1 << 20
@@ -30,7 +29,7 @@ class Maintained(World):
 
     def command(self, *words, cut=None):
         self.held, self.cut = set(), None if cut is None else 2 * self.changes + cut
-        return asyncio.run(maintenance.answer(arguments.read([*words, "--stack", "s"]), self.wanted, self))
+        return asyncio.run(answer_on(self, self.wanted, *words))
 
     def ran(self, script):
         return [name for done, name in self.done if done == script]

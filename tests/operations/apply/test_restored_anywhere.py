@@ -10,7 +10,8 @@ import pytest
 
 from etcd_cluster.operations.apply.reconcile import converge, follow_plan
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.plan.restore.planner import plan_abort, plan_restore
+from etcd_cluster.operations.plan.restore.abort import plan_abort
+from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.steps import Snapshot
 from etcd_cluster.operations.state.restores import Origin
 from tests.operations.apply.restorable import Restorable, ids, restorable

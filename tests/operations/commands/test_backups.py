@@ -2,70 +2,22 @@
 
 import asyncio
 import json
-import time
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager
+from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
 
 from etcd_cluster.operations.commands.backups import store
-from etcd_cluster.operations.commands.shared import arguments
-from etcd_cluster.operations.commands.shared.arguments import Answer
+from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError, UnreachableError
-from etcd_cluster.operations.ssh import script
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.store_causes import CAUSES
+from tests.operations.commands.backup_hosts import DRILL, ENDLESS, NEW, OLD, appears, connections, observed
+from tests.operations.commands.calls import answer_on
 from tests.operations.drawn import confirmed
-from tests.operations.ssh.test_host_lock import host, target
-from tests.operations.ssh.test_host_lock import run as connected
-
-NEW = {"id": "4f0c21ab", "time": "1970-01-01T10:00:00Z", "member": "m2", "revision": 7, "size": 1 << 20}
-OLD = NEW | {"id": "99aa0011", "time": "1970-01-01T04:00:00Z", "version": "3.6.16"}
-DRILL = {"id": "99aa0011", "time": "1970-01-01T11:00:00Z", "ended": "passed", "seconds": 34, "reason": ""}
-ENDLESS = 'trap "echo interrupted >$0.log; exit 1" INT; echo started >$0.log; while :; do sleep 0.1; done'
-
-
-@pytest.fixture
-def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str, str], Path]:
-    """Writes a program for backups; all hosts are one directory. They were observed at 12:00, and m1 leads."""
-    for place in ("HELD", "LOCK", "ROOT"):
-        monkeypatch.setitem(script.PLACES, place, str(tmp_path / place))
-    (tmp_path / "ROOT/backup/bin").mkdir(parents=True)
-    state = HostBackups.model_validate({"every": 21600, "drill": DRILL})
-    seen = confirmed()[0]
-    hosts = tuple(one.model_copy(update={"backups": state, "clock": 43200}) for one in seen.hosts)
-    observed(monkeypatch, Observation(hosts=hosts))
-
-    def write(name: str, text: str) -> Path:
-        file = tmp_path / "ROOT/backup/bin" / name
-        file.write_text(f"#!/bin/bash\n{text}\n")
-        file.chmod(0o755)
-        return Path(f"{file}.log")
-
-    return write
-
-
-def observed(monkeypatch: pytest.MonkeyPatch, seen: Observation) -> None:
-    async def observe(*_: object) -> Observation:
-        return seen
-
-    monkeypatch.setattr(store, "observe", observe)
-
-
-@asynccontextmanager
-async def connections() -> AsyncIterator[Connections]:
-    try:
-        async with host() as there:
-            targets = [target(name, there.host.port) for name in ("m1", "m2", "m3")]
-            async with connected("one@here", *targets) as hosts:
-                yield hosts
-    finally:  # the server waits for its shells
-        if left := asyncio.all_tasks() - {asyncio.current_task()}:
-            await asyncio.wait(left, timeout=10)
 
 
 def answered(*argv: str, meanwhile: Callable[[Connections], Awaitable[None]] | None = None) -> Answer:
@@ -73,23 +25,13 @@ def answered(*argv: str, meanwhile: Callable[[Connections], Awaitable[None]] | N
 
     async def use() -> Answer:
         async with connections() as hosts:
-            asked = arguments.read([*argv, "--stack", "prod"])
-            work = asyncio.create_task(store.answer(asked, confirmed()[1], hosts))
+            work = asyncio.create_task(answer_on(hosts, confirmed()[1], *argv))
             if meanwhile:
                 await meanwhile(hosts)
                 work.cancel()
             return await work
 
     return asyncio.run(use())
-
-
-def appears(log: Path, text: str) -> bool:
-    until = time.monotonic() + 10
-    while time.monotonic() < until:
-        if log.exists() and text in log.read_text():
-            return True
-        time.sleep(0.05)
-    return False
 
 
 def test_the_list_comes_from_the_first_host_that_can_read_the_store(programs, capsys) -> None:
@@ -161,7 +103,7 @@ def test_a_lost_connection_stops_the_work_and_the_error_says_so(programs) -> Non
 
     async def use() -> None:
         async with connections() as hosts:
-            work = asyncio.create_task(store.answer(arguments.read(["backup", "--stack", "s"]), confirmed()[1], hosts))
+            work = asyncio.create_task(answer_on(hosts, confirmed()[1], "backup"))
             assert await asyncio.to_thread(appears, log, "started")
             for connection in hosts._open.values():
                 connection.abort()
@@ -188,7 +130,7 @@ def test_the_cluster_can_be_changed_while_a_backup_runs(programs, tmp_path: Path
 @pytest.mark.usefixtures("programs")
 def test_without_backups_the_key_of_the_configuration_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     observed(monkeypatch, confirmed()[0])
-    for command in arguments.BACKUPS:
+    for command in ("backups", "backup", "drill"):
         with pytest.raises(RefusalError, match=r"c has no backups\. Set etcd-cluster:backup in the configuration"):
             answered(command)
 

@@ -10,7 +10,7 @@ from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import ObservedHost
 from tests.operations.directory import Place
 from tests.operations.drawn import confirmed
-from tests.operations.plan.test_planner import changed
+from tests.operations.observations import changed
 from tests.operations.targets import etcd
 
 STATE = {

@@ -9,9 +9,9 @@ import pytest
 
 from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.commands import compare
-from etcd_cluster.operations.commands.shared.arguments import read
 from etcd_cluster.operations.environments.values import comparable_values
 from tests.config.fixtures import FakeFiles, base
+from tests.operations.commands.calls import answer_of
 from tests.operations.environments.histories import run
 
 NAME = "watch_progress_notify_interval"
@@ -27,7 +27,7 @@ def differences(tmp_path: Path) -> Callable[..., dict[str, list[Any]]]:
         for file, configuration in zip(files, configurations, strict=True):
             runs = comparable_values(parse(base() | configuration, files=FakeFiles()))
             file.write_text(json.dumps({"healthy_since": run((0, runs))}))
-        answer = compare.answer(read(["compare", "--stack", str(files[0]), "--with", str(files[1]), "--json"]))
+        answer = answer_of("compare", "--stack", str(files[0]), "--with", str(files[1]), "--json")
         found = {key: list(both.values()) for key, both in json.loads(answer.text).items()}
         assert answer.code == (compare.DIFFERENT if found else 0)
         return found

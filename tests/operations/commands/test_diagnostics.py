@@ -9,7 +9,7 @@ import grpc
 from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
 
 PROJECT = Path(__file__).parents[3]
-WARN = "from etcd_cluster.operations.commands.diagnostics import warn; warn('delete /opt/etcd on m1')"
+WARN = "from etcd_cluster.operations.commands.shared.diagnostics import warn; warn('delete /opt/etcd on m1')"
 
 
 class Engine(engine_pb2_grpc.EngineServicer):

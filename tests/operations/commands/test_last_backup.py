@@ -15,11 +15,10 @@ from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import Observation, Unreachable
-from tests.operations.commands.test_backups import NEW, connections, programs
+from tests.operations.commands.backup_hosts import NEW, connections
 from tests.operations.drawn import confirmed
 from tests.snapshots import DAMAGES, Damage, snapshot_file
 
-__all__ = ["programs"]
 PAGES = bytes(range(256)) * (9 << 12)  # more than two parts
 SNAPSHOT = PAGES + hashlib.sha256(PAGES).digest()
 STATE = HostBackups(every=60)

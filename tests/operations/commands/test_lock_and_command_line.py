@@ -11,8 +11,8 @@ import pytest
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import lock
 from etcd_cluster.operations.stack.lock import change_under_lock, stack_lock
+from tests.operations.commands.calls import PROJECT, run_program
 
-PROJECT = Path(__file__).parents[3]
 SECRET = "-----BEGIN OPENSSH PRIVATE KEY-----"
 
 
@@ -101,14 +101,10 @@ def test_an_error_of_a_full_disk_has_the_path_of_the_lock_file() -> None:
         resource.setrlimit(resource.RLIMIT_FSIZE, (none, most))
 
 
-def run(stdin: str, *arguments: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "operations", *arguments]
-    return subprocess.run(command, cwd=PROJECT, input=stdin, capture_output=True, text=True, check=False)
-
-
 def test_an_error_in_the_input_does_not_print_its_value() -> None:
-    done = run(
-        f'{{"members": [{{"name": "m1", "host": {{"private_key": "{SECRET}", "port": "{SECRET}"}}}}]}}', "converge"
+    done = run_program(
+        "converge",
+        stdin=f'{{"members": [{{"name": "m1", "host": {{"private_key": "{SECRET}", "port": "{SECRET}"}}}}]}}',
     )
     assert done.returncode == 2
     assert "members.0.host.port" in done.stderr
@@ -121,7 +117,10 @@ def test_the_imports_of_every_run_start_no_process_and_do_not_include_rich() -> 
     code = """
         import sys
         sys.addaudithook(lambda event, given: event == "subprocess.Popen" and print(given))
-        import etcd_cluster.operations.commands.shared.on_hosts
+        from etcd_cluster.operations.commands.members import joining
+        from etcd_cluster.operations.commands.shared.catalog import load_command
+        for name in ("converge", "join", "leave", "shutdown", "vacate", "guard", "preflight"):
+            load_command(name)
         print(*{"rich", "asyncssh"} & set(sys.modules))
         """
     done = subprocess.run([sys.executable, "-c", textwrap.dedent(code)], cwd=PROJECT, capture_output=True, text=True)
@@ -129,24 +128,24 @@ def test_the_imports_of_every_run_start_no_process_and_do_not_include_rich() -> 
 
 
 def test_the_preflight_imports_no_planner() -> None:
-    code = "import sys, etcd_cluster.operations.commands.preflight; print(*sys.modules)"
+    code = "import sys, etcd_cluster.operations.commands.preflight.checks; print(*sys.modules)"
     done = subprocess.run([sys.executable, "-c", code], cwd=PROJECT, capture_output=True, text=True, check=True)
     assert "operations.plan" not in done.stdout
 
 
 def test_an_unknown_member_is_named() -> None:
-    done = run('{"cluster": "c", "stack": "s", "members": []}', "leave", "m7")
+    done = run_program("leave", "m7", stdin='{"cluster": "c", "stack": "s", "members": []}')
     assert done.returncode == 2
     assert "m7" in done.stderr
 
 
 def test_a_refusal_has_its_own_exit_code_and_no_standard_output() -> None:
-    done = run('{"cluster": "c", "stack": "s", "members": []}', "converge")
+    done = run_program("converge", stdin='{"cluster": "c", "stack": "s", "members": []}')
     assert (done.returncode, done.stdout) == (3, "")
     assert "converge refused" in done.stderr
 
 
 def test_a_command_without_a_stack_and_without_input_asks_for_the_stack() -> None:
-    done = run("", "status")
+    done = run_program("status", stdin="")
     assert done.returncode == 2
     assert "name the stack with --stack NAME" in done.stderr

@@ -4,12 +4,14 @@ import asyncio
 
 import pytest
 
-from etcd_cluster.operations.commands.members.guard import stop_member, wait_for_member
-from etcd_cluster.operations.commands.members.leave import join_cluster, leave_cluster
+from etcd_cluster.operations.commands.members.guard import wait_for_member
+from etcd_cluster.operations.commands.members.joining import join_cluster
+from etcd_cluster.operations.commands.members.leave import leave_cluster
+from etcd_cluster.operations.commands.members.shutdown import stop_member
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from tests.operations.apply.test_killed_anywhere import run
+from tests.operations.runs import run
 from tests.operations.targets import desired, revision
 from tests.operations.world import World, world
 

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.page import BAD, GOOD, status_page, write_page
 from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
+from etcd_cluster.operations.commands.status.page import BAD, GOOD, status_page, write_page
 from etcd_cluster.operations.errors import OperationError
-from tests.operations.commands.test_status import INSPECTED
+from tests.operations.commands.inspections import INSPECTED
 from tests.operations.drawn import confirmed
 
 NOW = datetime(2026, 12, 24, 12, tzinfo=UTC)

@@ -10,9 +10,9 @@ import yaml
 
 from etcd_cluster.config.parse import decode_config
 from etcd_cluster.operations.commands import promote
-from etcd_cluster.operations.commands.shared.arguments import read
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack.outputs import read_outputs
+from tests.operations.commands.calls import answer_of
 
 OLD, NEW = "ab" * 32, "cd" * 32
 RUNS = {
@@ -44,7 +44,7 @@ def readable(path: Path) -> Any:
 
 def promoted(project: Path, text: str, *options: str) -> str:
     (project / "Pulumi.production.yaml").write_text(text)
-    promote.answer(read(["promote", "--from", "staging.json", "--to", "production", *options]))
+    answer_of("promote", "--from", "staging.json", "--to", "production", *options)
     return (project / "Pulumi.production.yaml").read_text()
 
 
@@ -90,4 +90,4 @@ def test_a_stack_without_a_file_is_named() -> None:
     with pytest.raises(
         OperationError, match=r"Pulumi.prodution.yaml does not exist. Correct --to, or create the stack"
     ):
-        promote.answer(read(["promote", "--from", "staging.json", "--to", "prodution"]))
+        answer_of("promote", "--from", "staging.json", "--to", "prodution")

@@ -9,8 +9,7 @@ import pytest
 from etcd_cluster.operations.commands.report.anonymous import anonymize_text
 from etcd_cluster.operations.commands.report.command import report_text
 from etcd_cluster.operations.ssh.script import Script
-from tests.operations.apply.test_killed_anywhere import world
-from tests.operations.world import World
+from tests.operations.world import World, world
 
 TEXT = r"""
 2026-12-22T10:00:00+0100 db-7 etcd[12]: {"peer":"https://192.0.2.11:2380","from":"https://[2001:db8::11]:2380","at":"10:00:00"}

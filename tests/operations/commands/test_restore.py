@@ -12,22 +12,21 @@ from pathlib import Path
 import pytest
 from pydantic import SecretStr
 
-from etcd_cluster.operations.commands.restore import command
-from etcd_cluster.operations.commands.restore.result import Proposal
+from etcd_cluster.operations.commands.restore import command, finish, prepare, sources
+from etcd_cluster.operations.commands.restore.proposal import Proposal
 from etcd_cluster.operations.commands.restore.sources import SnapshotSource
-from etcd_cluster.operations.commands.shared import arguments
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError, StoppedError
 from etcd_cluster.operations.observe.snapshot import SnapshotContents
-from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP, participants
+from etcd_cluster.operations.plan.restore.participants import participants
+from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.operations.state.accounts import READ, Accounts, Permission
 from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
-from tests.operations.commands import test_backups
-from tests.operations.commands.test_backups import ENDLESS, NEW, appears, connections
+from tests.operations.commands.backup_hosts import ENDLESS, NEW, appears, connections
+from tests.operations.commands.calls import options_of
 from tests.operations.drawn import confirmed
 
-programs = test_backups.programs  # a fixture
 FETCH = 'mkdir -p "${2%/*}"; echo data >"$2"'
 FILE = "ROOT/restore/etcd.db"
 
@@ -65,17 +64,16 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
         return asyncio.run(use())
 
-    for name, stand_in in (
-        ("observe", observe),
-        ("follow_plan", follow),
-        ("connected_clients", clients),
-        ("_connected", connected),
-    ):
-        monkeypatch.setattr(command, name, stand_in)
+    monkeypatch.setattr(command, "_run_connected", connected)
+    monkeypatch.setattr(prepare, "connected_clients", clients)
+    for module in (command, finish):
+        monkeypatch.setattr(module, "observe", observe)
+    for module in (prepare, finish):
+        monkeypatch.setattr(module, "follow_plan", follow)
 
 
 def snapshot_has(monkeypatch: pytest.MonkeyPatch, contents: SnapshotContents) -> None:
-    monkeypatch.setattr(command, "read_on_host", lambda *_: asyncio.sleep(0, contents))
+    monkeypatch.setattr(prepare, "read_on_host", lambda *_: asyncio.sleep(0, contents))
 
 
 def question(capsys: pytest.CaptureFixture[str], *argv: str, **desired: object) -> str:
@@ -94,7 +92,7 @@ def answered(*argv: str, typed: str | None = None, **changes: object) -> None:
         patch.setattr("sys.stdin", answers)
         desired = confirmed()[1]
         alone = desired.model_copy(update={"members": desired.members[:1]} | changes)  # all hosts are one directory
-        command.answer(arguments.read(["restore", "--stack", "prod", *argv]), alone)
+        command.restore_cluster(options_of("restore", "--stack", "prod", *argv), alone)
 
 
 def test_another_name_changes_nothing_and_leaves_no_file(tmp_path: Path, capsys) -> None:
@@ -153,9 +151,9 @@ def test_a_member_with_capital_letters_can_be_lost_and_can_be_the_source(monkeyp
     seen = Observation(hosts=(seen.hosts[0].model_copy(update={"name": "DB1"}),))
     monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
     with pytest.raises(RefusalError, match="the hosts of DB1 answer, so they are not lost"):
-        command.answer(arguments.read(["restore", "--stack", "prod", "--lost", "DB1"]), desired)
-    monkeypatch.setattr(command.sources, "_from_member", lambda name, *_: asyncio.sleep(0, name))
-    assert asyncio.run(command.sources.choose("DB1", desired, seen, None)) == "DB1"
+        command.restore_cluster(options_of("restore", "--stack", "prod", "--lost", "DB1"), desired)
+    monkeypatch.setattr(sources, "_from_member", lambda name, *_: asyncio.sleep(0, name))
+    assert asyncio.run(sources.choose_source("DB1", desired, seen, None)) == "DB1"
 
 
 def test_the_option_for_lost_hosts_has_all_their_names() -> None:
@@ -167,7 +165,7 @@ def test_the_option_for_lost_hosts_has_all_their_names() -> None:
 
 def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
     seen, desired = confirmed()
-    asked = arguments.read(["restore", "--stack", "prod"])
+    asked = options_of("restore", "--stack", "prod")
     revision = 700
     for number in range(1, 41):
         former = tuple(f"c{one}" for one in range(number))
@@ -181,7 +179,7 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
             for one in seen.hosts
         )
         source = SnapshotSource(words="", sha256="aa", revision=revision - 100)
-        planned = command._snapshot(asked, desired, Observation(hosts=hosts), source, SnapshotContents())
+        planned = prepare.describe_snapshot(asked, desired, Observation(hosts=hosts), source, SnapshotContents())
         assert source.revision + planned.bump >= revision + LEAST_BUMP
         revision = source.revision + planned.bump
     assert revision < 2**53, "programs in JavaScript cannot read larger numbers"
@@ -200,12 +198,18 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
 )
 def test_the_question_names_what_is_lost(known: dict[str, int], lost: str) -> None:
     seen, desired = confirmed()
-    asked = arguments.read(["restore", "--stack", "prod"])
-    snapshot = command._snapshot(
+    asked = options_of("restore", "--stack", "prod")
+    snapshot = prepare.describe_snapshot(
         asked, desired, seen, SnapshotSource(words="a backup", sha256="aa"), SnapshotContents()
     )
     proposal = Proposal(
-        cluster="c", snapshot=snapshot, revision=50, known=known, members=("m1", "m2"), lost=("m3",), clients=()
+        cluster="c",
+        snapshot=snapshot,
+        revision=50,
+        member_revisions=known,
+        members=("m1", "m2"),
+        lost=("m3",),
+        clients=(),
     )
     assert f"\nWhat is lost: all changes after revision 50. {lost}" in str(proposal)
     assert [expected for _, expected in proposal.questions] == [("m3",), ("c",)]

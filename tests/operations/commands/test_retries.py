@@ -5,9 +5,9 @@ from dataclasses import dataclass
 
 import pytest
 
-from etcd_cluster.operations.commands.members.guard import stop_member
+from etcd_cluster.operations.commands.members.shutdown import stop_member
 from etcd_cluster.operations.errors import ScriptError
-from tests.operations.apply.test_killed_anywhere import run
+from tests.operations.runs import run
 from tests.operations.targets import desired, revision
 from tests.operations.world import World, world
 

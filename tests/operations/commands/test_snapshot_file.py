@@ -21,7 +21,7 @@ from etcd_cluster.operations.commands.restore.snapshot_file import SizeLimit, op
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.state.fixes import Again, FreeSpace
 from tests.etcd.cases import RELEASES
-from tests.etcd.test_start import release
+from tests.etcd.releases import release
 from tests.operations.ssh.real_member import PEER_URL, running
 
 PAGE_SIZE = 4096

@@ -6,26 +6,20 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.shared import arguments
 from etcd_cluster.operations.commands.status.inspection import Inspection
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
-from tests.etcd.test_render import agrees_with
+from tests.golden import agrees_with
+from tests.operations.commands.inspections import INSPECTED
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.plan.test_leave import BARE, without
-from tests.operations.plan.test_planner import changed
-from tests.operations.state.test_health import with_status
+from tests.operations.observations import BARE, changed, without
+from tests.operations.symptoms import with_status
 from tests.operations.targets import desired, etcd, revision
 
 HERE = Path(__file__).parent
-INSPECTED = Inspection(
-    since=900.0,
-    quota=2 << 30,
-    certificates={"server": datetime(2027, 5, 1, tzinfo=UTC), "peer": datetime(2028, 1, 1, tzinfo=UTC)},
-)
 
 
 def test_a_healthy_cluster_that_matches_the_configuration_is_as_desired() -> None:
@@ -202,14 +196,3 @@ def test_the_error_for_a_stack_without_a_cluster_has_a_fix() -> None:
         export.require_desired("s", {"deployment": {}})
     with pytest.raises(OperationError, match="has no cluster yet"):
         export.require_desired("s", exported(("c-m1-guard", "2026-01-02T00:00:00Z", "new")))
-
-
-def test_every_command_takes_a_stack_and_can_print_json() -> None:
-    asked = arguments.read(["logs", "m1", "--stack", "prod", "--lines", "7"])
-    assert (asked.command, asked.member, asked.stack, asked.lines, asked.json) == ("logs", "m1", "prod", 7, False)
-    assert arguments.read(["status", "--stack", "prod", "--json"]).json
-
-
-def test_the_documentation_has_every_command_for_people() -> None:
-    page = (HERE.parents[2] / "docs" / "operations.md").read_text()
-    assert all(f"| `{name}" in page for name in (*arguments.FOR_PEOPLE, "logs"))

@@ -11,12 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.shared.arguments import Arguments
-from etcd_cluster.operations.commands.show import answer
 from etcd_cluster.operations.errors import RefusalError, UnreachableError
 from etcd_cluster.operations.ssh import host_lock, script
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from tests.operations.commands.calls import answer_on
 from tests.operations.ssh.servers import USER, host, private, run, target
 
 PROJECT = Path(__file__).parents[3]
@@ -142,14 +141,12 @@ def test_a_run_locks_a_host_again_after_a_broken_connection() -> None:
     asyncio.run(use())
 
 
-@pytest.mark.parametrize("command", ["status", "plan", "observe", "logs"])
+@pytest.mark.parametrize("command", ["status", "plan", "observe", "logs m1 --lines 1"])
 def test_commands_that_change_nothing_do_not_wait_for_locks(command: str) -> None:
-    asked = Arguments(command=command, member="m1", stack="s", json=False, lines=1, again=False, machine="")
-
     async def use() -> None:
         async with host() as there, elsewhere(there) as other:
             async with run("two@there", there, seconds=0) as own:
-                await answer(asked, Desired(cluster="c", stack="s", members=(there,)), own)
+                await answer_on(own, Desired(cluster="c", stack="s", members=(there,)), *command.split())
             other.kill()
             async with run("three@there", there) as own:
                 assert await own.lock(["m1"])

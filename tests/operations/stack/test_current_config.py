@@ -12,7 +12,12 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.current_config import parse_spec
 from etcd_cluster.operations.stack.logins import configured_login
-from etcd_cluster.operations.stack.refresh import refresh_desired, refresh_for_restore, with_configuration
+from etcd_cluster.operations.stack.refresh import (
+    refresh_for_leave,
+    refresh_for_restore,
+    refresh_logins,
+    with_configuration,
+)
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAccess
 from tests.components.stacks import RELEASE, existing, host_key
 from tests.operations.runs import run
@@ -105,7 +110,7 @@ def test_the_last_backup_uses_the_logins_of_the_configuration_and_the_members_of
     monkeypatch.setattr(
         export, "export_stack", None
     )  # a run that was interrupted may have recorded members that never ran
-    now = refresh_desired("last-backup", Desired(cluster="c", stack="s", members=(recorded(),)), "")
+    now = refresh_logins(Desired(cluster="c", stack="s", members=(recorded(),)), "")
     assert [(target.name, target.host.user) for target in now.members] == [("m2", "root")]
 
 
@@ -122,5 +127,5 @@ def test_the_written_key_of_a_reinstalled_host_is_used_before_a_run_has_recorded
     monkeypatch.setattr(current_config, "read_spec", lambda *_: parse_spec(printed(members=members), "c"))
     monkeypatch.setattr(export, "export_stack", lambda _: {})
     desired = Desired(cluster="c", stack="s", members=tuple(recorded(f"m{place}", place) for place in (1, 2, 3)))
-    now = refresh_for_restore(desired)[0] if command == "restore" else refresh_desired(command, desired, name)
+    now = refresh_for_restore(desired)[0] if command == "restore" else refresh_for_leave(desired, name)
     assert [one.host.host_key for one in now.members] == [*map(host_key, keys)]

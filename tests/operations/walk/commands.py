@@ -9,12 +9,11 @@ from dataclasses import dataclass, field, replace
 from pydantic import TypeAdapter
 
 from etcd_cluster.operations import progress
-from etcd_cluster.operations.commands.shared.arguments import Answer
-from etcd_cluster.operations.commands.shared.on_hosts import run as run_command
+from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.state.fixes import Fix
 from tests.operations.walk import edges, laws
-from tests.operations.walk.engine import Up, parsed
+from tests.operations.walk.engine import Up, run_command
 from tests.operations.walk.etcd import write
 from tests.operations.walk.hosts import Run
 from tests.operations.walk.states import seen_states, state_of
@@ -69,7 +68,7 @@ def _outcome(run: Run, line: Line) -> Outcome:
 
 def _answer(run: Run, line: Line) -> Outcome:
     if line[:2] != UP:
-        answer = run_command(parsed(*line, "--stack", "s"), "")
+        answer = run_command(*line, "--stack", "s")
         if line == STATUS:
             return _status(answer)
         fix = json.loads(answer.text).get("fix", ()) if "--json" in line else ()

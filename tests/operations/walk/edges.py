@@ -13,7 +13,6 @@ import pytest
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.apply.interrupt import Interrupts
-from etcd_cluster.operations.commands.shared import arguments
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.observe.snapshot import SnapshotContents
@@ -55,6 +54,10 @@ def _preview(seen, desired, *more: object) -> Preview:
     return found
 
 
+def _without_lock(*arguments):
+    return arguments[-1]()
+
+
 async def _at_once(function, *arguments: object) -> object:
     return function(*arguments)
 
@@ -64,17 +67,18 @@ STAND_INS = {
     "etcd_cluster.components.cluster.probe:Connections": _connections,
     "etcd_cluster.operations.commands.shared.on_hosts:Connections": _connections,
     "etcd_cluster.operations.commands.restore.command:Connections": _connections,
-    "etcd_cluster.operations.commands.restore.command:read_on_host": _contents,
+    "etcd_cluster.operations.commands.restore.prepare:read_on_host": _contents,
     "etcd_cluster.operations.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
     "etcd_cluster.operations.stack.current_config:read_spec": _configured,
     # The engine of the walk repeats a command whose refusal is retryable, and runs one command at a time.
-    "etcd_cluster.operations.commands.shared.on_hosts:change_under_lock": lambda *arguments: arguments[-1](),
-    "etcd_cluster.operations.commands.shared.diagnostics:_engine": lambda _: "",
+    "etcd_cluster.operations.commands.shared.on_hosts:change_under_lock": _without_lock,
+    "etcd_cluster.operations.commands.restore.command:change_under_lock": _without_lock,
+    "etcd_cluster.operations.commands.shared.diagnostics:_engine_address": lambda _: "",
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
     # These only save time.
     "etcd_cluster.operations.observe.cluster:parse_host": cache(parse_host),
     "asyncio:to_thread": _at_once,
-    "etcd_cluster.operations.commands.shared.arguments:_parser": cache(arguments._parser),
+    "etcd_cluster.operations.commands.members.join:without_garbage_collection": nullcontext,
     "os:fsync": lambda _: None,
 }
 

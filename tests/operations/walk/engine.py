@@ -15,8 +15,8 @@ import pulumi
 
 from etcd_cluster.components.cluster import probe
 from etcd_cluster.components.pki.rotation import RolloutResult, phase_after_run
-from etcd_cluster.operations.commands.shared import arguments
-from etcd_cluster.operations.commands.shared.on_hosts import run as run_command
+from etcd_cluster.operations.commands.shared.arguments import parse_arguments
+from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
@@ -30,13 +30,18 @@ from tests.operations.walk.hosts import Connections, Run
 from tests.operations.walk.stack import Declared, Recorded, Resources, common, revision, target, wanted
 
 Task = Callable[[], None]
-parsed = cache(lambda *argv: arguments.read(list(argv)))
+parsed = cache(parse_arguments)
+
+
+def run_command(*argv: str, stdin: str = "") -> Answer:
+    command, options = parsed(argv)
+    return command.action(options, stdin)
 
 
 def operation(*argv: str, stdin: str, previous: str = "") -> str:
     """The output of a command that Pulumi runs."""
     os.environ[PREVIOUS] = previous
-    return run_command(parsed(*argv), stdin).text
+    return run_command(*argv, stdin=stdin).text
 
 
 class Up:

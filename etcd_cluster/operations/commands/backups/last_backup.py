@@ -1,21 +1,33 @@
 """`last-backup`: saves the data of the cluster before `pulumi destroy` deletes anything.
 
-Pulumi also runs it after `backup` was removed from the configuration. Then no host makes backups any more.
+Pulumi also runs it after `backup` was removed from the configuration. Then no host makes backups
+any more.
 """
 
 import os
+from argparse import ArgumentParser
+from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
-from etcd_cluster.operations.commands.backups import program
+from etcd_cluster.operations.commands.backups.program import run_program
 from etcd_cluster.operations.commands.backups.store import is_corrupt, members_with_backups
+from etcd_cluster.operations.commands.shared.declaration import (
+    NO_RESULT,
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Subcommand,
+)
 from etcd_cluster.operations.commands.shared.diagnostics import inform, warn
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.transfer import snapshot_parts
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.stack.refresh import refresh_logins
 from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Way, way
@@ -28,75 +40,73 @@ WAIVE = ByHand(task="waive_last_backup", words=f"set the environment variable {W
 REPAIR = ByHand(task="repair_last_backup", words="repair this")
 
 
-async def save_last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None:
-    """Puts a snapshot into `.recovery`, and a backup into the store; RefusalError if data would be lost without need.
+@dataclass(frozen=True, kw_only=True)
+class LastBackupOptions(CommandOptions):
+    """The options of `last-backup`."""
 
-    It never restarts a member: without quorum, a member that was restarted cannot save a snapshot.
+    required: bool
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares --required."""
+        parser.add_argument("--required", action="store_true", help="fail if no member answers")
+
+
+async def save_last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None:
+    """Puts a snapshot into `.recovery`, and a backup into the store.
+
+    RefusalError if data would be lost without need. It never restarts a member: without quorum, a
+    member that was restarted cannot save a snapshot.
     """
     seen = await observe(desired, hosts)
-    names, saved, problems = snapshot_members(seen, desired), [], []
-    # An unreachable host may make backups, unless a member answers whose host makes none: then the key was removed.
+    names = snapshot_members(seen, desired)
+    # An unreachable host may make backups, unless a member answers whose host makes none: then the
+    # key was removed.
     if not members_with_backups(seen) and (names or not seen.unreachable):
         return
-    path = f"{recovery_files.recovery_folder(desired.stack) / desired.cluster}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
-    if names:
-        for copy in (
-            _here(Path(f"{path}.db"), names, desired, seen, hosts),
-            _in_store(names, seen, hosts),
-        ):
-            try:
-                saved.append(await copy)
-            except OperationError as error:
-                problems.append(str(error))
-    else:
-        problems.append(f"no member answers. {seen.unreachable_text}".rstrip(". "))
+    folder = recovery_files.recovery_folder(desired.stack)
+    stem = f"{folder / desired.cluster}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
+    saved, problems = await _save_copies(Path(f"{stem}.db"), names, desired, seen, hosts)
     if not saved:
         problems = [f"{desired.cluster} has no last backup: {'; '.join(problems)}"]
-        if (names or required) and os.environ.get(WAIVER, "").strip().lower() not in YES:
-            raise RefusalError(problems[0], _repair(names, seen, desired), _waiver())
+        if (names or required) and not _is_waived():
+            raise RefusalError(problems[0], _repair_way(names, seen, desired), _waiver_way())
     try:
-        saved.append(_page(Path(f"{path}.md"), desired))
+        saved.append(_save_page(Path(f"{stem}.md"), desired))
     except OperationError as error:
         problems.append(str(error))
-    (warn if problems else inform)(
-        "\n".join([*problems, *saved, "'pulumi destroy' keeps these files and backups"])
-    )
-
-
-def _repair(names: list[str], seen: Observation, desired: Desired) -> Way:
-    return bring_back_way(seen, desired) if seen.unreachable and not names else way(REPAIR, AGAIN)
-
-
-def _waiver() -> Way:
-    value = os.environ.get(WAIVER)
-    note = f"Its value {value!r} does not allow this." if value else ""
-    return way(
-        WAIVE,
-        AGAIN,
-        when="the cluster may be deleted without a last backup",
-        note=note,
-        loses_data=True,
-    )
+    summary = "\n".join([*problems, *saved, "'pulumi destroy' keeps these files and backups"])
+    if problems:
+        warn(summary)
+    else:
+        inform(summary)
 
 
 def snapshot_members(seen: Observation, desired: Desired) -> list[str]:
-    """The members of this stack that can save a snapshot. The one with the newest data is first, a damaged one last."""
-    foreign = seen.foreign(desired.token_prefix, desired.known_cluster)
-    applied = {
-        host.name: host.status.applied
-        for host in seen.hosts
-        if host.status and host.name not in foreign
-    }
-    return sorted(applied, key=lambda name: (is_corrupt(seen[name]), -applied[name], name))
+    """The members of this stack that can save a snapshot: newest data first, damaged data last."""
+    foreign = seen.foreign_hosts(desired.token_prefix, desired.known_cluster)
+    statuses = seen.statuses
+    names = statuses.keys() - set(foreign)
+    return sorted(names, key=lambda name: (is_corrupt(seen[name]), -statuses[name].applied, name))
 
 
-def _page(path: Path, desired: Desired) -> str:
-    """Keeps the recovery page: the stack has the password of the backups, and is deleted next."""
-    recovery_files.save_page(path, desired.recovery_page.get_secret_value())
-    return f"the password of the backup store, and the steps to restore a backup, are in {path}"
+async def _save_copies(
+    path: Path, names: list[str], desired: Desired, seen: Observation, hosts: Hosts
+) -> tuple[list[str], list[str]]:
+    """Tries both copies. Returns a line for each one that was saved, and for each problem."""
+    if not names:
+        return [], [f"no member answers. {seen.unreachable_text}".rstrip(". ")]
+    saved = []
+    problems = []
+    for copy in (_save_here(path, names, desired, seen, hosts), _save_in_store(names, seen, hosts)):
+        try:
+            saved.append(await copy)
+        except OperationError as error:
+            problems.append(str(error))
+    return saved, problems
 
 
-async def _here(
+async def _save_here(
     path: Path, names: list[str], desired: Desired, seen: Observation, hosts: Hosts
 ) -> str:
     """Saves a snapshot on this machine."""
@@ -112,24 +122,59 @@ async def _here(
     raise OperationError(f"no snapshot was saved on this machine: {'; '.join(problems)}")
 
 
-async def _in_store(names: list[str], seen: Observation, hosts: Hosts) -> str:
+async def _save_in_store(names: list[str], seen: Observation, hosts: Hosts) -> str:
     """Makes a backup in the store."""
-    none = "the backup store has no last backup"
-    name = next(
-        (
-            one
-            for one in members_with_backups(seen)
-            if one in names and seen[one].entries is not None
-        ),
-        None,
-    )
-    if name is None:
-        raise OperationError(f"{none}, because no member has quorum")
+    problem = "the backup store has no last backup"
+    able = [name for name in members_with_backups(seen) if name in names and seen[name].has_quorum]
+    if not able:
+        raise OperationError(f"{problem}, because no member has quorum")
+    name = able[0]
     print_progress(f"{name} puts the last backup into the store")
     try:
-        done = await program.run_program(name, "backup", hosts, "now")
+        result = await run_program(name, "backup", hosts, "now")
     except OperationError as error:
-        raise OperationError(f"{none}: {error}") from None
-    if done.code:
-        raise OperationError(f"{none}: {name}: {done.cause}")
-    return f"the backup store has the last backup: {Backup.model_validate_json(done.output).id[:SHORT_ID_LENGTH]}"
+        raise OperationError(f"{problem}: {error}") from None
+    if result.code:
+        raise OperationError(f"{problem}: {name}: {result.cause}")
+    backup = Backup.model_validate_json(result.output)
+    return f"the backup store has the last backup: {backup.id[:SHORT_ID_LENGTH]}"
+
+
+def _save_page(path: Path, desired: Desired) -> str:
+    """Keeps the recovery page: the stack has the password of the backups, and is deleted next."""
+    recovery_files.save_page(path, desired.recovery_page.get_secret_value())
+    return f"the password of the backup store, and the steps to restore a backup, are in {path}"
+
+
+def _is_waived() -> bool:
+    return os.environ.get(WAIVER, "").strip().lower() in YES
+
+
+def _repair_way(names: list[str], seen: Observation, desired: Desired) -> Way:
+    return bring_back_way(seen, desired) if seen.unreachable and not names else way(REPAIR, AGAIN)
+
+
+def _waiver_way() -> Way:
+    value = os.environ.get(WAIVER)
+    note = f"Its value {value!r} does not allow this." if value else ""
+    when = "the cluster may be deleted without a last backup"
+    return way(WAIVE, AGAIN, when=when, note=note, loses_data=True)
+
+
+async def _save_data(options: LastBackupOptions, desired: Desired, hosts: Hosts) -> Answer:
+    await save_last_backup(desired, hosts, required=options.required)
+    return NO_RESULT
+
+
+COMMAND = Subcommand(
+    name="last-backup",
+    group=CommandGroup.PULUMI,
+    summary="save a snapshot on this machine, and a backup in the store, before all is deleted",
+    example="--required --stack production",
+    options=LastBackupOptions,
+    action=OnHosts(
+        _save_data,
+        waits_for_boot=True,
+        refresh=lambda _, desired: refresh_logins(desired, ""),
+    ),
+)

@@ -1,8 +1,8 @@
 """Finds clients that still need the former certificate authority, before all members drop it.
 
-One member after the other runs without it for some time. Its journal names the clients that it refuses, and its
-connections those that it accepts. After that, the plan finds that the revision of this member is not the desired one,
-and brings it back. So the next run repairs one that was killed.
+One member after the other runs without it for some time. Its journal names the clients that it
+refuses, and its connections those that it accepts. After that, the plan finds that the revision of
+this member is not the desired one, and brings it back. So the next run repairs one that was killed.
 """
 
 import asyncio
@@ -43,9 +43,9 @@ from etcd_cluster.operations.state.desired import Desired, Revision
 from etcd_cluster.operations.state.rejections import Rejection, client_name, parse_rejections
 
 WHOLE_JOURNAL = Script("rejected", {"WHOLE": "yes"})
-# All in seconds. A client that knows only the member on trial has no etcd while it is refused, so MORE and CHAIN are
-# short.
-FURTHER = 150.0  # the most for each member after the first. A client of gRPC waits up to 144 s for its next attempt
+# All in seconds. A client that knows only the member on trial has no etcd while it is refused, so
+# MORE and CHAIN are short. A client of gRPC waits up to 144 s for its next attempt.
+FURTHER = 150.0  # the most for each member after the first
 MORE = 5.0  # after the first refused client, in which others may come
 CHAIN = 30.0  # in which a client that has rejected the member can show its own certificate
 JOURNAL = 10.0  # until the journal must have a line
@@ -53,34 +53,35 @@ EVERY = 60.0  # between two progress lines
 
 
 async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> str:
-    """The result of `converge`. In the phase `check`, it also has the lists `refused` and `accepted` of Renewal."""
-    known, renewal = json.loads(result), desired.renewal
-    if renewal is None or renewal.phase != "check" or known["waiting"]:
+    """The result of `converge`; in the phase `check` with the lists `refused` and `accepted`."""
+    outcome = json.loads(result)
+    rotation = desired.renewal
+    if rotation is None or rotation.phase != "check" or outcome["waiting"]:
         return result
-    trials = await _try_members(desired, renewal.quiet, hosts)
-    refused = obstacles(trials, renewal.generation)
+    trials = await _try_members(desired, rotation.quiet, hosts)
+    refused = obstacles(trials, rotation.generation)
     accepted = sorted(accepted_clients(trials))
     if refused:
-        warn(failure_text(desired.cluster, renewal.generation, refused, clients_folder(desired)))
+        warn(failure_text(desired.cluster, rotation.generation, refused, clients_folder(desired)))
     else:
-        inform(success_text(renewal.generation, accepted))
-    return json.dumps(known | {"refused": refused, "accepted": accepted}, sort_keys=True)
+        inform(success_text(rotation.generation, accepted))
+    outcome.update(refused=refused, accepted=accepted)
+    return json.dumps(outcome, sort_keys=True)
 
 
 async def _try_members(desired: Desired, quiet: float, hosts: Hosts) -> list[Trial]:
     """Runs one member after the other without the former authority, the leader last."""
     seen = await observe(desired, hosts)
-    names = [host.name for host in sorted(seen.hosts, key=lambda one: (one.is_leader, one.name))]
+    names = sorted(seen.reached, key=lambda name: (seen[name].is_leader, name))
     names += sorted(seen.why_unreachable)  # their trial fails: a check without them must not pass
     interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))
-    known = await _refused_before(names, desired, hosts)
+    refused_before = await _read_refused_clients(names, desired, hosts)
     trials: list[Trial] = []
     for name in names:
-        trial = Trial(
-            member=name, expected=await lasting_clients(name, desired, hosts), known=known
-        )
-        if not needs_trial(trial.expected, trials):
+        expected = await lasting_clients(name, desired, hosts)
+        if not needs_trial(expected, trials):
             continue
+        trial = Trial(member=name, expected=expected, known=refused_before)
         seconds = min(quiet, FURTHER) if trials else quiet
         try:
             with interrupts.handled():
@@ -94,13 +95,14 @@ async def _try_members(desired: Desired, quiet: float, hosts: Hosts) -> list[Tri
     return trials
 
 
-async def _refused_before(names: list[str], desired: Desired, hosts: Hosts) -> set[RefusedClient]:
+async def _read_refused_clients(
+    names: list[str], desired: Desired, hosts: Hosts
+) -> set[RefusedClient]:
     journals = await asyncio.gather(*(read_rejections(name, desired, hosts) for name in names))
-    return {
-        refused
-        for name, journal in zip(names, journals, strict=True)
-        for refused in refused_clients(name, journal)
-    }
+    refused: set[RefusedClient] = set()
+    for name, journal in zip(names, journals, strict=True):
+        refused.update(refused_clients(name, journal))
+    return refused
 
 
 async def _try_member(
@@ -110,25 +112,34 @@ async def _try_member(
     name = trial.member
     await _move_leadership(name, desired, hosts)
     print_progress(
-        f"restart {name} without the former authority, then wait {seconds:.0f} s for clients that it refuses"
+        f"restart {name} without the former authority, "
+        f"then wait {seconds:.0f} s for clients that it refuses"
     )
     await hosts.run(name, _trial_script("drop_former", desired.target(name).revision))
     await wait_healthy(desired, hosts, "step")
     await _test_journal(trial, desired, hosts)
     if not trial.has_journal:
         return
-    await _watch(trial, seconds, desired, hosts, interrupts)
+    await _watch_clients(trial, seconds, desired, hosts, interrupts)
     if trial.refused():
         await _find_new_certificates(trial, desired, hosts, interrupts)
         return
-    await wait_healthy(
-        desired, hosts, "step"
-    )  # a member that was down would have refused no client
+    # A member that was down would have refused no client.
+    await wait_healthy(desired, hosts, "step")
     await _test_journal(trial, desired, hosts)
 
 
+def _undecided_clients(trial: Trial) -> set[str]:
+    """The clients that have rejected the member, and have not shown their own certificate."""
+    distrusting = set()
+    for client, rejections in trial.refused().items():
+        if all(rejection.is_distrust for rejection in rejections):
+            distrusting.add(client)
+    return distrusting - trial.with_certificate
+
+
 async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Waits until all members are healthy, so that one can restart, and makes sure that this one is not the leader."""
+    """Waits until all members are healthy, and makes sure that this one is not the leader."""
     seen = await wait_healthy(desired, hosts, "step", stable_seconds=0)
     successor = new_leader(seen, name, set())
     if seen[name].is_leader and successor:
@@ -138,7 +149,10 @@ async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
 
 
 async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:
-    """Makes the member reject a connection, and reads its journal until that line is there. No read may fail."""
+    """Makes the member reject a connection, and reads its journal until that line is there.
+
+    No read may fail.
+    """
     earlier = set(trial.rejections)
     handshake = Script("fail_handshake", {"PORT": str(desired.client_port)})
     await hosts.run(trial.member, handshake, desired.limits.observe)
@@ -152,69 +166,63 @@ async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:
         await hosts.sleep(1)
 
 
-async def _watch(
+async def _watch_clients(
     trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> None:
-    """Collects accepted and refused clients for this time, or until shortly after the first refused one."""
-    reported = hosts.clock()
-    end = reported + seconds
-    async for lasting in _looks(trial, desired, hosts, interrupts):
+    """Collects accepted and refused clients for this time, or until shortly after a refusal."""
+    reported_at = hosts.clock()
+    end = reported_at + seconds
+    async for lasting in _lasting_connections(trial, desired, hosts, interrupts):
         trial.accepted |= {client_name(source, trial.member) for source in lasting}
         now = hosts.clock()
         if trial.refused():
             end = min(end, now + MORE)
         if now >= end:
             return
-        if now - reported > EVERY:
+        if now - reported_at > EVERY:
             print_progress(
                 f"waiting: {trial.member} has refused no client yet, {end - now:.0f} s left"
             )
-            reported = now
+            reported_at = now
 
 
 async def _find_new_certificates(
     trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> None:
-    """Finds the clients that lack only a restart: API servers read a new certificate at once, but not a new ca.crt.
+    """Finds the clients that lack only a restart.
 
-    Such a client rejects the member before it shows its own certificate. With the chain it gets that far.
+    API servers read a new certificate at once, but not a new ca.crt. Such a client rejects the
+    member before it shows its own certificate. With the chain it gets that far.
     """
     name = trial.member
-    if not _undecided(trial):
+    if not _undecided_clients(trial):
         return
     earlier = await read_connections(name, desired, hosts)
     await hosts.run(name, _trial_script("serve_chain", desired.target(name).revision))
     end = hosts.clock() + CHAIN
-    async for lasting in _looks(trial, desired, hosts, interrupts):
+    async for lasting in _lasting_connections(trial, desired, hosts, interrupts):
         trial.with_certificate |= {client_name(source, name) for source in lasting - earlier}
-        if not _undecided(trial) or hosts.clock() >= end:
+        if not _undecided_clients(trial) or hosts.clock() >= end:
             return
 
 
-def _undecided(trial: Trial) -> set[str]:
-    """The clients that have rejected the member, and have not shown their own certificate."""
-    refused = trial.refused()
-    return {
-        client for client in refused if all(one.is_distrust for one in refused[client])
-    } - trial.with_certificate
-
-
-async def _looks(
+async def _lasting_connections(
     trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> AsyncIterator[set[str]]:
-    """Reads the journal into `trial` until an interrupt. Yields the connections that the look before had too."""
-    before: set[str] = set()
-    is_first = True
+    """Yields the connections that two looks in a row have found, until an interrupt.
+
+    Each look also reads the journal into `trial`.
+    """
+    previous: set[str] | None = None
     while not interrupts.requested:
-        now: set[str] = set()
-        with suppress(
-            UnreachableError, ScriptError
-        ):  # the journal keeps its lines for the next look
+        current: set[str] = set()
+        # The journal keeps its lines for the next look.
+        with suppress(UnreachableError, ScriptError):
             trial.rejections |= await _read_journal(trial.member, desired, hosts)
-            now = await read_connections(trial.member, desired, hosts)
-        if not is_first:
-            yield before & now
-        before, is_first = now, False
+            current = await read_connections(trial.member, desired, hosts)
+        if previous is not None:
+            yield previous & current
+        previous = current
         await hosts.sleep(LASTING_SECONDS)
 
 

@@ -1,233 +1,167 @@
-"""`shutdown` stops a member before its machine is deleted; `guard` waits for a member after its machine was created.
-
-Both observe the member's own host first, and the other hosts only if that is not enough.
-"""
+"""`guard`: waits for a member after its machine was created."""
 
 import json
-from collections.abc import Collection
-from itertools import count
+from collections.abc import Collection, Sequence
 
-from etcd_cluster.operations.apply.reconcile import MAX_SURPRISES, SURPRISE_PAUSE
-from etcd_cluster.operations.errors import OperationError, ScriptError
+from etcd_cluster.operations.commands.members.machine import (
+    read_healthy_urls,
+    require_all_members,
+    with_only_members,
+)
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    MemberOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.observe.cluster import observe, received_mebibytes
 from etcd_cluster.operations.observe.wait import wait_until
-from etcd_cluster.operations.plan.refusals import FOREIGN
-from etcd_cluster.operations.plan.stop import refuse_stop
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.stack.refresh import refresh_all_members
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.health import HealthIssue, is_down, unreachable_issue
-from etcd_cluster.operations.state.member_list import initial_members, listed_entry
-from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
 
 
 class HealthBefore(Record):
     """The state of the cluster when the wait for a machine began."""
 
     quorum: bool = True
-    unhealthy: frozenset[str] = (
-        frozenset()
-    )  # client URLs of voters; not repaired before the next machine changes
-
-
-async def stop_member(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Returns when the member is stopped or its host is gone; RefusalError if the cluster needs the member."""
-    for surprises in count(1):
-        try:
-            await _shutdown(name, desired, hosts)
-        except ScriptError as error:
-            if surprises > MAX_SURPRISES or not error.retryable:
-                raise
-            print_progress(f"{error}; checking the cluster again")
-            await hosts.sleep(SURPRISE_PAUSE)
-        else:
-            return
-
-
-async def _shutdown(name: str, desired: Desired, hosts: Hosts) -> None:
-    if desired.vm_deleted:
-        print_progress(f"{name}: its machine does not exist any more, so there is nothing to stop")
-        return
-    await hosts.lock([name])
-    seen = await observe(_only(desired, name), hosts)
-    if (
-        name in seen.why_unreachable and not desired.target(name).data_volume
-    ):  # an existing host is not deleted
-        print_progress(
-            f"{name}: etcd was not stopped, because the host is unreachable ({seen.why_unreachable[name]})"
-        )
-        return
-    if seen.entries is None and not any(map(is_down, seen.hosts)):
-        seen = await observe(_complete(desired), hosts)
-    if reason := _not_this_member(name, seen, desired):
-        print_progress(reason)
-        return
-    healthy = await _healthy(seen, desired, hosts)
-    if refusal := refuse_stop(name, seen, desired, healthy):
-        raise refusal.error()
-    if name in seen.why_unreachable:
-        why = seen.why_unreachable[name]
-        print_progress(
-            f"{name}: etcd was not stopped, because the host is unreachable ({why}). The cluster works without {name}"
-        )
-        return
-    await _move_leader(name, seen, desired, hosts, healthy)
-    print_progress(f"stop {name}")
-    await hosts.run(name, Script("stop"))
-
-
-def _only(desired: Desired, *names: str) -> Desired:
-    return desired.model_copy(update={"members": tuple(desired.target(name) for name in names)})
-
-
-def _complete(desired: Desired) -> Desired:
-    """The desired state with all members; OperationError with the reason if the other members are not known."""
-    if desired.export_error:
-        raise OperationError(desired.export_error)
-    return desired
-
-
-def _not_this_member(name: str, seen: Observation, desired: Desired) -> str:
-    """Why the etcd on the host is not this member; empty if it is."""
-    if name in seen.foreign(desired.token_prefix, desired.known_cluster):
-        return f"{name} {FOREIGN}"
-    url = desired.member(name).peer_url
-    entry, host = listed_entry(seen, desired, name), seen.reached.get(name)
-    current = (entry and entry.name) or (
-        host and host.initial and initial_members(host.initial).get(url)
-    )
-    if not current or current == name:
-        return ""
-    return f"{name}: the member at {url} is {current} now, so it was not stopped"
-
-
-async def _healthy(seen: Observation, desired: Desired, hosts: Hosts) -> frozenset[str]:
-    """The client URLs of all healthy members, checked from a member that has quorum."""
-    through = next(
-        (host.name for host in seen.hosts if host.status and host.entries is not None), None
-    )
-    if through is None:
-        return frozenset()
-    healths = await etcdctl.read_health(through, desired.member(through).loopback_client_url, hosts)
-    return frozenset(one.client_url for one in healths if one.healthy)
-
-
-async def _move_leader(
-    name: str, seen: Observation, desired: Desired, hosts: Hosts, healthy: frozenset[str]
-) -> None:
-    """Moves leadership to a healthy voter, if the member is the leader and such a voter exists."""
-    member, host = desired.member(name), seen[name]
-    new_leaders = [
-        e
-        for e in host.entries or ()
-        if e.client_url in healthy - {member.client_url} and not e.learner
-    ]
-    if host.is_leader and new_leaders:
-        print_progress(f"move leadership from {name} to {new_leaders[0].name}")
-        await etcdctl.move_leader(name, member.loopback_client_url, new_leaders[0].id, hosts)
+    # The client URLs of voters. They are not repaired before the next machine changes.
+    unhealthy: frozenset[str] = frozenset()
 
 
 async def wait_for_member(name: str, desired: Desired, hosts: Hosts) -> str:
-    """Waits until the member and all members that were healthy before are healthy, then returns the machine as JSON.
+    """Waits until the member and all members that were healthy before are healthy.
 
-    NotHealthyError otherwise. The member on a new machine must have joined the cluster, unless the stack has no cluster
-    yet: a bootstrap comes after all guards.
+    Returns the machine as JSON; NotHealthyError otherwise. The member on a new machine must have
+    joined the cluster, unless the stack has no cluster yet: a bootstrap comes after all guards.
     """
-    machine, alone = desired.target(name).host_identity, _only(desired, name)
-    awaited = machine != desired.last_machine and bool(_complete(desired).known_cluster)
-    before = await _before(name, desired, hosts) if awaited else HealthBefore()
-    observed: list[Observation] = []
+    machine = desired.target(name).host_identity
+    is_new_machine = machine != desired.last_machine
+    if is_new_machine:
+        require_all_members(desired)
+    awaited = is_new_machine and bool(desired.known_cluster)
+    before = await _read_health_before(name, desired, hosts) if awaited else HealthBefore()
+    own_host = with_only_members(desired, name)
+    observations: list[Observation] = []
 
-    async def look() -> tuple[HealthIssue, ...]:
-        seen = await observe(alone, hosts)
-        observed.append(seen)
-        issues = awaited_issues(
-            name, seen, desired, await _healthy(seen, desired, hosts), before, awaited=awaited
-        )
-        return await _with_progress(name, issues, hosts) if name in seen.reached else issues
+    async def find_issues() -> tuple[HealthIssue, ...]:
+        seen = await observe(own_host, hosts)
+        observations.append(seen)
+        healthy_urls = await read_healthy_urls(seen, desired, hosts)
+        issues = awaited_issues(name, seen, desired, healthy_urls, before, awaited=awaited)
+        return await _with_data_size(name, issues, hosts) if name in seen.reached else issues
 
     # Each stage has its own limit: the machine boots, the files are installed, the member joins.
-    await wait_until(look, hosts, desired.limits, "step", limit_per_issue=True)
-    print_progress(_result(name, observed[-1]))
+    await wait_until(find_issues, hosts, desired.limits, "step", limit_per_issue=True)
+    print_progress(_result_text(observations[-1][name]))
     return json.dumps({"host_identity": machine})
 
 
-async def _with_progress(
-    name: str, issues: tuple[HealthIssue, ...], hosts: Hosts
-) -> tuple[HealthIssue, ...]:
-    """The same issues. That of this member has the size of its data, so the time limit starts again while it grows."""
-    if name not in {issue.member for issue in issues}:
-        return issues
-    size = f"; {await received_mebibytes(name, hosts)} MiB of data"
-    return tuple(
-        i.model_copy(update={"words": i.words + size}) if i.member == name else i for i in issues
-    )
-
-
-def _result(name: str, seen: Observation) -> str:
-    """The progress line after `guard` has waited."""
-    host = seen[name]
-    if host.status and host.entries is not None:
-        return f"{name} and all members that were healthy before are healthy"
-    if host.data and not is_down(host):
-        return f"{name} runs, but the cluster has no quorum yet"
-    return f"{name} has not joined a cluster yet"
-
-
-async def _before(name: str, desired: Desired, hosts: Hosts) -> HealthBefore:
+async def _read_health_before(name: str, desired: Desired, hosts: Hosts) -> HealthBefore:
     """The health of the other members, while the machine of this member boots."""
-    others = [target.name for target in desired.members if target.name != name]
+    others = [other for other in desired.names if other != name]
     if not others:
         return HealthBefore()
-    seen = await observe(_only(desired, *others), hosts)
-    healthy = await _healthy(seen, desired, hosts)
-    voters = {entry.client_url for entry in seen.entries or () if not entry.learner}
-    return HealthBefore(quorum=seen.entries is not None, unhealthy=frozenset(voters - healthy))
+    seen = await observe(with_only_members(desired, *others), hosts)
+    healthy_urls = await read_healthy_urls(seen, desired, hosts)
+    voter_urls = {entry.client_url for entry in seen.member_list if not entry.learner}
+    return HealthBefore(quorum=seen.has_quorum, unhealthy=frozenset(voter_urls - healthy_urls))
 
 
 def awaited_issues(
     name: str,
     seen: Observation,
     desired: Desired,
-    well: Collection[str],
+    healthy_urls: Collection[str],
     before: HealthBefore,
     *,
     awaited: bool = True,
 ) -> tuple[HealthIssue, ...]:
-    """The health issues that `guard` waits for. None if the machine has no cluster, and is not `awaited` in one."""
+    """The health issues that `guard` waits for.
+
+    There are none if the machine has no cluster, and is not `awaited` in one.
+    """
     if name not in seen.reached:
         return (unreachable_issue(seen, desired, desired.target(name)),)
     host = seen[name]
-    if host.identity is None and host.entries is None and not awaited:
+    if host.identity is None and not host.has_quorum and not awaited:
         return ()
-    if host.status is None or host.entries is None:
-        # If the cluster had no quorum before, it is enough that this member runs. The next machine brings the next one.
-        runs = host.data and not is_down(host)
-        issue = HealthIssue(
-            member=name,
-            words="etcd does not answer, or has no quorum",
-            journal=host.journal,
-            restarts=host.unit.restarts,
-        )
-        return () if runs and not before.quorum else (issue,)
-    voters, own = (
-        {entry.client_url: entry.name for entry in host.entries if not entry.learner},
-        desired.member(name),
+    if host.status and host.entries is not None:
+        own_url = desired.member(name).client_url
+        accepted_urls = {*healthy_urls} | (before.unhealthy - {own_url})
+        return _member_list_issues(name, own_url, host.entries, accepted_urls)
+    if _is_running(host) and not before.quorum:
+        return ()  # the next machine brings the next member
+    problem = "etcd does not answer, or has no quorum"
+    return (
+        HealthIssue(member=name, words=problem, journal=host.journal, restarts=host.unit.restarts),
     )
-    if own.client_url not in voters:
+
+
+def _member_list_issues(
+    name: str, own_url: str, entries: Sequence[Entry], accepted_urls: set[str]
+) -> tuple[HealthIssue, ...]:
+    """An issue for each learner, and for each voter whose client URL is not accepted."""
+    voters = {entry.client_url: entry.name for entry in entries if not entry.learner}
+    if own_url not in voters:
         return (HealthIssue(member=name, words="the member is not a voter"),)
-    learners = [
+    issues = [
         HealthIssue(member=entry.name or entry.peer_url, words="the member is a learner")
-        for entry in host.entries
+        for entry in entries
         if entry.learner
     ]
-    failing = set(voters) - {*well} - (before.unhealthy - {own.client_url})
-    return (
-        *learners,
-        *(
-            HealthIssue(member=voters[url], words="the member is not healthy")
-            for url in sorted(failing)
+    for url in sorted(voters.keys() - accepted_urls):
+        issues.append(HealthIssue(member=voters[url], words="the member is not healthy"))
+    return tuple(issues)
+
+
+async def _with_data_size(
+    name: str, issues: tuple[HealthIssue, ...], hosts: Hosts
+) -> tuple[HealthIssue, ...]:
+    """Adds the size of its data to the issue of this member: a new size restarts the time limit."""
+    if all(issue.member != name for issue in issues):
+        return issues
+    size = f"; {await received_mebibytes(name, hosts)} MiB of data"
+
+    def with_size(issue: HealthIssue) -> HealthIssue:
+        if issue.member != name:
+            return issue
+        return issue.model_copy(update={"words": issue.words + size})
+
+    return tuple(map(with_size, issues))
+
+
+def _result_text(host: ObservedHost) -> str:
+    if host.status and host.has_quorum:
+        return f"{host.name} and all members that were healthy before are healthy"
+    if _is_running(host):
+        return f"{host.name} runs, but the cluster has no quorum yet"
+    return f"{host.name} has not joined a cluster yet"
+
+
+def _is_running(host: ObservedHost) -> bool:
+    return bool(host.data) and not is_down(host)
+
+
+async def _guard_member(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
+    return Answer(await wait_for_member(options.member, desired, hosts))
+
+
+COMMAND = Subcommand(
+    name="guard",
+    group=CommandGroup.PULUMI,
+    summary="wait until a member is healthy after its machine was created",
+    example="m2 --stack production",
+    options=MemberOptions,
+    action=OnHosts(
+        _guard_member,
+        waits_for_boot=True,
+        refresh=lambda options, desired: refresh_all_members(
+            desired, options.member, keep_own_login=True
         ),
-    )
+    ),
+)

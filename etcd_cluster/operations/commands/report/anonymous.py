@@ -1,39 +1,30 @@
-"""Replaces what a bug report must not contain: names, addresses, SSH keys, and keys of etcd. Pure."""
+"""Replaces what a bug report must not contain: names, addresses, keys of SSH and of etcd. Pure."""
 
 import re
+from collections import Counter
 from collections.abc import Iterable
+from functools import partial
 from ipaddress import ip_address
 
 MAC = r"\b(?:[0-9a-f]{2}:){5}[0-9a-f]{2}\b"
 IPV4 = r"(?<![\d.])(?:\d{1,3}\.){3}\d{1,3}(?![\d.]*\d)"
 IPV6 = r"(?<![\w:.])[0-9a-f]*:[0-9a-f:]*:[0-9a-f:.]*(?![\w:])"
-PATTERNS = (  # what it is, and the text before it, the value, and the text after it
-    (
-        "secret",
-        re.compile(
-            r"()(-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----)()",
-            re.DOTALL,
-        ),
-    ),
+PRIVATE_KEY = r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----"
+DOMAIN = r"[a-z0-9-]+(?:\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*"
+# What a pattern finds. Its groups are the text before the value, the value, and the text after it.
+PATTERNS = (
+    ("secret", re.compile(rf"()({PRIVATE_KEY})()", re.DOTALL)),
     ("etcd-key", re.compile(r'((?:\bkey|\brange_end) ?[:=] ?\\*")((?:[^"\\]|\\+[^"\\])*)(\\*")')),
     ("ssh-key", re.compile(r"(\b(?:ssh|ecdsa)-[\w-]+ )(AAAA[\w+/=]+)()")),
-    (
-        "secret",
-        re.compile(r"(://[^\s\"\\?]+\?)([^\s\"\\]+)()"),
-    ),  # the query of a URL can have a token
-    ("user", re.compile(r"(://)([^/\s\"@]+)(@)")),  # and a password, after a colon
-    (
-        "host",
-        re.compile(
-            r"(://(?:[\w.-]+@)?)([a-z0-9-]+(?:\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*)()", re.IGNORECASE
-        ),
-    ),
-    ("user", re.compile(r"(\bsftp:)([\w.-]+)(@)")),  # a store for backups
+    # A URL can have a token in its query, and a password after its user.
+    ("secret", re.compile(r"(://[^\s\"\\?]+\?)([^\s\"\\]+)()")),
+    ("user", re.compile(r"(://)([^/\s\"@]+)(@)")),
+    ("host", re.compile(rf"(://(?:[\w.-]+@)?)({DOMAIN})()", re.IGNORECASE)),
+    # A store for backups.
+    ("user", re.compile(r"(\bsftp:)([\w.-]+)(@)")),
     ("host", re.compile(r"(\bsftp:[\w.-]+@)([\w.-]+)(:)")),
-    (
-        "host",
-        re.compile(r"(^\d{4}-\d\d-\d\dT\S+ )(\S+)( \w+\[\d+\]:)", re.MULTILINE),
-    ),  # of a line of the journal
+    # The start of a line of the journal.
+    ("host", re.compile(r"(^\d{4}-\d\d-\d\dT\S+ )(\S+)( \w+\[\d+\]:)", re.MULTILINE)),
     ("user", re.compile(r"(/home/)([\w.-]+)()")),
     ("mac", re.compile(rf"()({MAC})()", re.IGNORECASE)),
     ("address", re.compile(rf"()({IPV4}|{IPV6})()", re.IGNORECASE)),
@@ -41,31 +32,39 @@ PATTERNS = (  # what it is, and the text before it, the value, and the text afte
 
 
 def anonymize_text(text: str, names: Iterable[str]) -> str:
-    """The text with a stand-in for each of these names, and for everything in PATTERNS: everywhere the same one."""
+    """The text with a stand-in for each of these names, and for everything in PATTERNS.
+
+    A value gets the same stand-in everywhere.
+    """
     standins: dict[str, str] = {}
+    counts: Counter[str] = Counter()
 
-    def standin(kind: str, value: str) -> str:
+    def add_standin(kind: str, value: str) -> None:
         if value not in standins:
-            standins[value] = (
-                f"{kind}-{1 + sum(one.startswith(f'{kind}-') for one in standins.values())}"
-            )
-        return standins[value]
+            counts[kind] += 1
+            standins[value] = f"{kind}-{counts[kind]}"
 
-    def replaced(kind: str, found: re.Match[str]) -> str:
-        value = found[2]
+    def replace_value(kind: str, match: re.Match[str]) -> str:
+        before, value, after = match.groups()
         if kind == "address" and not _is_address(value):
-            return found[0]
-        return f"{found[1]}{standin(kind, value)}{found[3]}"
+            return match[0]
+        add_standin(kind, value)
+        return f"{before}{standins[value]}{after}"
 
-    # Longer names first: another one may be a part of them.
-    known = sorted({name for name in names if name}, key=lambda name: (-len(name), name))
-    order = {name: standin("name", name) for name in sorted(known)}
+    names = sorted(set(names) - {""})
+    for name in names:
+        add_standin("name", name)
     for kind, pattern in PATTERNS:
-        text = pattern.sub(lambda found, kind=kind: replaced(kind, found), text)  # type: ignore[misc]
-    if not known:
+        text = pattern.sub(partial(replace_value, kind), text)
+    if not names:
         return text
-    whole = re.compile(rf"(?<![A-Za-z0-9])(?:{'|'.join(map(re.escape, known))})(?![A-Za-z0-9])")
-    return whole.sub(lambda found: order[found[0]], text)
+    return _names_pattern(names).sub(lambda match: standins[match[0]], text)
+
+
+def _names_pattern(names: Iterable[str]) -> re.Pattern[str]:
+    longest_first = sorted(names, key=len, reverse=True)  # a name may be a part of a longer one
+    any_name = "|".join(map(re.escape, longest_first))
+    return re.compile(rf"(?<![A-Za-z0-9])(?:{any_name})(?![A-Za-z0-9])")
 
 
 def _is_address(value: str) -> bool:

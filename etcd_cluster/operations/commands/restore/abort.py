@@ -1,16 +1,17 @@
-"""`restore --abort`: gives up a restore before the first client port has opened. The former data come back."""
+"""`restore --abort`: brings the former data back, if no client port has opened yet."""
 
 import json
 from contextlib import suppress
 
 from etcd_cluster.operations.apply.reconcile import follow_plan
-from etcd_cluster.operations.commands.shared.arguments import Answer, Arguments
+from etcd_cluster.operations.commands.restore.options import RestoreOptions
+from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.ownership import refuse_foreign
-from etcd_cluster.operations.plan.restore.planner import abort_participants, plan_abort
+from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.plan.summary import health_summary
 from etcd_cluster.operations.progress import print_progress
@@ -19,43 +20,48 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Observation
 
-PATIENCE = 60.0  # seconds for the start of the former members. They may not have been healthy before the restore either
+# Seconds for the start of the former members. They may not have been healthy before either.
+PATIENCE = 60.0
 
 
 async def abort_restore(
-    asked: Arguments, desired: Desired, seen: Observation, hosts: Hosts
+    options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
 ) -> Answer:
     """Gives the restore up, and returns the state of the former cluster."""
-    members = refuse_foreign(seen, desired) or abort_participants(seen, desired, asked.lost)
-    if isinstance(members, Refusal):
-        raise members.error()
-    seen = await follow_plan(plan_abort, members, hosts)
-    started = {host.name for host in seen.hosts if host.data and host.unit.started}
+    taking_part = refuse_foreign(seen, desired) or abort_participants(seen, desired, options.lost)
+    if isinstance(taking_part, Refusal):
+        raise taking_part.error()
+    seen = await follow_plan(plan_abort, taking_part, hosts)
+    started = {host.name for host in seen.hosts if host.data and host.unit.is_started}
     if 2 * len(started) > len(desired.members):
-        await _await_members(started, members, hosts)
+        await _wait_for_members(started, taking_part, hosts)
     seen = await observe(desired, hosts)
-    healthy = not health_issues(seen, desired)
+    is_healthy = not health_issues(seen, desired)
     state = health_summary(seen, desired)
-    if asked.json:
-        names = [target.name for target in members.members]
-        return Answer(
-            json.dumps(
-                {"aborted": True, "members": names, "healthy": healthy, "state": state}, indent=2
-            )
-        )
-    done = f"The restore of {desired.cluster} is given up, and each host has what it had before: {state}."
-    status = command_line("status", desired.stack)
-    return Answer(done if healthy else f"{done}\nThis shows what to do next: {status}")
+    if options.json:
+        result = {
+            "aborted": True,
+            "members": taking_part.names,
+            "healthy": is_healthy,
+            "state": state,
+        }
+        return Answer(json.dumps(result, indent=2))
+    text = (
+        f"The restore of {desired.cluster} is given up, "
+        f"and each host has what it had before: {state}."
+    )
+    if not is_healthy:
+        text += f"\nThis shows what to do next: {command_line('status', desired.stack)}"
+    return Answer(text)
 
 
-async def _await_members(names: set[str], desired: Desired, hosts: Hosts) -> None:
-    def silent(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-        answering = {host.name for host in seen.hosts if host.entries is not None}
-        return tuple(
-            issue for issue in health_issues(seen, desired) if issue.member in names - answering
-        )
+async def _wait_for_members(names: set[str], desired: Desired, hosts: Hosts) -> None:
+    def issues_without_quorum(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
+        awaited = names - {host.name for host in seen.hosts if host.has_quorum}
+        return tuple(issue for issue in health_issues(seen, desired) if issue.member in awaited)
 
     print_progress("waiting for the former members")
     limits = desired.limits.model_copy(update={"step": min(desired.limits.step, PATIENCE)})
+    impatient = desired.model_copy(update={"limits": limits})
     with suppress(NotHealthyError):
-        await wait_healthy(desired.model_copy(update={"limits": limits}), hosts, "step", silent)
+        await wait_healthy(impatient, hosts, "step", issues_without_quorum)

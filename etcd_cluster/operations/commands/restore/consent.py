@@ -18,11 +18,13 @@ def no_terminal_refusal() -> RefusalError:
 
 def is_unattended() -> bool:
     """Whether standard input is closed or /dev/null, as for a timer. A pipe can have the answer."""
-    return sys.stdin is None or os.fstat(sys.stdin.fileno()).st_rdev == os.stat(os.devnull).st_rdev
+    if sys.stdin is None:
+        return True
+    return os.fstat(sys.stdin.fileno()).st_rdev == os.stat(os.devnull).st_rdev
 
 
 def ask_for_consent(questions: Iterable[tuple[str, Sequence[str]]]) -> None:
-    """Asks for the names that belong to each question; StoppedError if the user types something else."""
+    """Asks for the names that belong to each question; StoppedError after another answer."""
     for question, expected in questions:
         sys.stderr.write(question)
         sys.stderr.flush()

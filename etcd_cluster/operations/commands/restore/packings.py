@@ -25,12 +25,12 @@ SIGNATURES = {  # with their offsets. tar is first, because it begins with any n
     "zstd": (0, b"\x28\xb5\x2f\xfd"),
     "zip": (0, b"PK\3\4"),
 }
+ZIP_ENCRYPTED = 1  # a flag of an entry
 MOST_NAMES = 5  # in a message
-# RuntimeError: a zip file with a password, or with a method that Python does not have
 FAULTS = (
     OSError,
     EOFError,
-    RuntimeError,
+    RuntimeError,  # a zip file with a password, or with a method that Python does not have
     zlib.error,
     lzma.LZMAError,
     tarfile.TarError,
@@ -44,32 +44,31 @@ class UnsupportedPackingError(Exception):
 
 def packing_of(start: bytes) -> str:
     """The packing of a file that begins with these bytes; empty if it has none that is known."""
-    return next(
-        (
-            name
-            for name, (offset, signature) in SIGNATURES.items()
-            if start.startswith(signature, offset)
-        ),
-        "",
-    )
+    for name, (offset, signature) in SIGNATURES.items():
+        if start.startswith(signature, offset):
+            return name
+    return ""
 
 
 def open_packed(file: IO[bytes], kind: str) -> AbstractContextManager[IO[bytes]]:
-    """The unpacked bytes, or those of the one snapshot in an archive. A damaged file raises one of FAULTS."""
+    """The unpacked bytes, or those of the one snapshot in an archive.
+
+    A damaged file raises one of FAULTS.
+    """
     openers: dict[str, Callable[[IO[bytes]], object]] = {
-        "tar": _from_tar,
+        "tar": _open_tar,
         "gzip": gzip.open,
         "xz": lzma.open,
         "bzip2": bz2.open,
-        "zstd": _from_zstd,
-        "zip": _from_zip,
+        "zstd": _open_zstd,
+        "zip": _open_zip,
     }
     file.seek(0)
     return cast("AbstractContextManager[IO[bytes]]", openers[kind](file))
 
 
 @contextmanager
-def _from_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
+def _open_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
     """Python reads zstd only from 3.14 on."""
     command = ["zstd", "--decompress", "--stdout", "--quiet"]
     try:
@@ -87,34 +86,36 @@ def _from_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
 
 
 @contextmanager
-def _from_tar(file: IO[bytes]) -> Iterator[IO[bytes]]:
+def _open_tar(file: IO[bytes]) -> Iterator[IO[bytes]]:
     with tarfile.open(fileobj=file, mode="r:") as archive:
+        entries = [entry for entry in archive if entry.isfile()]
         files = [
-            (one.name, cast("Opener", partial(archive.extractfile, one)))
-            for one in archive
-            if one.isfile()
+            (entry.name, cast("Opener", partial(archive.extractfile, entry))) for entry in entries
         ]
-        with _only_snapshot(files)() as snapshot:
+        open_snapshot = _find_snapshot(files)
+        with open_snapshot() as snapshot:
             yield snapshot
 
 
 @contextmanager
-def _from_zip(file: IO[bytes]) -> Iterator[IO[bytes]]:
+def _open_zip(file: IO[bytes]) -> Iterator[IO[bytes]]:
     with zipfile.ZipFile(file) as archive:
-        if any(one.flag_bits & 1 for one in archive.infolist()):
+        if any(entry.flag_bits & ZIP_ENCRYPTED for entry in archive.infolist()):
             raise UnsupportedPackingError("it has a password")
-        files = [
-            (one.filename, partial(archive.open, one))
-            for one in archive.infolist()
-            if not one.is_dir()
-        ]
-        with _only_snapshot(files)() as snapshot:
+        entries = [entry for entry in archive.infolist() if not entry.is_dir()]
+        files = [(entry.filename, partial(archive.open, entry)) for entry in entries]
+        open_snapshot = _find_snapshot(files)
+        with open_snapshot() as snapshot:
             yield snapshot
 
 
-def _only_snapshot(files: Sequence[tuple[str, Opener]]) -> Opener:
-    """Backups often have certificates beside the snapshot, also packed ones. Names in an archive are never paths."""
-    databases, packed = [], []
+def _find_snapshot(files: Sequence[tuple[str, Opener]]) -> Opener:
+    """The one file of an archive that can be the snapshot. Names in an archive are never paths.
+
+    Backups often have certificates beside the snapshot, also packed ones.
+    """
+    databases = []
+    packed = []
     for name, opener in files:
         with opener() as file:
             start = file.read(START)
@@ -122,12 +123,13 @@ def _only_snapshot(files: Sequence[tuple[str, Opener]]) -> Opener:
             databases.append((name, opener))
         elif packing_of(start):
             packed.append((name, opener))
-    found = databases or packed
-    if not found:
+    candidates = databases or packed
+    if not candidates:
         raise UnsupportedPackingError("it has no snapshot of etcd")
-    if len(found) > 1:
-        names = ", ".join(repr(name) for name, _ in found[:MOST_NAMES])
+    if len(candidates) > 1:
+        names = ", ".join(repr(name) for name, _ in candidates[:MOST_NAMES])
         raise UnsupportedPackingError(
-            f"it has {len(found)} files that can be the snapshot, such as {names}"
+            f"it has {len(candidates)} files that can be the snapshot, such as {names}"
         )
-    return found[0][1]
+    [(_, opener)] = candidates
+    return opener

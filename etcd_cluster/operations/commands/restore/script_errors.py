@@ -27,39 +27,32 @@ ADVICE = re.compile(
 
 
 def with_fix(error: ScriptError, other_sources: Fix) -> OperationError:
-    """The same error with typed advice in the place of the script's own. An unknown one stays as it is."""
+    """The same error with typed advice in the place of the script's own, if that is known."""
     problem = ADVICE.sub("", error.stderr)
     if problem == error.stderr:
         return error
-    return OperationError(
-        f"{error.name}: {problem}", *_fix(error.name, error.stderr, other_sources)
-    )
+    fix = _typed_fix(error.name, error.stderr, other_sources)
+    return OperationError(f"{error.name}: {problem}", *fix)
 
 
-def _fix(name: str, text: str, other_sources: Fix) -> Fix:
-    if found := SPACE.search(text):
-        archives = "Archived data are in /opt/etcd/data/left-* and before-*."
-        return (way(FreeSpace(member=name, path=found[1]), AGAIN, note=archives),)
-    if found := MOUNT.search(text):
-        empty = Mount(member=name, path=found[1], empty=True)
-        return way(Mount(member=name, path=found[1]), AGAIN), way(
-            empty, AGAIN, when="the disk is lost"
-        )
-    if found := HANGS.search(text):
-        return (way(OnHost(members=(name,), command=found[1]), AGAIN, when="etcd hangs"),)
+def _typed_fix(name: str, text: str, other_sources: Fix) -> Fix:
+    if match := SPACE.search(text):
+        note = "Archived data are in /opt/etcd/data/left-* and before-*."
+        return (way(FreeSpace(member=name, path=match[1]), AGAIN, note=note),)
+    if match := MOUNT.search(text):
+        mount = Mount(member=name, path=match[1])
+        mount_empty = Mount(member=name, path=match[1], empty=True)
+        return way(mount, AGAIN), way(mount_empty, AGAIN, when="the disk is lost")
+    if match := HANGS.search(text):
+        return (way(OnHost(members=(name,), command=match[1]), AGAIN, when="etcd hangs"),)
     if OTHER_SOURCE.search(text):
         return other_sources
     if "'pulumi up'" in text:
-        upload = Pulumi(arguments=("up", "--skip-preview"))
-        return (
-            way(
-                upload,
-                AGAIN,
-                note="Without quorum, Pulumi uploads the files and then refuses to go on.",
-            ),
-        )
-    first: dict[str, Action] = {
-        ". Wait ": Wait(until="that run ends"),
-        ". Correct this": ByHand(task="correct", words="correct this"),
-    }
-    return (way(*(action for words, action in first.items() if words in text), AGAIN),)
+        note = "Without quorum, Pulumi uploads the files and then refuses to go on."
+        return (way(Pulumi(arguments=("up", "--skip-preview")), AGAIN, note=note),)
+    actions: list[Action] = []
+    if ". Wait " in text:
+        actions.append(Wait(until="that run ends"))
+    if ". Correct this" in text:
+        actions.append(ByHand(task="correct", words="correct this"))
+    return (way(*actions, AGAIN),)

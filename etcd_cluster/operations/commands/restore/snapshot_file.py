@@ -1,7 +1,7 @@
-"""Makes a checked snapshot of a file on this machine: a snapshot, a packed one, or a copy of member/snap/db.
+"""Makes a checked snapshot of a file here: a snapshot, a packed one, or a copy of member/snap/db.
 
-The file itself never changes. A temporary file has all secrets of the cluster, so it has no name: no other user can
-open it, and it is gone also after the command was killed.
+The file itself never changes. A temporary file has all secrets of the cluster, so it has no name:
+no other user can open it, and it is gone also after the command was killed.
 """
 
 import hashlib
@@ -18,10 +18,11 @@ from etcd_cluster.operations.commands.restore import packings
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.observe.pages import DamagedError, check_pages, is_database
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, FreeSpace, Way, way
+from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Fix, FreeSpace, Way, way
 from etcd_cluster.operations.state.units import size_text
 
-PAGE, CHECKSUM = 512, 32  # bytes: a snapshot has whole pages, and then its SHA-256
+PAGE = 512  # bytes: a snapshot has whole pages
+CHECKSUM = 32  # bytes of the SHA-256 that follows them
 PART = 1 << 20  # bytes that are read at once
 MOST_LAYERS = 3  # such as etcd.db.gz in a tar.gz
 NO_CHECKSUM = "--no-checksum"
@@ -44,25 +45,23 @@ class SnapshotFile:
     was_sealed: bool = False  # the file had no checksum, and this program has added one
 
 
-def open_snapshot(path: Path, room: SizeLimit, *, no_checksum: bool = False) -> SnapshotFile:
+def open_snapshot(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> SnapshotFile:
     """The snapshot in this file; OperationError if there is none."""
     try:
         with ExitStack() as files:
-            content = _unpacked(
-                files.enter_context(path.open("rb", buffering=0)), path, room, files
+            original = files.enter_context(path.open("rb", buffering=0))
+            content = _unpack_file(original, path, limit, files)
+            lacks_checksum = not _has_checksum_length(content) and is_database(
+                _first_bytes(content)
             )
-            was_sealed = _length(content) % PAGE != CHECKSUM and is_database(_start(content))
-            if was_sealed:
-                content = _sealed(content, path, files, allowed=no_checksum)
-            found = SnapshotFile(
-                content=content, sha256=_checked(content, path), was_sealed=was_sealed
-            )
+            if lacks_checksum:
+                content = _copy_with_checksum(content, path, files, allowed=no_checksum)
+            sha256 = _check_snapshot(content, path)
             files.pop_all()
-            return found
+            return SnapshotFile(content=content, sha256=sha256, was_sealed=lacks_checksum)
     except OSError as error:
-        raise InvalidInputError(
-            f"{path} cannot be read: {error.strerror}.", another_source()
-        ) from None
+        problem = f"{path} cannot be read: {error.strerror}."
+        raise InvalidInputError(problem, another_source()) from None
 
 
 def another_source(what: str = "another file, a backup or a member", when: str = "") -> Way:
@@ -70,60 +69,57 @@ def another_source(what: str = "another file, a backup or a member", when: str =
     return way(ByHand(task="choose_source", words=f"name {what} with --from"), when=when)
 
 
-def _unpacked(file: IO[bytes], path: Path, room: SizeLimit, files: ExitStack) -> IO[bytes]:
+def _unpack_file(file: IO[bytes], path: Path, limit: SizeLimit, files: ExitStack) -> IO[bytes]:
     for _ in range(MOST_LAYERS):
-        if not (kind := packings.packing_of(_start(file))):
+        kind = packings.packing_of(_first_bytes(file))
+        if not kind:
             break
         print_progress(f"unpacking {path} ({kind})")
         try:
             with file, packings.open_packed(file, kind) as inner:
-                file = _temporary(_bounded(inner, path, room), files)
+                file = _write_temporary_file(_read_within_limit(inner, path, limit), files)
         except packings.UnsupportedPackingError as error:
-            raise InvalidInputError(
-                f"{path} cannot be unpacked: {error}.", _unpack_by_hand()
-            ) from None
+            problem = f"{path} cannot be unpacked: {error}."
+            raise InvalidInputError(problem, _unpack_by_hand()) from None
         except packings.FAULTS as error:
-            problem = f"{path} cannot be unpacked, because it is damaged or its end is missing ({kind}: {error})."
-            raise InvalidInputError(problem, *_after_damage()) from None
+            problem = (
+                f"{path} cannot be unpacked, "
+                f"because it is damaged or its end is missing ({kind}: {error})."
+            )
+            raise InvalidInputError(problem, *_damage_fix()) from None
     return file
 
 
-def _bounded(inner: IO[bytes], path: Path, room: SizeLimit) -> Iterator[bytes]:
+def _read_within_limit(inner: IO[bytes], path: Path, limit: SizeLimit) -> Iterator[bytes]:
     length = 0
     while part := inner.read(PART):
         length += len(part)
-        if length > room.free:
-            raise _too_large(path, room)
+        if length > limit.free:
+            raise _too_large_refusal(path, limit)
         yield part
 
 
-def _too_large(path: Path, room: SizeLimit) -> RefusalError:
-    problem = f"{path} has more than {size_text(room.free)} when it is unpacked"
-    if not room.member:
+def _too_large_refusal(path: Path, limit: SizeLimit) -> RefusalError:
+    problem = f"{path} has more than {size_text(limit.free)} when it is unpacked"
+    if not limit.member:
         return RefusalError(f"{problem}.", _unpack_by_hand())
     return RefusalError(
-        f"{problem}, and the host of {room.member} has no more free space.",
-        way(FreeSpace(member=room.member, path=str(paths.DATA)), AGAIN),
+        f"{problem}, and the host of {limit.member} has no more free space.",
+        way(FreeSpace(member=limit.member, path=str(paths.DATA)), AGAIN),
         _unpack_by_hand("the snapshot is only a small part of this file"),
     )
 
 
-def _sealed(file: IO[bytes], path: Path, files: ExitStack, *, allowed: bool) -> IO[bytes]:
+def _copy_with_checksum(
+    file: IO[bytes], path: Path, files: ExitStack, *, allowed: bool
+) -> IO[bytes]:
     """A copy of the database with a checksum at its end, as etcd sends a snapshot."""
     if not allowed:
         _used_length(file, path)  # the option would not help a damaged file
-        raise RefusalError(
-            f"{path} is a database of etcd without a checksum, such as a copy of member/snap/db. Its pages are in "
-            "order, but a changed value cannot be found, and the last writes can be missing.",
-            another_source(
-                "this member, backup or snapshot", "a member, a backup or a snapshot has these data"
-            ),
-            way(Again(add=(NO_CHECKSUM,)), when="this file is all that is left", loses_data=True),
-        )
+        raise _no_checksum_refusal(path)
     with file:
-        copy = _temporary(
-            _parts(file, _length(file)), files
-        )  # first, because etcd may still write to the file
+        # The copy comes first, because etcd may still write to the file.
+        copy = _write_temporary_file(_read_parts(file, _length(file)), files)
     length = _used_length(copy, path)
     copy.truncate(length)
     copy.seek(length)
@@ -131,58 +127,74 @@ def _sealed(file: IO[bytes], path: Path, files: ExitStack, *, allowed: bool) -> 
     return copy
 
 
+def _no_checksum_refusal(path: Path) -> RefusalError:
+    has_data = "a member, a backup or a snapshot has these data"
+    return RefusalError(
+        f"{path} is a database of etcd without a checksum, such as a copy of member/snap/db. "
+        "Its pages are in order, but a changed value cannot be found, "
+        "and the last writes can be missing.",
+        another_source("this member, backup or snapshot", has_data),
+        way(Again(add=(NO_CHECKSUM,)), when="this file is all that is left", loses_data=True),
+    )
+
+
 def _used_length(file: IO[bytes], path: Path) -> int:
+    def read_bytes(offset: int, length: int) -> bytes:
+        return os.pread(file.fileno(), length, offset)
+
     try:
-        return check_pages(
-            lambda offset, length: os.pread(file.fileno(), length, offset), _length(file)
-        )
+        return check_pages(read_bytes, _length(file))
     except DamagedError as error:
-        raise InvalidInputError(
-            f"{path} is no complete snapshot: {error}.", *_after_damage()
-        ) from None
+        problem = f"{path} is no complete snapshot: {error}."
+        raise InvalidInputError(problem, *_damage_fix()) from None
 
 
-def _checked(file: IO[bytes], path: Path) -> str:
-    """The SHA-256 of the whole file."""
-    length = _length(file)
-    if length % PAGE == CHECKSUM:
-        digest, end = (
-            _digest(file, length - CHECKSUM),
-            os.pread(file.fileno(), CHECKSUM, length - CHECKSUM),
-        )
-        if digest.digest() == end:
-            digest.update(end)
+def _check_snapshot(file: IO[bytes], path: Path) -> str:
+    """Compares the checksum at the end of the file, and returns the SHA-256 of the whole file."""
+    if _has_checksum_length(file):
+        pages_length = _length(file) - CHECKSUM
+        digest = _digest(file, pages_length)
+        checksum = os.pread(file.fileno(), CHECKSUM, pages_length)
+        if digest.digest() == checksum:
+            digest.update(checksum)
             return digest.hexdigest()
     problem = f"{path} is no complete snapshot: its checksum is wrong or missing."
-    if is_database(_start(file)):
-        raise InvalidInputError(problem, *_after_damage())
-    other = f"it is encrypted, or packed with another program than {', '.join(packings.SIGNATURES)}"
-    saved = another_source("a file of 'etcdctl snapshot save'", "it is something else")
-    raise InvalidInputError(problem, _unpack_by_hand(other), saved)
+    if is_database(_first_bytes(file)):
+        raise InvalidInputError(problem, *_damage_fix())
+    programs = ", ".join(packings.SIGNATURES)
+    raise InvalidInputError(
+        problem,
+        _unpack_by_hand(f"it is encrypted, or packed with another program than {programs}"),
+        another_source("a file of 'etcdctl snapshot save'", "it is something else"),
+    )
 
 
-def _temporary(parts: Iterable[bytes], files: ExitStack) -> IO[bytes]:
+def _has_checksum_length(file: IO[bytes]) -> bool:
+    return _length(file) % PAGE == CHECKSUM
+
+
+def _write_temporary_file(parts: Iterable[bytes], files: ExitStack) -> IO[bytes]:
     """Errors of this file are no OSError, so that they are not taken for errors of the parts."""
     try:
         file = files.enter_context(tempfile.TemporaryFile(buffering=0))  # noqa: SIM115
     except OSError as error:
-        raise _no_room(error) from None
+        raise _temporary_file_error(error) from None
     for part in parts:
         try:
             rest = memoryview(part)
             while rest:
                 rest = rest[file.write(rest) :]
         except OSError as error:
-            raise _no_room(error) from None
+            raise _temporary_file_error(error) from None
     return file
 
 
-def _no_room(error: OSError) -> OperationError:
+def _temporary_file_error(error: OSError) -> OperationError:
     elsewhere = ByHand(task="set_tmpdir", words="set TMPDIR to a directory with enough free space")
-    problem = (
-        f"a temporary copy of the snapshot cannot be written on this machine: {error.strerror}."
+    return OperationError(
+        f"a temporary copy of the snapshot cannot be written on this machine: {error.strerror}.",
+        way(elsewhere, AGAIN),
     )
-    return OperationError(problem, way(elsewhere, AGAIN))
 
 
 def _unpack_by_hand(when: str = "") -> Way:
@@ -190,26 +202,24 @@ def _unpack_by_hand(when: str = "") -> Way:
     return way(ByHand(task="unpack", words=words), when=when)
 
 
-def _after_damage() -> tuple[Way, ...]:
+def _damage_fix() -> Fix:
     copy = ByHand(task="copy_file", words="copy the file again")
     return way(copy, AGAIN, when="the original is whole"), another_source(when="it is damaged too")
 
 
 def _digest(file: IO[bytes], length: int) -> "hashlib._Hash":
     digest = hashlib.sha256()
-    for part in _parts(file, length):
+    for part in _read_parts(file, length):
         digest.update(part)
     return digest
 
 
-def _parts(file: IO[bytes], length: int) -> Iterator[bytes]:
-    return (
-        os.pread(file.fileno(), min(PART, length - offset), offset)
-        for offset in range(0, length, PART)
-    )
+def _read_parts(file: IO[bytes], length: int) -> Iterator[bytes]:
+    for offset in range(0, length, PART):
+        yield os.pread(file.fileno(), min(PART, length - offset), offset)
 
 
-def _start(file: IO[bytes]) -> bytes:
+def _first_bytes(file: IO[bytes]) -> bytes:
     return os.pread(file.fileno(), packings.START, 0)
 
 

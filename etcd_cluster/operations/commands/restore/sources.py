@@ -1,4 +1,4 @@
-"""Where the snapshot of a restore comes from: the backup store, a file on this machine, or a member."""
+"""Where the snapshot of a restore comes from: the backup store, a file here, or a member."""
 
 import asyncio
 import re
@@ -8,8 +8,9 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
 
-from etcd_cluster.operations.commands.backups import program
+from etcd_cluster.operations.commands.backups.program import run_program
 from etcd_cluster.operations.commands.backups.store import members_with_backups, stored_backups
+from etcd_cluster.operations.commands.restore.options import LATEST
 from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.commands.restore.snapshot_file import (
     SizeLimit,
@@ -36,7 +37,6 @@ from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, F
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.observed import Observation
 
-LATEST = "latest"
 ID = re.compile(f"{LATEST}|[0-9a-f]{{1,64}}")  # of a backup
 _CORRECT_OR_CHOOSE = (
     way(ByHand(task="correct", words="correct this"), AGAIN),
@@ -67,88 +67,92 @@ class SnapshotSource:
 
 
 async def choose_source(
-    asked: str, desired: Desired, seen: Observation, hosts: Hosts, *, no_checksum: bool = False
+    typed: str, desired: Desired, seen: Observation, hosts: Hosts, *, no_checksum: bool = False
 ) -> SnapshotSource:
     """The snapshot that --from names; OperationError if there is none."""
-    asked = asked.strip()
-    if not asked:  # for example, a variable of a script is not set
-        raise InvalidInputError(
-            "--from is empty.",
-            way(Again(add=("--from", LATEST)), when="you want the newest backup"),
-        )
-    names = sorted(
-        {*(target.name for target in desired.members), *seen.reached, *seen.why_unreachable}
-    )
-    if (member := known_spelling(asked, names)) in names:
+    typed = typed.strip()
+    if not typed:  # for example, a variable of a script is not set
+        latest = way(Again(add=("--from", LATEST)), when="you want the newest backup")
+        raise InvalidInputError("--from is empty.", latest)
+    names = sorted({*desired.names, *seen.reached, *seen.why_unreachable})
+    member = known_spelling(typed, names)
+    if member in names:
         return await _from_member(member, desired, seen, hosts)
-    if ID.fullmatch(asked.lower()):  # also if a file has this name: its path is ./NAME
-        backups, login = await _backups(desired, seen, hosts)
-        return replace(_from_store(asked.lower(), backups, desired, seen), login=login)
-    return _from_file(_file(asked, desired), _room(seen), no_checksum=no_checksum)
+    if ID.fullmatch(typed.lower()):  # also if a file has this name: its path is ./NAME
+        return await _from_store(typed.lower(), desired, seen, hosts)
+    return _from_file(_find_file(typed, desired), _size_limit(seen), no_checksum=no_checksum)
 
 
 async def deliver_snapshot(source: SnapshotSource, names: Iterable[str], hosts: Hosts) -> None:
     """Puts the snapshot on all these hosts. After the first error, the other hosts stop too."""
     print_progress(f"copying to the hosts: {source.words}")
-    work = [
-        asyncio.create_task(
-            _fetch(source, name, hosts)
-            if source.file is None
-            else send_snapshot(source.file.content, source.sha256, name, hosts)
-        )
-        for name in names
-    ]
+    tasks = [asyncio.create_task(_deliver_to_host(source, name, hosts)) for name in names]
     try:
-        await asyncio.gather(*work)
+        await asyncio.gather(*tasks)
     finally:
-        for one in work:
-            one.cancel()
-        await asyncio.gather(*work, return_exceptions=True)
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
 
 
-def _file(asked: str, desired: Desired) -> Path:
+def _find_file(typed: str, desired: Desired) -> Path:
     """The file of that name on this machine; InvalidInputError if there is none."""
     try:
-        path = Path(asked).expanduser()
+        path = Path(typed).expanduser()
         if path.is_file():
             return path
     except (OSError, RuntimeError) as error:  # RuntimeError: ~NAME, but there is no such user
-        raise InvalidInputError(
-            f"{asked} cannot be read: {getattr(error, 'strerror', error)}.", another_source()
-        ) from None
-    if "/" in asked or path.exists():
-        raise InvalidInputError(f"{asked} is not a file on this machine.", another_source())
+        reason = getattr(error, "strerror", error)
+        raise InvalidInputError(f"{typed} cannot be read: {reason}.", another_source()) from None
+    if "/" in typed or path.exists():
+        raise InvalidInputError(f"{typed} is not a file on this machine.", another_source())
     raise InvalidInputError(
-        f"'{asked}' is not a member, not a file on this machine, and not the ID of a backup.",
+        f"'{typed}' is not a member, not a file on this machine, and not the ID of a backup.",
         another_source("a member or a file"),
-        _list_backups(desired, when="you want a backup"),
+        _list_backups_way(desired, when="you want a backup"),
     )
 
 
-async def _fetch(source: SnapshotSource, name: str, hosts: Hosts) -> None:
+async def _deliver_to_host(source: SnapshotSource, name: str, hosts: Hosts) -> None:
+    if source.file:
+        await send_snapshot(source.file.content, source.sha256, name, hosts)
+        return
     arguments = (source.backup, RESTORED, source.sha256, str(source.size))
-    done = await program.run_program(name, "fetch", hosts, *arguments, login=source.login)
-    if done.code:
-        raise OperationError(f"{name}: {done.cause}", *_CORRECT_OR_CHOOSE)
+    result = await run_program(name, "fetch", hosts, *arguments, login=source.login)
+    if result.code:
+        raise OperationError(f"{name}: {result.cause}", *_CORRECT_OR_CHOOSE)
 
 
-async def _backups(desired: Desired, seen: Observation, hosts: Hosts) -> tuple[list[Backup], str]:
-    """The backups in the store, and the login that has read them."""
+async def _from_store(
+    typed: str, desired: Desired, seen: Observation, hosts: Hosts
+) -> SnapshotSource:
     names = members_with_backups(seen)
     if not names:
-        raise RefusalError(f"{desired.cluster} has no backup store.", *_without_store(seen))
+        raise RefusalError(f"{desired.cluster} has no backup store.", *_ways_without_store(seen))
     try:
-        return await _read_store(names, desired.store_login.get_secret_value(), hosts)
+        backups, login = await _read_store(names, desired.store_login.get_secret_value(), hosts)
     except OperationError as error:
-        raise OperationError(
-            f"{error.problem}\n", *error.fix, *_without_store(seen, "the store cannot be repaired")
-        ) from None
+        other_ways = _ways_without_store(seen, "the store cannot be repaired")
+        raise OperationError(f"{error.problem}\n", *error.fix, *other_ways) from None
+    backup = _choose_backup(typed, backups, desired, seen)
+    short_id = backup.id[:SHORT_ID_LENGTH]
+    return SnapshotSource(
+        words=f"backup {short_id}, which {backup.member} made at {_time_text(backup.time)}",
+        sha256=backup.sha256,
+        revision=backup.revision or 0,
+        newest=max(other.revision or 0 for other in backups),
+        backup=backup.id,
+        store=tuple(backups),
+        login=login,
+        size=backup.size or 0,
+    )
 
 
 async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[Backup], str]:
-    """Uses the configured login: while a cluster is down, `pulumi up` may not get a new one to the hosts.
+    """The backups in the store, and the login that has read them.
 
-    The configuration can also be ahead of the store, or name another store than the hosts use.
+    The configured login is first: while a cluster is down, `pulumi up` may not get a new one to the
+    hosts. But the configuration can also be ahead of the store, or name another store.
     """
     try:
         return await stored_backups(names, hosts, login), login
@@ -161,71 +165,61 @@ async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[
         raise error from None
 
 
-def _from_store(
-    asked: str, known: list[Backup], desired: Desired, seen: Observation
-) -> SnapshotSource:
-    if asked == LATEST and not known:
-        last = restore_from_damaged(seen, desired)
+def _choose_backup(
+    typed: str, backups: list[Backup], desired: Desired, seen: Observation
+) -> Backup:
+    if typed == LATEST:
+        return _latest_backup(backups, desired, seen)
+    return _backup_by_id(typed, backups, desired)
+
+
+def _latest_backup(backups: list[Backup], desired: Desired, seen: Observation) -> Backup:
+    if not backups:
         raise RefusalError(
-            f"the store of {desired.cluster} has no backup yet.", *_without_store(seen), *last
+            f"the store of {desired.cluster} has no backup yet.",
+            *_ways_without_store(seen),
+            *restore_from_damaged(seen, desired),
         )
-    wanted = (
-        known[:1]
-        if asked == LATEST
-        else [one for one in known if one.id.startswith(asked[:SHORT_ID_LENGTH])]
-    )
-    if len(wanted) != 1:
-        problem = "several backups whose IDs begin with" if wanted else "no backup"
-        file = way(Again(add=("--from", f"./{asked}")), when="you mean the file of this name")
-        fix = (*([file] if Path(asked).is_file() else []), _list_backups(desired))
-        raise RefusalError(f"the store of {desired.cluster} has {problem} '{asked}'.", *fix)
-    [backup] = wanted
-    if asked == LATEST and backup.time.timestamp() > seen.clock + CLOCK_TOLERANCE.total_seconds():
+    backup = backups[0]
+    if backup.time.timestamp() > seen.clock + CLOCK_TOLERANCE.total_seconds():
+        short_id = backup.id[:SHORT_ID_LENGTH]
         raise RefusalError(
-            f"the newest backup, {backup.id[:SHORT_ID_LENGTH]}, has a time in the future: {_shown(backup.time)}. A clock was "
-            "wrong, so another backup can be newer.",
-            _list_backups(
-                desired, f"name the right one, for example --from {backup.id[:SHORT_ID_LENGTH]}"
-            ),
+            f"the newest backup, {short_id}, has a time in the future: {_time_text(backup.time)}. "
+            "A clock was wrong, so another backup can be newer.",
+            _list_backups_way(desired, f"name the right one, for example --from {short_id}"),
         )
-    words = (
-        f"backup {backup.id[:SHORT_ID_LENGTH]}, which {backup.member} made at {_shown(backup.time)}"
-    )
-    return SnapshotSource(
-        words=words,
-        sha256=backup.sha256,
-        revision=backup.revision or 0,
-        newest=max(one.revision or 0 for one in known),
-        backup=backup.id,
-        store=tuple(known),
-        size=backup.size or 0,
-    )
+    return backup
+
+
+def _backup_by_id(typed: str, backups: list[Backup], desired: Desired) -> Backup:
+    matches = [backup for backup in backups if backup.id.startswith(typed[:SHORT_ID_LENGTH])]
+    if len(matches) == 1:
+        return matches[0]
+    problem = "several backups whose IDs begin with" if matches else "no backup"
+    ways = []
+    if Path(typed).is_file():
+        ways.append(way(Again(add=("--from", f"./{typed}")), when="you mean the file of this name"))
+    ways.append(_list_backups_way(desired))
+    raise RefusalError(f"the store of {desired.cluster} has {problem} '{typed}'.", *ways)
 
 
 async def _from_member(
     name: str, desired: Desired, seen: Observation, hosts: Hosts
 ) -> SnapshotSource:
-    if not (host := seen.reached.get(name)) or not host.data:
-        why = seen.why_unreachable.get(name, "its host has no data")
-        raise RefusalError(f"{name} cannot save a snapshot: {why}.", *_besides(name, seen))
-    path = (
-        recovery_files.recovery_folder(desired.stack)
-        / f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}.db"
-    )
+    host = seen.reached.get(name)
+    if not host or not host.data:
+        reason = seen.why_unreachable.get(name, "its host has no data")
+        problem = f"{name} cannot save a snapshot: {reason}."
+        raise RefusalError(problem, *_ways_without_member(name, seen))
+    folder = recovery_files.recovery_folder(desired.stack)
+    path = folder / f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}.db"
     print_progress(f"{name} saves a snapshot of its data")
     try:
         if host.has_wrong_owner and not host.status:  # the copy of its data runs as the user etcd
             await hosts.run(name, Script("repair_owner"))
         await recovery_files.save_snapshot(path, snapshot_parts(name, desired, seen, hosts))
     except ScriptError as error:
-        # Only later ones of the members that do not answer: two that cannot start would name each other for ever.
-        untried = Observation(
-            hosts=tuple(one for one in seen.hosts if one.status or one.name >= name)
-        )
-        copy = way(
-            *from_database(name, desired.stack), when="nothing else is left", loses_data=True
-        )
-        raise with_fix(error, (*_besides(name, untried), copy)) from None
+        raise with_fix(error, _ways_after_failed_save(name, seen, desired)) from None
     print_progress(f"the snapshot of {name}, with all secrets of the cluster, is in {path}")
     saved = replace(_from_file(path, SizeLimit()), member=name)
     if host.status:
@@ -233,22 +227,22 @@ async def _from_member(
     return replace(saved, words=f"a copy of the data of {name}", rescued=True)
 
 
-def _from_file(path: Path, room: SizeLimit, *, no_checksum: bool = False) -> SnapshotSource:
+def _from_file(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> SnapshotSource:
     """The snapshot in this file; OperationError if it has none."""
-    changed = datetime.fromtimestamp(path.stat().st_mtime, UTC)
-    file = open_snapshot(path, room, no_checksum=no_checksum)
+    changed_at = datetime.fromtimestamp(path.stat().st_mtime, UTC)
+    file = open_snapshot(path, limit, no_checksum=no_checksum)
     kind = "a file without a checksum" if file.was_sealed else "a file"
-    words = f"{path}, {kind} that was last changed at {_shown(changed)}"
-    return SnapshotSource(words=words, sha256=file.sha256, file=file, rescued=file.was_sealed)
+    description = f"{path}, {kind} that was last changed at {_time_text(changed_at)}"
+    return SnapshotSource(words=description, sha256=file.sha256, file=file, rescued=file.was_sealed)
 
 
-def _room(seen: Observation) -> SizeLimit:
+def _size_limit(seen: Observation) -> SizeLimit:
     """Every host needs the whole snapshot."""
-    rooms = [SizeLimit(host.disk_free, host.name) for host in seen.hosts if host.disk_size]
-    return min([SizeLimit(), *rooms], key=lambda room: room.free)
+    limits = [SizeLimit(host.disk_free, host.name) for host in seen.hosts if host.disk_size]
+    return min([SizeLimit(), *limits], key=lambda limit: limit.free)
 
 
-def _without_store(seen: Observation, when: str = "") -> Fix:
+def _ways_without_store(seen: Observation, when: str = "") -> Fix:
     """The sources that need no store."""
     member = newest_member(seen)
     if not member:
@@ -259,20 +253,30 @@ def _without_store(seen: Observation, when: str = "") -> Fix:
     return from_member, another_source("this file", "a snapshot file has better data")
 
 
-def _besides(name: str, seen: Observation) -> Fix:
+def _ways_without_member(name: str, seen: Observation) -> Fix:
     """The sources other than this member."""
     others = Observation(hosts=tuple(host for host in seen.hosts if host.name != name))
-    backup = way(Again(add=("--from", LATEST)), when="you want the newest backup", loses_data=True)
-    *member, file = _without_store(others)
-    return (*member, *([backup] if seen.backups else []), file)
+    *ways, from_file = _ways_without_store(others)
+    if seen.backups:
+        latest = Again(add=("--from", LATEST))
+        ways.append(way(latest, when="you want the newest backup", loses_data=True))
+    return (*ways, from_file)
 
 
-def _list_backups(
+def _ways_after_failed_save(name: str, seen: Observation, desired: Desired) -> Fix:
+    # Of the members that do not answer, only later ones: two that cannot start would name each
+    # other for ever.
+    untried = tuple(host for host in seen.hosts if host.status or host.name >= name)
+    copy = way(*from_database(name, desired.stack), when="nothing else is left", loses_data=True)
+    return (*_ways_without_member(name, Observation(hosts=untried)), copy)
+
+
+def _list_backups_way(
     desired: Desired, words: str = "name one of them with --from", when: str = ""
 ) -> Way:
     listing = Command(arguments=("backups",), stack=desired.stack)
     return way(listing, ByHand(task="choose_source", words=words), when=when)
 
 
-def _shown(time: datetime) -> str:
+def _time_text(time: datetime) -> str:
     return f"{time.astimezone(UTC):%Y-%m-%d %H:%M} UTC"

@@ -1,4 +1,4 @@
-"""Warnings that need an action, and results. Pulumi prints them in full at the end of a run, under Diagnostics.
+"""Warnings that need an action, and results, which Pulumi prints in full under Diagnostics.
 
 Pulumi cuts a progress line at the edge of the terminal, and deletes it when its command ends.
 """
@@ -10,46 +10,50 @@ from pathlib import Path
 
 from etcd_cluster.operations.progress import bounded_text, print_progress
 
-PLUGIN = "pulumi-resource-command"  # starts the commands of the Pulumi program; its last argument is the engine's address
+# Starts the commands of the Pulumi program. Its last argument is the address of the engine.
+PLUGIN = "pulumi-resource-command"
 ADDRESS = re.compile(r"[\w.\[\]:-]+:\d+")
 SECONDS = 5.0
 
 
-def warn(words: str) -> None:
+def warn(message: str) -> None:
     """Prints the warning. If Pulumi started this command, also reports the warning to Pulumi."""
-    _report(words, "WARNING")
+    _report_message(message, "WARNING")
 
 
-def inform(words: str) -> None:
+def inform(message: str) -> None:
     """The same for a result that people should see at the end of the run."""
-    _report(words, "INFO")
+    _report_message(message, "INFO")
 
 
-def _report(words: str, severity: str) -> None:
-    print_progress(words)
-    if address := _engine(os.getppid()):
-        # The SDK is slow to import, and such messages are rare.
-        import grpc  # noqa: PLC0415
-        from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc  # noqa: PLC0415
+def _report_message(message: str, severity: str) -> None:
+    print_progress(message)
+    address = _engine_address(os.getppid())
+    if not address:
+        return
+    # The SDK is slow to import, and such messages are rare.
+    import grpc  # noqa: PLC0415
+    from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc  # noqa: PLC0415
 
-        request = engine_pb2.LogRequest(
-            severity=engine_pb2.LogSeverity.Value(severity), message=bounded_text(words)
-        )
-        with (
-            suppress(grpc.RpcError),
-            grpc.insecure_channel(address) as channel,
-        ):  # it was printed before
-            engine_pb2_grpc.EngineStub(channel).Log(request, timeout=SECONDS)
+    level = engine_pb2.LogSeverity.Value(severity)
+    request = engine_pb2.LogRequest(severity=level, message=bounded_text(message))
+    # An error does no harm, because the message was printed before.
+    with suppress(grpc.RpcError), grpc.insecure_channel(address) as channel:
+        engine_pb2_grpc.EngineStub(channel).Log(request, timeout=SECONDS)
 
 
-def _engine(process: int) -> str:
-    """The address of the Pulumi engine that started this process or one of its parents; empty if there is none."""
+def _engine_address(process: int) -> str:
+    """The address of the Pulumi engine that started this process or a parent; empty if none did."""
     with suppress(OSError, ValueError):
         while process > 1:
-            program, *arguments = (
-                Path(f"/proc/{process}/cmdline").read_text().rstrip("\0").split("\0")
-            )
+            command = Path(f"/proc/{process}/cmdline").read_text()
+            program, *arguments = command.rstrip("\0").split("\0")
             if Path(program).name == PLUGIN and arguments and ADDRESS.fullmatch(arguments[-1]):
                 return arguments[-1]
-            process = int(Path(f"/proc/{process}/stat").read_text().rpartition(") ")[2].split()[1])
+            process = _parent_process(process)
     return ""
+
+
+def _parent_process(process: int) -> int:
+    after_name = Path(f"/proc/{process}/stat").read_text().rpartition(") ")[2]
+    return int(after_name.split()[1])

@@ -1,136 +1,80 @@
-"""Takes the locks that a command needs, and runs the command."""
+"""The action of most commands: read the desired state, take the lock, connect, and do the work."""
 
 import asyncio
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from typing import Generic
 
-from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
-from etcd_cluster.operations.commands.members.guard import stop_member, wait_for_member
-from etcd_cluster.operations.commands.members.leave import join_cluster, leave_cluster
-from etcd_cluster.operations.commands.members.vacate import uninstall_etcd
-from etcd_cluster.operations.commands.shared.arguments import (
-    BACKUPS,
-    CHANGES,
-    LAST,
-    MAINTENANCE,
-    RESTORE,
-    SECOND_STACK,
+from etcd_cluster.operations.commands.shared.declaration import (
+    NO_RESULT,
     Answer,
-    Arguments,
+    CommandOptions,
+    MemberOptions,
+    Options,
 )
-from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.commands.shared.inputs import read_input
-from etcd_cluster.operations.commands.shared.rejections import warn_of_rejections
-from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.former_hosts import former_members
+from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, run_signature
-from etcd_cluster.operations.stack.no_cluster import forget_no_cluster
-from etcd_cluster.operations.stack.refresh import refresh_desired, refresh_for_restore
-from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Command, way
-
-VERBS = {
-    "join": join_cluster,
-    "leave": leave_cluster,
-    "shutdown": stop_member,
-    "vacate": uninstall_etcd,
-}
-ONE_LOOK = {
-    "join",
-    "leave",
-    "observe",
-    "plan",
-    "status",
-    "logs",
-    "report",
-    *BACKUPS,
-    *MAINTENANCE,
-}  # commands that do not wait for a host to boot
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 
-async def _run(asked: Arguments, desired: Desired) -> Answer:
-    desired = await asyncio.to_thread(refresh_desired, asked.command, desired, asked.member or "")
-    patience = 0 if asked.command in ONE_LOOK else None
-    run, turn = run_signature(asked.command, desired.stack), _turn(asked, desired)
-    former = await asyncio.to_thread(former_members, desired) if asked.command == "converge" else ()
-    members = (*desired.members, *former)
-    async with Connections(members, desired.limits, patience=patience, run=run, turn=turn) as hosts:
-        match asked.command:
-            case "converge":
-                forget_no_cluster(desired.stack)
-                if asked.stack:
-                    await _check_unchanged(asked.stack, desired, hosts)
-                await warn_of_rejections(desired, hosts)
-                result = await converge(desired, hosts, warn)
-                return Answer(
-                    result if asked.stack else await with_former_clients(result, desired, hosts)
-                )
-            case "guard":
-                return Answer(await wait_for_member(asked.member or "", desired, hosts))
-            case verb if verb in VERBS:
-                await VERBS[verb](asked.member or "", desired, hosts)
-                return Answer("{}")
-            case verb if verb == LAST:
-                from etcd_cluster.operations.commands.backups.last_backup import save_last_backup  # noqa: PLC0415  slow to import
+@dataclass(frozen=True)
+class OnHosts(Generic[Options]):
+    """An action that gives its work the desired state, and connections to the hosts."""
 
-                await save_last_backup(desired, hosts, required=asked.required)
-                return Answer("{}")
-            case _:
-                return await _for_people(asked, desired, hosts)
+    work: Callable[[Options, Desired, Hosts], Awaitable[Answer]]
+    locks_stack: bool = False  # one change at a time. A dry run takes no lock
+    waits_for_boot: bool = False  # otherwise a host that does not answer at once is unreachable
+    # Updates a desired state that Pulumi recorded long ago.
+    refresh: Callable[[Options, Desired], Desired] | None = None
+    # Finds hosts that the work needs besides those of the desired members.
+    other_hosts: Callable[[Desired], tuple[DesiredMember, ...]] | None = None
 
+    def __call__(self, options: Options, stdin: str) -> Answer:
+        """The answer of the work; OperationError if it fails."""
+        options, desired = read_input(options, stdin)
 
-async def _for_people(asked: Arguments, desired: Desired, hosts: Connections) -> Answer:
-    from etcd_cluster.operations.commands import maintenance, show  # noqa: PLC0415  slow to import
-    from etcd_cluster.operations.commands.backups import store  # noqa: PLC0415  slow to import
+        def run_work() -> Answer:
+            return asyncio.run(self._connect_and_work(options, desired))
 
-    if asked.command in BACKUPS:
-        return await store.answer(asked, desired, hosts)
-    if asked.command in MAINTENANCE:
-        return await maintenance.answer(asked, desired, hosts)
-    return await show.answer(asked, desired, hosts)
+        if not self.locks_stack or options.dry_run:
+            return run_work()
+        seconds = _seconds_to_wait(options, desired)
+        return change_under_lock(desired.stack, options.command, seconds, run_work)
 
-
-def _turn(asked: Arguments, desired: Desired) -> float:
-    """Seconds to wait for another run: as long as a member may take to join, which is the longest change.
-
-    With --stack, 0: after another run the desired state that was read from the stack may be outdated.
-    """
-    return 0 if asked.stack else desired.limits.step + desired.limits.bootstrap
-
-
-async def _check_unchanged(stack: str, desired: Desired, hosts: Connections) -> None:
-    await hosts.lock(target.name for target in desired.members)
-    if await asyncio.to_thread(export.read_desired, stack) != desired:
-        raise RefusalError(
-            f"another run changed the desired state of {stack} after this command had read it.",
-            way(Command(arguments=("status",), stack=stack), AGAIN),
+    async def _connect_and_work(self, options: Options, desired: Desired) -> Answer:
+        if self.refresh:
+            desired = await asyncio.to_thread(self.refresh, options, desired)
+        targets = desired.members
+        if self.other_hosts:
+            targets += await asyncio.to_thread(self.other_hosts, desired)
+        connections = Connections(
+            targets,
+            desired.limits,
+            patience=None if self.waits_for_boot else 0,
+            run=run_signature(options.command, desired.stack),
+            turn=_seconds_to_wait(options, desired),
         )
+        async with connections as hosts:
+            return await self.work(options, desired, hosts)
 
 
-def run(asked: Arguments, wanted: str) -> Answer:
-    """The output and exit code of the command; OperationError if it fails."""
-    if asked.command in SECOND_STACK:
-        from etcd_cluster.operations.commands import compare, promote  # noqa: PLC0415  slow to import
+def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
+    """How long the command waits for another run that has a lock."""
+    if options.stack:  # after that run, the desired state that was read may be outdated
+        return 0
+    # As long as a member may take to join, which is the longest change.
+    return desired.limits.step + desired.limits.bootstrap
 
-        return {"compare": compare.answer, "promote": promote.answer}[asked.command](asked)
-    asked, desired = read_input(asked, wanted)
-    if asked.command == "preflight":
-        from etcd_cluster.operations.commands import preflight  # noqa: PLC0415  slow to import
 
-        return preflight.answer(asked, desired)
-    if asked.command == RESTORE:
-        from etcd_cluster.operations.commands.restore import command  # noqa: PLC0415  slow to import
+def for_member(
+    change: Callable[[str, Desired, Hosts], Awaitable[None]],
+) -> Callable[[MemberOptions, Desired, Hosts], Awaitable[Answer]]:
+    """The work of a command that changes the member of its command line, and has no result."""
 
-        known, former = refresh_for_restore(desired)
-        return change_under_lock(
-            desired.stack, asked.command, 0, lambda: command.answer(asked, known, former)
-        )
-    if asked.command in CHANGES and not asked.dry_run:
-        return change_under_lock(
-            desired.stack,
-            asked.command,
-            _turn(asked, desired),
-            lambda: asyncio.run(_run(asked, desired)),
-        )
-    return asyncio.run(_run(asked, desired))
+    async def work(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
+        await change(options.member, desired, hosts)
+        return NO_RESULT
+
+    return work

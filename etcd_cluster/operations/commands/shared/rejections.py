@@ -1,4 +1,7 @@
-"""Clients that cannot connect any more because of a certificate. Their open connections end when a member restarts."""
+"""Clients that cannot connect any more because of a certificate.
+
+Their open connections end when a member restarts.
+"""
 
 import asyncio
 from contextlib import suppress
@@ -14,15 +17,17 @@ from etcd_cluster.operations.state.rejections import Rejection, parse_rejections
 async def rejected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
     """The address of each such client and the reason, from the journals of all reachable members.
 
-    Clients without a certificate are left out, because probes of load balancers and of monitoring have none.
+    Clients without a certificate are left out, because probes of load balancers and of monitoring
+    have none.
     """
-    journals = await asyncio.gather(
-        *(read_rejections(target.name, desired, hosts) for target in desired.members)
-    )
-    clients = [
-        one for journal in journals for one in journal if not (one.is_anonymous or one.is_own_test)
-    ]
-    return tuple(sorted({f"{one.address}: {one.reason}" for one in clients}))
+    reads = [read_rejections(name, desired, hosts) for name in desired.names]
+    rejections = set[Rejection]().union(*await asyncio.gather(*reads))
+    clients = {
+        f"{rejection.address}: {rejection.reason}"
+        for rejection in rejections
+        if not (rejection.is_anonymous or rejection.is_own_test)
+    }
+    return tuple(sorted(clients))
 
 
 async def read_rejections(name: str, desired: Desired, hosts: Hosts) -> set[Rejection]:
@@ -38,11 +43,14 @@ def clients_folder(desired: Desired) -> str:
 
 
 async def warn_of_rejections(desired: Desired, hosts: Hosts) -> None:
-    """Warns before members restart. A new cluster has no clients yet."""
-    if desired.known_cluster and (found := await rejected_clients(desired, hosts)):
+    """Warns before members restart."""
+    if not desired.known_cluster:  # a new cluster has no clients yet
+        return
+    clients = await rejected_clients(desired, hosts)
+    if clients:
         warn(
-            f"these clients cannot connect to {desired.cluster} because of a certificate: {'; '.join(found)}. "
-            "Connections that are still open end when a member restarts. Copy the current files from "
-            f"{clients_folder(desired)} to these clients, then restart them. For API servers, the output "
-            "kubeadm_external_etcd names the places"
+            f"these clients cannot connect to {desired.cluster} because of a certificate: "
+            f"{'; '.join(clients)}. Connections that are still open end when a member restarts. "
+            f"Copy the current files from {clients_folder(desired)} to these clients, then restart "
+            "them. For API servers, the output kubeadm_external_etcd names the places"
         )

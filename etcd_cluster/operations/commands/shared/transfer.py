@@ -13,7 +13,7 @@ from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, way
-from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.units import size_text
 
 PART = 4 << 20  # bytes that travel at once
@@ -27,24 +27,12 @@ async def snapshot_parts(
 ) -> AsyncGenerator[bytes]:
     """The parts of a new snapshot of this member.
 
-    If etcd does not answer, the snapshot comes from a copy of its data: its last writes can be missing there.
+    If etcd does not answer, the snapshot comes from a copy of its data: its last writes can be
+    missing there.
     """
-    status, limit = seen[name].status, desired.limits.whole
-    if status:
-        values = {
-            "ENDPOINT": desired.member(name).loopback_client_url,
-            "NAME": "last.db",
-            "SIZE": str(status.db_size),
-            "SECONDS_EACH": str(int(limit)),
-        }
-        save = Script("snapshot", values, parts=("checksum",))
-    else:
-        save = Script(
-            "rescue_snapshot", {"NAME": name, "SECONDS_EACH": str(int(limit))}, parts=("sandbox",)
-        )
-    file = (await hosts.run(name, save, limit)).strip()
-    sent = {"FILE": file, "PART": str(PART), "SILENCE": str(HEARTBEAT_TIMEOUT)}
-    session = await hosts.open_session(name, Script("send_snapshot", sent))
+    printed = await hosts.run(name, _save_script(seen[name], desired), desired.limits.whole)
+    values = {"FILE": printed.strip(), "PART": str(PART), "SILENCE": str(HEARTBEAT_TIMEOUT)}
+    session = await hosts.open_session(name, Script("send_snapshot", values))
     try:
         while part := base64.b64decode(await session.ask("", ANSWER)):
             yield part
@@ -52,32 +40,52 @@ async def snapshot_parts(
         await session.end()
 
 
+def _save_script(host: ObservedHost, desired: Desired) -> Script:
+    """The script that saves a snapshot on the host, and prints its path."""
+    seconds = str(int(desired.limits.whole))
+    if not host.status:
+        values = {"NAME": host.name, "SECONDS_EACH": seconds}
+        return Script("rescue_snapshot", values, parts=("sandbox",))
+    values = {
+        "ENDPOINT": desired.member(host.name).loopback_client_url,
+        "NAME": "last.db",
+        "SIZE": str(host.status.db_size),
+        "SECONDS_EACH": seconds,
+    }
+    return Script("snapshot", values, parts=("checksum",))
+
+
 async def send_snapshot(file: IO[bytes], sha256: str, name: str, hosts: Hosts) -> None:
-    """Copies this file to the host of the member, unless it is there. Other hosts can get it at the same time."""
-    whole = os.fstat(file.fileno()).st_size
+    """Copies this file to the host of the member, unless it is there.
+
+    Other hosts can get it at the same time.
+    """
+    size = os.fstat(file.fileno()).st_size
     values = {
         "FILE": RESTORED,
-        "SIZE": str(whole),
+        "SIZE": str(size),
         "SHA256": sha256,
         "SILENCE": str(HEARTBEAT_TIMEOUT),
     }
     session = await hosts.open_session(name, Script("receive_file", values))
     try:
         if session.first_line != "there":
-            await _send(file, whole, name, session, hosts)
+            await _send_parts(file, size, name, session, hosts)
     finally:
         await session.end()
 
 
-async def _send(file: IO[bytes], whole: int, name: str, session: Session, hosts: Hosts) -> None:
-    reported, sent = hosts.clock(), 0
+async def _send_parts(
+    file: IO[bytes], size: int, name: str, session: Session, hosts: Hosts
+) -> None:
+    reported_at = hosts.clock()
+    sent = 0
     while part := os.pread(file.fileno(), PART, sent):
         await session.ask(base64.b64encode(part).decode(), ANSWER)
         sent += len(part)
-        if hosts.clock() - reported > QUIET:
-            reported = hosts.clock()
-            print_progress(f"{name}: received {size_text(sent)} of {size_text(whole)}")
+        if hosts.clock() - reported_at > QUIET:
+            reported_at = hosts.clock()
+            print_progress(f"{name}: received {size_text(sent)} of {size_text(size)}")
     if "done" not in await session.ask("", ANSWER):
-        raise OperationError(
-            f"{name}: the snapshot was damaged on its way to the host.", way(AGAIN)
-        )
+        problem = f"{name}: the snapshot was damaged on its way to the host."
+        raise OperationError(problem, way(AGAIN))

@@ -3,9 +3,11 @@
 import asyncio
 import base64
 import json
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime
+from typing import Any
 
 from cryptography import x509
 from cryptography.x509.oid import NameOID
@@ -24,87 +26,93 @@ class Inspection(Record):
 
     since: float | None = None  # start time of the process, in seconds since 1970
     quota: int | None = None  # the quota of the database, in bytes
-    # When each certificate expires. `peer-ca` is the oldest authority in that file, `peer-ca-g2` another one.
+    # When each certificate expires. `peer-ca` is the oldest authority in that file, `peer-ca-g2`
+    # another one.
     certificates: Mapping[str, datetime] = Field(default={})
     changed: tuple[str, ...] = ()  # files that were changed after their installation
     held: str = ""  # the run that has locked this host
-    denied: bool = False  # authentication is on, and the tools certificate of this host does not have the role root
-    accounts: Accounts | None = (
-        None  # of the clients, if authentication is on and this host can read them
-    )
+    # Authentication is on, and the tools certificate of this host does not have the role root.
+    denied: bool = False
+    # Of the clients, if authentication is on and this host can read them.
+    accounts: Accounts | None = None
 
 
 async def inspect_hosts(desired: Desired, hosts: Hosts) -> dict[str, Inspection]:
     """All reachable hosts, by the names of their members."""
-    names = [target.name for target in desired.members]
-    looks = await asyncio.gather(*(_inspect(name, desired, hosts) for name in names))
-    return {name: look for name, look in zip(names, looks, strict=True) if look is not None}
+    results = await asyncio.gather(*(_inspect_host(name, desired, hosts) for name in desired.names))
+    by_name = zip(desired.names, results, strict=True)
+    return {name: inspection for name, inspection in by_name if inspection is not None}
 
 
-async def _inspect(name: str, desired: Desired, hosts: Hosts) -> Inspection | None:
-    endpoint = desired.member(name).loopback_client_url
-    script = Script(
-        "inspect",
-        {"ENDPOINT": endpoint, "CLIENTS": " ".join(desired.clients), "TEST_KEY": TEST_KEY},
-    )
+async def _inspect_host(name: str, desired: Desired, hosts: Hosts) -> Inspection | None:
+    values = {
+        "ENDPOINT": desired.member(name).loopback_client_url,
+        "CLIENTS": " ".join(desired.clients),
+        "TEST_KEY": TEST_KEY,
+    }
     try:
-        return parse_inspection(await hosts.run(name, script, desired.limits.observe))
+        printed = await hosts.run(name, Script("inspect", values), desired.limits.observe)
     except (UnreachableError, ScriptError):
         return None  # `observe` reports the problem of this host
+    return parse_inspection(printed)
 
 
 def parse_inspection(printed: str) -> Inspection:
-    """Parses the output of inspect.sh."""
-    lines = [line.split(" ", 1) for line in printed.splitlines() if " " in line]
-    certificates = dict(value.split(" ", 1) for word, value in lines if word == "certificate")
+    """Parses the output of inspect.sh. Each line has a word, and then a value."""
+    values: defaultdict[str, list[str]] = defaultdict(list)
+    for line in printed.splitlines():
+        word, blank, value = line.partition(" ")
+        if blank:
+            values[word].append(value)
+    quotas = filter(str.isdigit, values["quota"])
+    has_accounts = "on" in values["authentication"]
     return Inspection(
-        since=next((float(value) for word, value in lines if word == "since"), None),
-        quota=next(
-            (int(value) for word, value in lines if word == "quota" and value.isdigit()), None
-        ),
-        certificates={
-            name: end
-            for file, encoded in certificates.items()
-            for name, end in _ends(file, encoded)
-        },
-        changed=tuple(sorted(value for word, value in lines if word == "changed")),
-        held=next((value for word, value in lines if word == "held"), ""),
-        denied=["authentication", "denied"] in lines,
-        accounts=_accounts(lines) if ["authentication", "on"] in lines else None,
+        since=next(map(float, values["since"]), None),
+        quota=next(map(int, quotas), None),
+        certificates=_parse_certificates(values["certificate"]),
+        changed=tuple(sorted(values["changed"])),
+        held=next(iter(values["held"]), ""),
+        denied="denied" in values["authentication"],
+        accounts=_parse_accounts(values["user"], values["role"]) if has_accounts else None,
     )
 
 
-def _accounts(lines: list[list[str]]) -> Accounts | None:
+def _parse_accounts(user_lines: list[str], role_lines: list[str]) -> Accounts | None:
     """The users and roles in the output; None if etcd did not answer every question."""
-    users = [value.split(" ", 1) for word, value in lines if word == "user"]
-    roles = [value.split(" ", 1) for word, value in lines if word == "role"]
+    users = {}
+    roles = {}
     try:
-        return Accounts(
-            users={name: json.loads(answer).get("roles", ()) for name, answer in users},
-            roles={name: _permissions(answer) for answer, name in roles},
-        )
+        for line in user_lines:
+            name, answer = line.split(" ", 1)
+            users[name] = json.loads(answer).get("roles", ())
+        for line in role_lines:
+            answer, name = line.split(" ", 1)
+            roles[name] = tuple(map(_parse_permission, json.loads(answer).get("perm", ())))
+        return Accounts(users=users, roles=roles)
     except ValueError:
         return None
 
 
-def _permissions(answer: str) -> tuple[Permission, ...]:
-    return tuple(
-        Permission(
-            kind=one.get("permType", READ),
-            key=base64.b64decode(one.get("key", "")).decode(errors="replace"),
-        )
-        for one in json.loads(answer).get("perm", ())
-    )
+def _parse_permission(printed: dict[str, Any]) -> Permission:
+    key = base64.b64decode(printed.get("key", "")).decode(errors="replace")
+    return Permission(kind=printed.get("permType", READ), key=key)
 
 
-def _ends(file: str, encoded: str) -> Iterator[tuple[str, datetime]]:
-    """When the certificates in this file expire; none if the file is not valid: then it is in `changed`."""
+def _parse_certificates(lines: list[str]) -> dict[str, datetime]:
+    expiries: dict[str, datetime] = {}
+    for line in lines:
+        file, encoded = line.split(" ", 1)
+        expiries.update(_expiries_in_file(file, encoded))
+    return expiries
+
+
+def _expiries_in_file(file: str, encoded: str) -> Iterator[tuple[str, datetime]]:
+    """When the certificates expire. A file that is not valid has none, and is in `changed`."""
     with suppress(ValueError, IndexError):
         first, *others = x509.load_pem_x509_certificates(base64.b64decode(encoded))
         yield file, first.not_valid_after_utc
         if file.endswith("-ca"):
-            for one in others:
-                generation = str(
-                    one.subject.get_attributes_for_oid(NameOID.COMMON_NAME)[0].value
-                ).split()[-1]
-                yield f"{file}-{generation}", one.not_valid_after_utc
+            for authority in others:
+                common_name = authority.subject.get_attributes_for_oid(NameOID.COMMON_NAME)[0]
+                generation = str(common_name.value).split()[-1]
+                yield f"{file}-{generation}", authority.not_valid_after_utc

@@ -25,6 +25,7 @@ from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 UNITS = "/etc/systemd/"
+HEALTHY = "healthy"
 
 
 class MemberStatus(Record):
@@ -33,7 +34,7 @@ class MemberStatus(Record):
     name: str
     host: str
     unit: str = ""
-    health: str  # "healthy", or the health issue
+    health: str  # HEALTHY, or the health issue
     fix: Fix = ()  # of the health issue, or of the changed files
     leader: bool = False
     learner: bool = False
@@ -52,6 +53,16 @@ class MemberStatus(Record):
     changed: tuple[str, ...] = ()
     held: str = ""  # the run that has locked the host
 
+    @property
+    def is_healthy(self) -> bool:
+        """Whether the member has no health issue."""
+        return self.health == HEALTHY
+
+    @property
+    def is_as_desired(self) -> bool:
+        """Whether the member is healthy and matches the configuration."""
+        return self.is_healthy and self.outdated is False and not self.changed and not self.alarms
+
 
 class ClusterStatus(Record):
     """The cluster and its members."""
@@ -60,36 +71,23 @@ class ClusterStatus(Record):
     state: str  # one line
     preview: Preview = Field(serialization_alias="verdict")
     members: tuple[MemberStatus, ...]
-    clients: Mapping[str, datetime] = Field(
-        default={}
-    )  # when the certificate of each client expires
-    expiring: tuple[
-        ExpiryWarning, ...
-    ] = ()  # clients whose certificates, or copies of them, must be replaced
+    # When the certificate of each client expires.
+    clients: Mapping[str, datetime] = Field(default={})
+    # Clients whose certificates, or copies of them, must be replaced.
+    expiring: tuple[ExpiryWarning, ...] = ()
     rejected: tuple[str, ...] = ()  # clients that cannot connect because of a certificate
-    denied: tuple[
-        str, ...
-    ] = ()  # certificates that get 'permission denied', because authentication is on in etcd
+    # Certificates that get 'permission denied', because authentication is on in etcd.
+    denied: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()  # about the size of the database
-    renewal: Rotation | None = Field(
-        default=None, exclude_if=lambda known: known is None
-    )  # of the authorities
-    backups: BackupSummary | None = Field(default=None, exclude_if=lambda known: known is None)
+    renewal: Rotation | None = Field(default=None, exclude_if=lambda value: value is None)
+    backups: BackupSummary | None = Field(default=None, exclude_if=lambda value: value is None)
 
     @property
     def as_desired(self) -> bool:
-        """Whether every member is healthy and matches the configuration, and no client is locked out."""
-        return (
-            not self.denied
-            and self.preview.steps == NOTHING_TO_CHANGE
-            and all(
-                one.health == "healthy"
-                and one.outdated is False
-                and not one.changed
-                and not one.alarms
-                for one in self.members
-            )
-        )
+        """Whether every member is as desired, no step is planned, and no client is locked out."""
+        if self.denied or self.preview.steps != NOTHING_TO_CHANGE:
+            return False
+        return all(member.is_as_desired for member in self.members)
 
 
 async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
@@ -104,24 +102,14 @@ def build_status(
     seen: Observation, inspections: dict[str, Inspection], desired: Desired
 ) -> ClusterStatus:
     """The status that follows from these observations."""
-    # Voters are healthy without the others: while a member joins, the member list is not the desired one.
-    voters = only_voters(seen, desired)
-    others = without_members(seen, desired, frozenset(target.name for target in voters.members))
-    issues = {
-        issue.member: issue for part in (voters, others) for issue in health_issues(seen, part)
-    }
-    applied = max((host.status.applied for host in seen.hosts if host.status), default=0)
+    issues = _issues_by_member(seen, desired)
     members = tuple(
-        _condition(
-            target,
-            seen.reached.get(target.name),
-            inspections.get(target.name, Inspection()),
-            issue=issues.get(target.name),
-            applied=applied,
+        _member_status(
+            target, seen, inspections.get(target.name, Inspection()), issues.get(target.name)
         )
         for target in desired.members
     )
-    denied = _denied(inspections, desired)
+    denied = _denied_users(inspections, desired)
     return ClusterStatus(
         cluster=desired.cluster,
         state=health_summary(seen, desired),
@@ -136,85 +124,100 @@ def build_status(
     )
 
 
+def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIssue]:
+    """Checks the voters apart: while a member joins, the member list is not the desired one."""
+    voters = only_voters(seen, desired)
+    others = without_members(seen, desired, frozenset(voters.names))
+    issues = [*health_issues(seen, voters), *health_issues(seen, others)]
+    return {issue.member: issue for issue in issues}
+
+
 def _with_findings(
-    found: Preview, members: tuple[MemberStatus, ...], denied: tuple[str, ...]
+    planned: Preview, members: tuple[MemberStatus, ...], denied: tuple[str, ...]
 ) -> Preview:
     """The preview with a fix for what only `status` finds, if the plan has nothing to do."""
-    changed = [one for one in members if one.changed and one.fix]
-    if found.fix or not (denied or changed):
-        return found
+    if planned.fix:
+        return planned
     if denied:
-        return found.model_copy(update={"fix": UNLOCK})
-    # One member at a time: until `pulumi up` has ended, etcd may lack a file.
-    advice = f"{changed[0].name}: {changed[0].fix[0]}"
-    return found.model_copy(
-        update={"fix": (way(Repair(members=(changed[0].name,))),), "advice": advice}
-    )
+        return planned.model_copy(update={"fix": UNLOCK})
+    for member in members:
+        # One member at a time: until `pulumi up` has ended, etcd may lack a file.
+        if member.changed and member.fix:
+            repair = way(Repair(members=(member.name,)))
+            advice = f"{member.name}: {member.fix[0]}"
+            return planned.model_copy(update={"fix": (repair,), "advice": advice})
+    return planned
 
 
-def _undo(name: str, changed: tuple[str, ...]) -> Fix:
-    """`pulumi up` installs missing files again, but keeps changed ones: somebody may have changed them for a reason."""
+def _changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
+    """`pulumi up` installs missing files again, but keeps changed ones: they may have a reason."""
     actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
     if any(path.startswith(UNITS) for path in changed):
         actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
-    return (
-        way(
-            *actions,
-            UP,
-            when="you do not need these changes",
-            note="Move the files to another directory.",
-        ),
-    )
+    note = "Move the files to another directory."
+    return (way(*actions, UP, when="you do not need these changes", note=note),)
 
 
-def _denied(inspections: dict[str, Inspection], desired: Desired) -> tuple[str, ...]:
-    tools = [tools_user(name) for name, inspected in inspections.items() if inspected.denied]
-    accounts = next(
-        (inspected.accounts for inspected in inspections.values() if inspected.accounts), None
-    )
-    clients = accounts.without_rights(desired.clients) if accounts else []
-    return tuple(sorted([*tools, *clients]))
+def _denied_users(inspections: dict[str, Inspection], desired: Desired) -> tuple[str, ...]:
+    users = [tools_user(name) for name, inspection in inspections.items() if inspection.denied]
+    for inspection in inspections.values():
+        if inspection.accounts:  # all hosts read the same accounts
+            users += inspection.accounts.without_rights(desired.clients)
+            break
+    return tuple(sorted(users))
 
 
-def _condition(
-    target: DesiredMember,
-    host: ObservedHost | None,
-    inspected: Inspection,
-    *,
-    issue: HealthIssue | None,
-    applied: int,
+def _member_status(
+    target: DesiredMember, seen: Observation, inspection: Inspection, issue: HealthIssue | None
 ) -> MemberStatus:
-    health, fix = (issue.words, issue.fix) if issue else ("healthy", ())
-    if inspected.changed and not issue:
-        fix = _undo(target.name, inspected.changed)
-    known = MemberStatus(
+    health = HEALTHY
+    fix: Fix = ()
+    if issue:
+        health, fix = issue.words, issue.fix
+    elif inspection.changed:
+        fix = _changed_files_fix(target.name, inspection.changed)
+    member = MemberStatus(
         name=target.name,
         host=target.host.address,
         health=health,
         fix=fix,
         wanted=target.revision.id,
     )
+    host = seen.reached.get(target.name)
     if host is None:
-        return known
-    values: dict[str, object] = {
+        return member
+    member = member.model_copy(update=_host_values(host, target, inspection))
+    return member.model_copy(update=_etcd_values(host, seen))
+
+
+def _host_values(
+    host: ObservedHost, target: DesiredMember, inspection: Inspection
+) -> dict[str, object]:
+    """The fields of MemberStatus that every reachable host has."""
+    return {
         "unit": f"{host.unit.active}/{host.unit.sub}",
         "revision": host.current or "",
         "running": host.running or "",
         "outdated": is_outdated(host, target),
-        "quota": inspected.quota,
-        "uptime": host.clock - inspected.since if inspected.since else None,
-        "certificates": inspected.certificates,
-        "changed": inspected.changed,
-        "held": inspected.held,
+        "quota": inspection.quota,
+        "uptime": host.clock - inspection.since if inspection.since else None,
+        "certificates": inspection.certificates,
+        "changed": inspection.changed,
+        "held": inspection.held,
     }
-    if host.status:
-        values |= {
-            "leader": host.is_leader,
-            "learner": host.status.learner,
-            "version": host.status.version,
-            "term": host.status.term,
-            "lag": max(0, applied - host.status.applied),
-            "db_size": host.status.db_size,
-            "alarms": reported_alarms(host.status),
-        }
-    return known.model_copy(update=values)
+
+
+def _etcd_values(host: ObservedHost, seen: Observation) -> dict[str, object]:
+    """The fields of MemberStatus that etcd reports; none if it does not answer."""
+    if not host.status:
+        return {}
+    most_applied = max(status.applied for status in seen.statuses.values())
+    return {
+        "leader": host.is_leader,
+        "learner": host.status.learner,
+        "version": host.status.version,
+        "term": host.status.term,
+        "lag": most_applied - host.status.applied,
+        "db_size": host.status.db_size,
+        "alarms": reported_alarms(host.status),
+    }

@@ -1,18 +1,15 @@
 """The table of `status`."""
 
-import io
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterator, Sequence
+from datetime import datetime
 
-from rich.box import SIMPLE
-from rich.console import Console
-from rich.table import Table
-
-from etcd_cluster.operations.commands.status.model import ClusterStatus, MemberStatus
+from etcd_cluster.operations.commands.shared.tables import draw_table
+from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
+from etcd_cluster.operations.plan.preview import Preview
 from etcd_cluster.operations.state.accounts import describe_denial
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.units import duration_text, size_text
 
-WIDTH = 180  # columns, if the output is not a terminal
 COLUMNS = (
     "member",
     "host",
@@ -40,106 +37,116 @@ def status_table(status: ClusterStatus, width: int | None = None) -> str:
     )
 
 
-def draw_table(
-    title: str,
-    columns: Sequence[str],
-    rows: Sequence[Sequence[str]],
-    notes: Iterable[str] = (),
-    width: int | None = None,
-) -> str:
-    """A title, a table, and lines below it."""
-    grid = Table(*columns, box=SIMPLE, pad_edge=False)
-    for row in rows:
-        grid.add_row(*row)
-    output = io.StringIO()
-    console = Console(file=output, width=width or WIDTH, highlight=False, markup=False, emoji=False)
-    console.print(title, soft_wrap=True)
-    if rows:
-        console.print(grid)
-    for line in notes:
-        console.print(line, soft_wrap=True)
-    return output.getvalue().rstrip()
-
-
 def member_row(member: MemberStatus) -> tuple[str, ...]:
     """The cells of a member, one for each of COLUMNS."""
+    leader = " (leader)" if member.leader else ""
+    outdated = " (outdated)" if member.outdated else ""
+    expiries = member.certificates.values()
     return (
-        f"{member.name}{' (leader)' if member.leader else ''}",
+        f"{member.name}{leader}",
         member.host,
         member.unit or "?",
-        "healthy" if member.health == "healthy" else "learner" if member.learner else "UNHEALTHY",
+        _health_cell(member),
         member.version or "-",
         duration_text(member.uptime),
-        _number(member.term),
-        _number(member.lag),
+        _number_cell(member.term),
+        _number_cell(member.lag),
         f"{size_text(member.db_size)} / {size_text(member.quota)}",
-        f"{member.revision[:8] or '-'}{' (outdated)' if member.outdated else ''}",
-        min(member.certificates.values()).date().isoformat() if member.certificates else "-",
+        f"{member.revision[:8] or '-'}{outdated}",
+        _date_text(min(expiries)) if expiries else "-",
     )
 
 
 def status_notes(status: ClusterStatus) -> list[str]:
     """The lines below the table: all issues, and the plan."""
-    refusal = status.preview.refusal  # it can have the same findings, and then also has their fix
-    findings = [(one.name, one.health) for one in status.members if one.health != "healthy"]
-    findings += [
-        (one.name, f"alarm {alarm}")
-        for one in status.members
-        for alarm in one.alarms
-        if alarm not in one.health
-    ]
-    lines = group_by_text(
-        (name, words)
-        for name, words in findings
-        if name not in refusal or words.removeprefix("etcd reports ").strip() not in refusal
-    )
-    lines += [
-        f"{one.name}: this file was changed on the host: {file}"
-        for one in status.members
-        for file in one.changed
-    ]
-    for run in sorted({one.held for one in status.members} - {""}):
-        lines.append(
-            f"{', '.join(one.name for one in status.members if one.held == run)}: locked by {run}"
-        )
-    lines += [f"this client cannot connect: {client}" for client in status.rejected]
-    if status.denied:
-        lines.append(describe_denial(status.denied))
-    lines += [f"warning: {warning}" for warning in (*status.warnings, *status.expiring)]
-    if status.clients:
-        ends = ", ".join(
-            f"{name} {end.date().isoformat()}" for name, end in sorted(status.clients.items())
-        )
-        lines.append(
-            f"client certificates until: {ends}. API servers and other clients have copies, which can be older"
-        )
-    if status.renewal:
-        known = {
-            name: end
-            for one in status.members
-            for name, end in one.certificates.items()
-            if "-ca" in name
-        }
-        until = "".join(
-            f", {name} until {end.date().isoformat()}" for name, end in sorted(known.items())
-        )
-        lines.append(f"the certificate authorities are renewed: {status.renewal}{until}")
-    if status.backups:
-        lines += [
-            str(status.backups),
-            *(f"backups: {warning}" for warning in status.backups.warnings),
-        ]
-    preview = status.preview
-    if preview.refusal:
-        return [*lines, f"refused: {preview.refusal}"]
-    if preview.steps:
-        return [*lines, f"plan: {preview.steps}", *preview.advice.splitlines()]
     return [
-        *lines,
-        f"no plan, because these hosts are unreachable: {preview.blind}",
-        *filter(None, [preview.advice]),
+        *_health_notes(status),
+        *_host_notes(status.members),
+        *_client_notes(status),
+        *_rotation_notes(status),
+        *_backup_notes(status),
+        *_plan_notes(status.preview),
     ]
 
 
-def _number(value: int | None) -> str:
+def _health_notes(status: ClusterStatus) -> list[str]:
+    findings = [(member.name, member.health) for member in status.members if not member.is_healthy]
+    for member in status.members:
+        alarms = [alarm for alarm in member.alarms if alarm not in member.health]
+        findings += [(member.name, f"alarm {alarm}") for alarm in alarms]
+    refusal = status.preview.refusal  # it can have the same findings, and then also has their fix
+
+    def is_in_refusal(name: str, text: str) -> bool:
+        return name in refusal and text.removeprefix("etcd reports ").strip() in refusal
+
+    return group_by_text(finding for finding in findings if not is_in_refusal(*finding))
+
+
+def _host_notes(members: Sequence[MemberStatus]) -> Iterator[str]:
+    for member in members:
+        for file in member.changed:
+            yield f"{member.name}: this file was changed on the host: {file}"
+    for run in sorted({member.held for member in members} - {""}):
+        names = ", ".join(member.name for member in members if member.held == run)
+        yield f"{names}: locked by {run}"
+
+
+def _client_notes(status: ClusterStatus) -> Iterator[str]:
+    for client in status.rejected:
+        yield f"this client cannot connect: {client}"
+    if status.denied:
+        yield describe_denial(status.denied)
+    for warning in (*status.warnings, *status.expiring):
+        yield f"warning: {warning}"
+    if status.clients:
+        expiries = [f"{name} {_date_text(end)}" for name, end in sorted(status.clients.items())]
+        yield (
+            f"client certificates until: {', '.join(expiries)}. "
+            "API servers and other clients have copies, which can be older"
+        )
+
+
+def _rotation_notes(status: ClusterStatus) -> Iterator[str]:
+    if not status.renewal:
+        return
+    expiries: dict[str, datetime] = {}
+    for member in status.members:
+        expiries.update(member.certificates)
+    note = f"the certificate authorities are renewed: {status.renewal}"
+    for name, end in sorted(expiries.items()):
+        if "-ca" in name:
+            note += f", {name} until {_date_text(end)}"
+    yield note
+
+
+def _backup_notes(status: ClusterStatus) -> Iterator[str]:
+    if status.backups:
+        yield str(status.backups)
+        for warning in status.backups.warnings:
+            yield f"backups: {warning}"
+
+
+def _plan_notes(preview: Preview) -> Iterator[str]:
+    if preview.refusal:
+        yield f"refused: {preview.refusal}"
+    elif preview.steps:
+        yield f"plan: {preview.steps}"
+        yield from preview.advice.splitlines()
+    else:
+        yield f"no plan, because these hosts are unreachable: {preview.blind}"
+        if preview.advice:
+            yield preview.advice
+
+
+def _health_cell(member: MemberStatus) -> str:
+    if member.is_healthy:
+        return HEALTHY
+    return "learner" if member.learner else "UNHEALTHY"
+
+
+def _number_cell(value: int | None) -> str:
     return "-" if value is None else str(value)
+
+
+def _date_text(time: datetime) -> str:
+    return time.date().isoformat()

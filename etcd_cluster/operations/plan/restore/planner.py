@@ -9,11 +9,8 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.plan.firewall import restore_firewall
 from etcd_cluster.operations.plan.members import names_of
-from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
 from etcd_cluster.operations.plan.restore.participants import (
-    participants,
     refuse_unreachable_hosts,
-    reinstalled_members,
 )
 from etcd_cluster.operations.plan.restore.steps import (
     BeginRestore,
@@ -29,9 +26,7 @@ from etcd_cluster.operations.plan.restore.unfinished import (
     begun_members,
     begun_restore,
     is_finished_somewhere,
-    members_still_restoring,
     refuse_during_abort,
-    ways_to_end_restore,
 )
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.alarms import cluster_alarms
@@ -39,17 +34,6 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.restores import RestoreRecord
-
-# The commands still import these from here.
-__all__ = [
-    "abort_participants",
-    "begun_restore",
-    "members_still_restoring",
-    "participants",
-    "plan_abort",
-    "reinstalled_members",
-    "ways_to_end_restore",
-]
 
 LEAST_BUMP = 10**9  # revisions that etcd skips: more than a cluster writes in a week
 

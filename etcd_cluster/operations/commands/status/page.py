@@ -18,15 +18,19 @@ BAD = "A member is not healthy, or does not match the configuration."
 
 def status_page(status: ClusterStatus, now: datetime) -> str:
     """The table of `status` and the lines below it, in HTML."""
+    mood, summary = ("good", GOOD) if status.as_desired else ("bad", BAD)
+    columns = [f'<th scope="col">{escape(column)}</th>' for column in COLUMNS]
+    rows = [_row_html(member_row(member)) for member in status.members]
+    notes = [f"<li>{escape(line)}</li>" for line in status_notes(status)]
     return Template(TEMPLATE.read_text()).substitute(
         title=escape(f"{status.cluster}: {status.state}"),
         cluster=escape(status.cluster),
         state=escape(status.state),
-        mood="good" if status.as_desired else "bad",
-        summary=GOOD if status.as_desired else BAD,
-        columns="".join(f'<th scope="col">{escape(column)}</th>' for column in COLUMNS),
-        rows="\n".join(_row(member_row(member)) for member in status.members),
-        notes="\n".join(f"<li>{escape(line)}</li>" for line in status_notes(status)),
+        mood=mood,
+        summary=summary,
+        columns="".join(columns),
+        rows="\n".join(rows),
+        notes="\n".join(notes),
         time=f"{now.astimezone(UTC):%Y-%m-%d %H:%M}",
         program=f"{PROGRAM} {VERSION}",
     )
@@ -40,18 +44,12 @@ def write_page(file: str, status: ClusterStatus) -> None:
         raise OperationError(f"the file {file} cannot be written: {error.strerror}") from None
 
 
-def _row(cells: tuple[str, ...]) -> str:
-    name, *rest = cells
-    labelled = zip(COLUMNS[1:], rest, strict=True)
-    values = "".join(
-        f'<td data-label="{escape(label)}">{_value(value)}</td>' for label, value in labelled
-    )
-    return f'<tr><th scope="row">{escape(name)}</th>{values}</tr>'
+def _row_html(cells: tuple[str, ...]) -> str:
+    name, *values = cells
+    others = "".join(map(_cell_html, COLUMNS[1:], values))
+    return f'<tr><th scope="row">{escape(name)}</th>{others}</tr>'
 
 
-def _value(value: str) -> str:
-    return (
-        f'<span class="bad">{value}</span>'
-        if value == "UNHEALTHY"
-        else f"<span>{escape(value)}</span>"
-    )
+def _cell_html(label: str, value: str) -> str:
+    span = '<span class="bad">' if value == "UNHEALTHY" else "<span>"
+    return f'<td data-label="{escape(label)}">{span}{escape(value)}</span></td>'

@@ -1,0 +1,98 @@
+"""`backup`: makes a backup now, as the timers of the hosts do."""
+
+from argparse import ArgumentParser
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Self
+
+from etcd_cluster.operations.commands.backups.listing import backup_table
+from etcd_cluster.operations.commands.backups.program import program_error, run_program
+from etcd_cluster.operations.commands.backups.store import is_healthy_voter, observe_with_backups
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Spelling,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.errors import RefusalError, UnreachableError
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.refusals import after_repair
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.backups import Backup
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, UP, Command, way
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.observed import Observation
+
+
+@dataclass(frozen=True, kw_only=True)
+class BackupOptions(CommandOptions):
+    """The options of `backup`."""
+
+    member: str | None
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares the member."""
+        parser.add_argument(
+            "member",
+            nargs="?",
+            help="the member that makes the backup; "
+            "if not set, a healthy follower, or else the leader",
+        )
+
+    def with_member_names(self, spelling: Spelling, /) -> Self:
+        """The same options, with the configured name of the member."""
+        return self if self.member is None else replace(self, member=spelling(self.member))
+
+
+async def make_backup(options: BackupOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """The new backup, as a table or as JSON."""
+    seen, names = await observe_with_backups(desired, hosts)
+    name = _choose_member(options.member, names, seen, desired)
+    print_progress(f"{name} makes a backup")
+    result = await run_program(name, "backup", hosts, "now")
+    if result.code:
+        raise program_error(f"{name}: the backup failed", result)
+    if options.json:
+        return Answer(result.output)
+    backup = Backup.model_validate_json(result.output)
+    return Answer(backup_table(f"new backup of {desired.cluster}:", [backup], seen))
+
+
+def _choose_member(
+    typed: str | None, names: Sequence[str], seen: Observation, desired: Desired
+) -> str:
+    """The member that makes the backup; RefusalError if there is none."""
+    if typed is None:
+        if is_healthy_voter(seen[names[0]]):
+            return names[0]
+        problem = "no member has quorum, so the newest writes could be missing in a backup."
+        issues = health_issues(seen, desired)
+        raise after_repair(problem, issues, *restore_ways(seen, desired)).error()
+    if typed in seen.why_unreachable:
+        raise UnreachableError(typed, seen.why_unreachable[typed])
+    if typed not in names:
+        other = Command(arguments=("backup", names[0]), stack=desired.stack)
+        raise RefusalError(
+            f"the host of {typed} makes no backups yet",
+            way(UP, AGAIN),
+            way(other, when="another member can make it"),
+        )
+    return typed
+
+
+COMMAND = Subcommand(
+    name="backup",
+    group=CommandGroup.BACKUPS,
+    summary=(
+        "make a backup now, and print its ID, size and revision; "
+        "the cluster can be changed at the same time"
+    ),
+    example="m2 --stack production",
+    options=BackupOptions,
+    action=OnHosts(make_backup),
+)

@@ -1,0 +1,88 @@
+"""`backups`: lists the backups in the store."""
+
+import json
+from collections.abc import Iterable, Sequence
+from datetime import datetime
+from typing import Any
+
+from etcd_cluster.operations.commands.backups.store import observe_with_backups, stored_backups
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.commands.shared.tables import draw_table
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Backup, Drill
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.units import duration_text, size_text
+
+COLUMNS = ("backup", "age", "time (UTC)", "size", "revision", "member", "etcd", "last drill")
+
+
+async def list_backups(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """All backups, as a table or as JSON."""
+    seen, names = await observe_with_backups(desired, hosts)
+    backups = await stored_backups(names, hosts)
+    if options.json:
+        return Answer(json.dumps([_backup_json(backup, seen) for backup in backups], indent=2))
+    title = f"backups of {desired.cluster}:"
+    if not backups:
+        title = f"{desired.cluster} has no backup yet. The command 'backup' makes one"
+    warnings = seen.backups.warnings if seen.backups else ()
+    return Answer(backup_table(title, backups, seen, warnings))
+
+
+def backup_table(
+    title: str, backups: Sequence[Backup], seen: Observation, notes: Iterable[str] = ()
+) -> str:
+    """A table with a row for each backup."""
+    return draw_table(title, COLUMNS, [_backup_row(backup, seen) for backup in backups], notes)
+
+
+def _backup_json(backup: Backup, seen: Observation) -> dict[str, Any]:
+    drill = _last_drill(backup, seen)
+    values = backup.model_dump(mode="json")
+    values["drill"] = drill.model_dump(mode="json") if drill else None
+    return values
+
+
+def _backup_row(backup: Backup, seen: Observation) -> tuple[str, ...]:
+    drill = _last_drill(backup, seen)
+    return (
+        backup.id[:SHORT_ID_LENGTH],
+        _age_text(backup.time, seen),
+        f"{backup.time:%Y-%m-%d %H:%M}",
+        size_text(backup.size),
+        str(backup.revision),
+        backup.member,
+        backup.version,
+        f"{drill.ended} {_age_text(drill.time, seen)} ago" if drill else "-",
+    )
+
+
+def _last_drill(backup: Backup, seen: Observation) -> Drill | None:
+    """The last drill of this backup on any host. A host reports only its last drill."""
+    drills = []
+    for host in seen.hosts:
+        drill = host.backups.drill if host.backups else None
+        if drill and drill.id[:SHORT_ID_LENGTH] == backup.id[:SHORT_ID_LENGTH]:
+            drills.append(drill)
+    return max(drills, key=lambda drill: drill.time, default=None)
+
+
+def _age_text(time: datetime, seen: Observation) -> str:
+    return duration_text(max(0, seen.clock - time.timestamp()))
+
+
+COMMAND = Subcommand(
+    name="backups",
+    group=CommandGroup.BACKUPS,
+    summary="list the backups in the store, newest first, with the last drill of each",
+    example="--stack production",
+    options=CommandOptions,
+    action=OnHosts(list_backups),
+)

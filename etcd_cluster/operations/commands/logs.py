@@ -1,0 +1,60 @@
+"""`logs`: the end of the journal of a member."""
+
+import json
+from argparse import ArgumentParser
+from dataclasses import dataclass
+
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    MemberOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.desired import Desired
+
+DEFAULT_LINES = 100
+
+
+def add_lines_option(parser: ArgumentParser) -> None:
+    """Declares --lines."""
+    text = f"lines of each journal ({DEFAULT_LINES})"
+    parser.add_argument("--lines", type=int, default=DEFAULT_LINES, help=text)
+
+
+@dataclass(frozen=True, kw_only=True)
+class LogsOptions(MemberOptions):
+    """The options of `logs`."""
+
+    lines: int
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares the member and --lines."""
+        super().add_arguments(parser)
+        add_lines_option(parser)
+
+
+async def show_logs(options: LogsOptions, _desired: Desired, hosts: Hosts) -> Answer:
+    """The lines as text, or as a list in JSON."""
+    journal = await read_journal(options.member, options.lines, hosts)
+    if options.json:
+        return Answer(json.dumps(journal.splitlines(), indent=2))
+    return Answer(journal.rstrip())
+
+
+async def read_journal(name: str, lines: int, hosts: Hosts) -> str:
+    """The last lines that the member has logged."""
+    return await hosts.run(name, Script("logs", {"LINES_ASKED": str(lines)}))
+
+
+COMMAND = Subcommand(
+    name="logs",
+    group=CommandGroup.LOOK,
+    summary="show the end of a member's journal",
+    example="m1 --lines 50 --stack production",
+    options=LogsOptions,
+    action=OnHosts(show_logs),
+)

@@ -1,0 +1,45 @@
+"""`defrag`: defragments one member at a time."""
+
+import json
+from functools import partial
+
+from etcd_cluster.operations.commands.maintenance.options import ChosenMembersOptions
+from etcd_cluster.operations.commands.maintenance.space import shrink_databases
+from etcd_cluster.operations.commands.plan import show_steps
+from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.plan.maintenance import plan_defrag
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+
+
+async def defragment_members(
+    options: ChosenMembersOptions, desired: Desired, hosts: Hosts
+) -> Answer:
+    """The sizes of the databases before and after."""
+    names = options.members or desired.names
+    done: list[Step] = []
+    planner = partial(plan_defrag, names=names, done=done)
+    if options.dry_run:
+        return await show_steps(planner, options, desired, hosts)
+    result = await shrink_databases(planner, done, names, desired, hosts)
+    if options.json:
+        return Answer(json.dumps(result.as_json, indent=2))
+    if result.has_alarm:
+        free_space = command_line("free-space", desired.stack)
+        return Answer(f"{result}\n\netcd still reports the alarm NOSPACE. Run: {free_space}")
+    return Answer(f"{result}\n\n{desired.cluster}: all members are healthy")
+
+
+COMMAND = Subcommand(
+    name="defrag",
+    group=CommandGroup.CHANGE,
+    summary="defragment one member at a time, and show the sizes of the databases before and after",
+    example="--stack production",
+    options=ChosenMembersOptions,
+    action=OnHosts(defragment_members, locks_stack=True),
+    changes_cluster=True,
+    detaches=True,
+)

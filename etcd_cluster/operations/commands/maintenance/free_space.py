@@ -1,0 +1,112 @@
+"""`free-space`: repairs a full database, and shows which keys fill it."""
+
+import json
+from functools import partial
+from typing import Any
+
+from etcd_cluster.operations.commands.maintenance.options import MaintenanceOptions
+from etcd_cluster.operations.commands.maintenance.space import SpaceResult, shrink_databases
+from etcd_cluster.operations.commands.plan import show_steps
+from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.commands.shared.tables import draw_table
+from etcd_cluster.operations.errors import RefusalError, ScriptError, UnreachableError
+from etcd_cluster.operations.observe.usage import Usage, read_usage
+from etcd_cluster.operations.plan.maintenance import plan_free_space
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.space import NEAR_QUOTA, database_sizes
+from etcd_cluster.operations.state.units import size_text
+
+ROWS = 10  # prefixes in the table. The JSON has all
+MORE_ROOM = (
+    "Raise settings.quota and run 'pulumi up'. "
+    "Or delete keys that you do not need, and run this command again."
+)
+
+
+async def free_space(options: MaintenanceOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """The sizes and the keys. It is a refusal if the cluster still accepts no writes."""
+    done: list[Step] = []
+    planner = partial(plan_free_space, names=desired.names, done=done)
+    if options.dry_run:
+        return await show_steps(planner, options, desired, hosts)
+    result = await shrink_databases(planner, done, desired.names, desired, hosts)
+    usage = await _try_read_usage(result.seen, desired, hosts)
+    code = RefusalError.exit_code if result.has_alarm else 0
+    if options.json:
+        return Answer(json.dumps(_result_json(result, usage), indent=2), code)
+    parts = [str(result)]
+    if usage and usage.shares:
+        parts.append(_usage_table(usage))
+    return Answer("\n\n".join([*parts, _conclusion(result)]), code)
+
+
+async def _try_read_usage(seen: Observation, desired: Desired, hosts: Hosts) -> Usage | None:
+    """The keys, read from a follower. None after an error, which must not hide the result."""
+    name = min(seen.hosts, key=lambda host: host.is_leader).name
+    print_progress(f"reading which keys fill the database of {name}")
+    try:
+        return await read_usage(name, desired.member(name).loopback_client_url, hosts)
+    except (ScriptError, UnreachableError) as error:
+        print_progress(f"the keys were not read: {error}")
+        return None
+
+
+def _result_json(result: SpaceResult, usage: Usage | None) -> dict[str, Any]:
+    values = result.as_json
+    if usage:
+        values["prefixes"] = [
+            {
+                "prefix": prefix,
+                "keys": share.keys,
+                "size": share.size,
+                "estimated": bool(share.skipped),
+            }
+            for prefix, share in usage.shares.items()
+        ]
+        values["unread_keys"] = usage.unread
+    return values
+
+
+def _usage_table(usage: Usage) -> str:
+    rows = []
+    for prefix, share in list(usage.shares.items())[:ROWS]:
+        about = "about " if share.skipped else ""
+        rows.append((prefix or "(no prefix)", str(share.keys), about + size_text(share.size)))
+    others = list(usage.shares.values())[ROWS:]
+    if others:
+        keys = sum(share.keys for share in others)
+        size = sum(share.size for share in others)
+        rows.append(("(all others)", str(keys), size_text(size)))
+    if usage.unread:
+        rows.append(("(not read)", str(usage.unread), size_text(None)))
+    return draw_table("keys that fill the database:", ("prefix", "keys", "size"), rows)
+
+
+def _conclusion(result: SpaceResult) -> str:
+    share = max(database_sizes(result.seen).values()) / result.desired.preflight.quota
+    accepts = "still accepts no" if result.has_alarm else "accepts"
+    text = (
+        f"{result.desired.cluster} {accepts} writes. "
+        f"Without former values, its database needs {int(share * 100)} % of settings.quota."
+    )
+    return f"{text} {MORE_ROOM}" if share >= NEAR_QUOTA else text
+
+
+COMMAND = Subcommand(
+    name="free-space",
+    group=CommandGroup.CHANGE,
+    summary=(
+        "repair a full database: save a snapshot, compact, defragment and disarm the alarm; "
+        "shows what fills it"
+    ),
+    example="--stack production",
+    options=MaintenanceOptions,
+    action=OnHosts(free_space, locks_stack=True),
+    changes_cluster=True,
+    detaches=True,
+)

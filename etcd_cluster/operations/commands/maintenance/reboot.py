@@ -1,0 +1,103 @@
+"""`reboot`: reboots one host at a time."""
+
+import json
+from argparse import ArgumentParser
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from etcd_cluster.operations.apply.reconcile import follow_plan
+from etcd_cluster.operations.commands.maintenance.options import ChosenMembersOptions
+from etcd_cluster.operations.commands.plan import show_steps
+from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.plan.maintenance import plan_reboot, remaining_members
+from etcd_cluster.operations.plan.maintenance_steps import Reboot
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.plan.stop import SMALL_CLUSTER
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Again, Command, Way, way
+
+
+@dataclass(frozen=True, kw_only=True)
+class RebootOptions(ChosenMembersOptions):
+    """The options of `reboot`."""
+
+    yes: bool
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares --dry-run, the members and --yes."""
+        super().add_arguments(parser)
+        text = "also with one or two members, which have no quorum during a reboot"
+        parser.add_argument("--yes", action="store_true", help=text)
+
+
+async def reboot_hosts(options: RebootOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """The members whose hosts were rebooted."""
+    if _loses_quorum(desired) and not options.yes:
+        raise RefusalError(
+            f"{desired.cluster} has fewer than three members, "
+            "so it has no quorum while a host reboots",
+            way(Again(add=("--yes",)), when="you accept this"),
+        )
+    names = options.members or desired.names
+    done: list[Step] = []
+    planner = partial(plan_reboot, names=names, done=done)
+    if options.dry_run:
+        return await show_steps(planner, options, desired, hosts)
+    try:
+        await follow_plan(planner, desired, hosts, done)
+    except OperationError as error:
+        _advise_remaining_hosts(error, names, done, desired)
+        raise
+    rebooted = [step.members[0] for step in done if isinstance(step, Reboot)]
+    if options.json:
+        return Answer(json.dumps({"rebooted": rebooted}, indent=2))
+    return Answer(
+        f"{desired.cluster}: all members are healthy after the reboot of {', '.join(rebooted)}"
+    )
+
+
+def _loses_quorum(desired: Desired) -> bool:
+    return len(desired.members) <= SMALL_CLUSTER
+
+
+def _advise_remaining_hosts(
+    error: OperationError, names: Sequence[str], done: Sequence[Step], desired: Desired
+) -> None:
+    """Changes the fix of the error: the same command would reboot the hosts again that are done."""
+    remaining = remaining_members(Reboot, names, done)
+    if len(remaining) in {0, len(names)}:
+        return
+    yes = ("--yes",) if _loses_quorum(desired) else ()
+    reboot_rest = Command(arguments=("reboot", *remaining, *yes), stack=desired.stack)
+    rebooted = ", ".join(sorted({*names} - {*remaining}))
+    fix = tuple(_with_other_command(advice, reboot_rest) for advice in error.fix)
+    error.problem = f"{error.problem.rstrip()}\nThe reboot of {rebooted} is done."
+    error.fix = fix or (way(reboot_rest, when="the cause has ended"),)
+    error.args = (problem_with_fix(error.problem, error.fix),)
+
+
+def _with_other_command(advice: Way, command: Command) -> Way:
+    """The same way, with this command in the place of "run the command again"."""
+    actions = list(advice.actions)
+    for place, action in enumerate(actions):
+        if action == AGAIN:
+            actions[place] = command
+    return advice.model_copy(update={"actions": tuple(actions)})
+
+
+COMMAND = Subcommand(
+    name="reboot",
+    group=CommandGroup.CHANGE,
+    summary="reboot one host at a time, and wait until all members are healthy after each",
+    example="m1 m3 --stack production",
+    options=RebootOptions,
+    action=OnHosts(reboot_hosts, locks_stack=True),
+    changes_cluster=True,
+    detaches=True,
+)

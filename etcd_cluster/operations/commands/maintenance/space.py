@@ -1,0 +1,69 @@
+"""What `defrag` and `free-space` share: the sizes of the databases before and after the work."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from etcd_cluster.operations.apply.reconcile import Planner, follow_plan
+from etcd_cluster.operations.commands.shared.tables import draw_table
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state import alarms
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.space import database_sizes
+from etcd_cluster.operations.state.units import size_text
+
+
+@dataclass(frozen=True)
+class SpaceResult:
+    """The databases before and after the command."""
+
+    desired: Desired
+    before: Mapping[str, int | None]  # bytes, for each member that was defragmented
+    seen: Observation
+
+    @property
+    def has_alarm(self) -> bool:
+        """Whether the cluster still accepts no writes."""
+        return bool(alarms.cluster_alarms(self.seen))
+
+    @property
+    def as_json(self) -> dict[str, Any]:
+        """Sizes are bytes."""
+        after = database_sizes(self.seen)
+        members = [
+            {"name": name, "before": size, "after": after[name]}
+            for name, size in self.before.items()
+        ]
+        return {
+            "members": members,
+            "quota": self.desired.preflight.quota,
+            "alarms": alarms.cluster_alarms(self.seen),
+        }
+
+    def __str__(self) -> str:
+        """A row for each member."""
+        after = database_sizes(self.seen)
+        quota = size_text(self.desired.preflight.quota)
+        rows = [
+            (name, size_text(size), size_text(after[name]), quota)
+            for name, size in self.before.items()
+        ]
+        title = f"databases of {self.desired.cluster}:"
+        return draw_table(title, ("member", "before", "after", "quota"), rows)
+
+
+async def shrink_databases(
+    planner: Planner, done: list[Step], names: Sequence[str], desired: Desired, hosts: Hosts
+) -> SpaceResult:
+    """Does the steps of the planner for these members, and appends each one to `done`."""
+    if len(desired.members) == 1:
+        print_progress(
+            f"{desired.cluster} has only one member, so all clients wait while it is defragmented"
+        )
+    sizes = database_sizes(await observe(desired, hosts))
+    seen = await follow_plan(planner, desired, hosts, done)
+    return SpaceResult(desired, {name: sizes.get(name) for name in names}, seen)

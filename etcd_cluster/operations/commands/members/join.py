@@ -1,0 +1,57 @@
+"""`join`: lets a member join a running cluster.
+
+`pulumi up` runs it for every member. Mostly the result is known, and then nothing slow is imported.
+"""
+
+from argparse import ArgumentParser
+from dataclasses import dataclass
+
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    MemberOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.stack.no_cluster import has_no_cluster_note
+from etcd_cluster.operations.stack.previous_output import join_output, previous_text
+
+
+@dataclass(frozen=True, kw_only=True)
+class JoinOptions(MemberOptions):
+    """The options of `join`."""
+
+    machine: str
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares the member and --machine."""
+        super().add_arguments(parser)
+        parser.add_argument("--machine", default="", help="identity of the member's machine")
+
+
+def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
+    """Connects to the hosts only if the member may have a cluster to join."""
+    has_joined = options.machine and previous_text("machine") == options.machine
+    if has_joined:
+        return Answer(join_output(options.machine))
+    if has_no_cluster_note(stdin):
+        print_progress(f"no host has a member yet, so {options.member} has no cluster to join")
+    else:
+        with without_garbage_collection():
+            from etcd_cluster.operations.commands.members import joining  # noqa: PLC0415
+        joining.ACTION(options, stdin)
+    return Answer(join_output(options.machine))
+
+
+COMMAND = Subcommand(
+    name="join",
+    group=CommandGroup.PULUMI,
+    summary="add a member to the running cluster, and wait until it is a voter",
+    example="m4 --stack production",
+    options=JoinOptions,
+    action=join_if_needed,
+    changes_cluster=True,
+    detaches=True,
+)

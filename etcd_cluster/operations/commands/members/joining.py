@@ -1,0 +1,51 @@
+"""The work of `join` on the hosts. It is apart from join.py, because it is slow to import."""
+
+import asyncio
+
+from etcd_cluster.operations.apply.reconcile import follow_plan
+from etcd_cluster.operations.commands.shared.diagnostics import warn
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
+from etcd_cluster.operations.plan import membership_refusals
+from etcd_cluster.operations.plan.firewall import with_firewall_step
+from etcd_cluster.operations.plan.membership import plan_joins
+from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import bring_back_way
+
+
+async def join_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
+    """Returns when the member is a recorded voter, or there is no cluster to join.
+
+    RefusalError otherwise.
+    """
+
+    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
+        steps = plan_joins(seen, desired, name)
+        return with_firewall_step(steps, seen, desired) if steps else steps
+
+    done: list[Step] = []
+    seen = await follow_plan(plan_steps, desired, hosts, done)
+    if await _is_cluster_unseen(seen, desired):
+        fix = bring_back_way(seen, desired)
+        raise membership_refusals.joining_unseen_cluster(
+            name, seen.unreachable_text, fix, desired.stack
+        ).error()
+    if seen.has_quorum:
+        print_progress(f"{name} is a member of the cluster")
+    for reminder in endpoint_reminders(done, seen, desired):
+        warn(reminder)
+
+
+async def _is_cluster_unseen(seen: Observation, desired: Desired) -> bool:
+    """Whether the stack has a cluster, which can be only on the unreachable hosts."""
+    if seen.identities or not seen.unreachable:
+        return False
+    return bool(await asyncio.to_thread(export.read_cluster_id, desired.stack))
+
+
+ACTION = OnHosts(for_member(join_cluster), locks_stack=True)

@@ -1,0 +1,127 @@
+"""`shutdown`: stops a member before its machine is deleted."""
+
+from itertools import count
+
+from etcd_cluster.operations.apply.reconcile import MAX_SURPRISES, SURPRISE_PAUSE
+from etcd_cluster.operations.commands.members.machine import (
+    not_stopped_text,
+    read_healthy_urls,
+    require_all_members,
+    with_only_members,
+)
+from etcd_cluster.operations.commands.shared.declaration import (
+    CommandGroup,
+    MemberOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
+from etcd_cluster.operations.errors import ScriptError
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.refusals import FOREIGN
+from etcd_cluster.operations.plan.stop import refuse_stop
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh import etcdctl
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.stack.refresh import refresh_all_members
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import is_down
+from etcd_cluster.operations.state.member_list import initial_members, listed_entry
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+
+
+async def stop_member(name: str, desired: Desired, hosts: Hosts) -> None:
+    """Returns when the member is stopped or its host is gone.
+
+    RefusalError if the cluster needs the member.
+    """
+    for surprises in count(1):
+        try:
+            await _try_to_stop(name, desired, hosts)
+        except ScriptError as error:
+            if surprises > MAX_SURPRISES or not error.retryable:
+                raise
+            print_progress(f"{error}; checking the cluster again")
+            await hosts.sleep(SURPRISE_PAUSE)
+        else:
+            return
+
+
+async def _try_to_stop(name: str, desired: Desired, hosts: Hosts) -> None:
+    if desired.vm_deleted:
+        print_progress(f"{name}: its machine does not exist any more, so there is nothing to stop")
+        return
+    await hosts.lock([name])
+    seen = await observe(with_only_members(desired, name), hosts)
+    is_deleted_next = desired.target(name).data_volume  # a VM is, an existing host is not
+    if name in seen.why_unreachable and not is_deleted_next:
+        print_progress(not_stopped_text(name, seen))
+        return
+    if not seen.has_quorum and not any(map(is_down, seen.hosts)):
+        require_all_members(desired)
+        seen = await observe(desired, hosts)
+    if reason := _why_not_this_member(name, seen, desired):
+        print_progress(reason)
+        return
+    healthy_urls = await read_healthy_urls(seen, desired, hosts)
+    if refusal := refuse_stop(name, seen, desired, healthy_urls):
+        raise refusal.error()
+    if name in seen.why_unreachable:
+        print_progress(f"{not_stopped_text(name, seen)}. The cluster works without {name}")
+        return
+    await _move_leadership(seen[name], healthy_urls, desired, hosts)
+    print_progress(f"stop {name}")
+    await hosts.run(name, Script("stop"))
+
+
+def _why_not_this_member(name: str, seen: Observation, desired: Desired) -> str:
+    """Why the etcd on the host is not this member; empty if it is."""
+    if name in seen.foreign_hosts(desired.token_prefix, desired.known_cluster):
+        return f"{name} {FOREIGN}"
+    current = _current_name(name, seen, desired)
+    if not current or current == name:
+        return ""
+    url = desired.member(name).peer_url
+    return f"{name}: the member at {url} is {current} now, so it was not stopped"
+
+
+def _current_name(name: str, seen: Observation, desired: Desired) -> str | None:
+    """The name of the member that has the peer URL of this member now, if it is known."""
+    entry = listed_entry(seen, desired, name)
+    if entry and entry.name:
+        return entry.name
+    host = seen.reached.get(name)
+    if host and host.initial:
+        return initial_members(host.initial).get(desired.member(name).peer_url)
+    return None
+
+
+async def _move_leadership(
+    host: ObservedHost, healthy_urls: frozenset[str], desired: Desired, hosts: Hosts
+) -> None:
+    """Moves leadership to a healthy voter, if the member is the leader and such a voter exists."""
+    if not host.is_leader:
+        return
+    member = desired.member(host.name)
+    for entry in host.entries or ():
+        if entry.client_url in healthy_urls - {member.client_url} and not entry.learner:
+            print_progress(f"move leadership from {host.name} to {entry.name}")
+            await etcdctl.move_leader(host.name, member.loopback_client_url, entry.id, hosts)
+            return
+
+
+COMMAND = Subcommand(
+    name="shutdown",
+    group=CommandGroup.PULUMI,
+    summary="stop a member before its machine is deleted, unless the cluster needs the member",
+    example="m2 --stack production",
+    options=MemberOptions,
+    action=OnHosts(
+        for_member(stop_member),
+        locks_stack=True,
+        waits_for_boot=True,
+        refresh=lambda options, desired: refresh_all_members(desired, options.member),
+    ),
+    changes_cluster=True,
+    detaches=True,
+)

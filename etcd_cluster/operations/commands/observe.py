@@ -1,0 +1,28 @@
+"""`observe`: all that is read from the hosts."""
+
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+
+
+async def show_observation(_options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """The observation as JSON, also without --json."""
+    seen = await observe(desired, hosts)
+    return Answer(seen.model_dump_json(indent=2))
+
+
+COMMAND = Subcommand(
+    name="observe",
+    group=CommandGroup.LOOK,
+    summary="show everything that is read from the hosts, as JSON",
+    example="--stack production",
+    options=CommandOptions,
+    action=OnHosts(show_observation),
+)

@@ -1,0 +1,50 @@
+"""`plan`: the steps that `converge` would do."""
+
+from etcd_cluster.operations.apply.reconcile import Planner
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.steps import Plan, Refusal, plan_json
+from etcd_cluster.operations.plan.summary import describe_cluster
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+
+
+async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """The steps that make the cluster match the desired state."""
+    return await show_steps(plan, options, desired, hosts)
+
+
+async def show_steps(
+    planner: Planner, options: CommandOptions, desired: Desired, hosts: Hosts
+) -> Answer:
+    """The state of the cluster, and the steps or the refusal of this planner."""
+    seen = await observe(desired, hosts)
+    steps = planner(seen, desired)
+    code = RefusalError.exit_code if isinstance(steps, Refusal) else 0
+    if options.json:
+        return Answer(plan_json(steps), code)
+    return Answer(f"{describe_cluster(seen, desired)}\n{_steps_text(steps)}", code)
+
+
+def _steps_text(steps: Plan | Refusal) -> str:
+    if isinstance(steps, Refusal):
+        return f"refused: {steps.words}"
+    return "\n".join(map(str, steps)) or "nothing to change"
+
+
+COMMAND = Subcommand(
+    name="plan",
+    group=CommandGroup.LOOK,
+    summary="show the steps that `converge` would do, or why it refuses; changes nothing",
+    example="--json --stack production",
+    options=CommandOptions,
+    action=OnHosts(show_plan),
+)

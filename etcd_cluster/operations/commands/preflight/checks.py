@@ -1,0 +1,40 @@
+"""Checks hosts, and reports the warnings. All else waits for this, so it imports no planner."""
+
+import json
+from collections.abc import Collection
+
+from etcd_cluster.operations.commands.shared.diagnostics import warn
+from etcd_cluster.operations.preflight.run import results_without_waiting, run_preflight
+from etcd_cluster.operations.stack.cache import SharedResult
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.names import group_by_text
+
+
+def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> str:
+    """The findings as JSON, after a wait for hosts that still boot.
+
+    RefusalError if a finding stops the run.
+    """
+    findings = run_preflight(desired, member, again=again)
+    _report_warnings(findings, [member] if member else desired.names)
+    return findings
+
+
+def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:
+    """The output for each member that passes without waiting for any host."""
+    results = results_without_waiting(desired, member, again=again)
+    if results:
+        first = next(iter(results.values()))  # each has the findings of all hosts
+        _report_warnings(first.text, results)
+    return results
+
+
+def _report_warnings(findings: str, names: Collection[str]) -> None:
+    """Reports the findings on these hosts that do not stop the run, in lines that can wrap."""
+    lines = group_by_text(
+        (finding["host"], f"{finding['found']}. What to do: {finding['way_out']}")
+        for finding in json.loads(findings)
+        if finding["host"] in names and finding["level"] != "ok"
+    )
+    if lines:
+        warn("\n".join(["these findings of the preflight do not stop the run:", *lines]))

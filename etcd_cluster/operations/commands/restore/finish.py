@@ -1,0 +1,180 @@
+"""Replaces the data of the members by a prepared snapshot, and tests the result as a client."""
+
+import json
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+
+from etcd_cluster.operations.apply.reconcile import Planner, follow_plan
+from etcd_cluster.operations.commands.restore.options import RestoreOptions
+from etcd_cluster.operations.commands.restore.proposal import Proposal
+from etcd_cluster.operations.commands.restore.result import RestoreResult, restore_result
+from etcd_cluster.operations.commands.shared.declaration import Answer
+from etcd_cluster.operations.errors import NotHealthyError, OperationError, ScriptError
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.restore.planner import plan_restore
+from etcd_cluster.operations.plan.restore.revisions import not_as_configured
+from etcd_cluster.operations.plan.restore.unfinished import begun_restore, ways_to_end_restore
+from etcd_cluster.operations.plan.steps import Plan, Refusal
+from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
+from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.accounts import describe_denial, tools_user
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Command, Pulumi, Way, way
+from etcd_cluster.operations.state.observed import Observation
+
+
+@dataclass(frozen=True, kw_only=True)
+class PreparedRestore:
+    """A snapshot that was restored on every host, beside the data of the member."""
+
+    seen: Observation  # before that
+    desired: Desired  # with only the members that get the snapshot
+    restored: Desired  # the same, with the revision that each member starts with
+    proposal: Proposal
+
+
+async def begin_restore(options: RestoreOptions, prepared: PreparedRestore, hosts: Hosts) -> Answer:
+    """Does the whole restore."""
+
+    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
+        if _is_outdated(prepared, seen):
+            return refusal("another run changed the cluster in the meantime.", way(AGAIN))
+        return plan_restore(seen, desired, prepared.proposal.snapshot)
+
+    result = await _finish_restore(
+        plan_steps, prepared.desired, prepared.restored, prepared.proposal.reinstalled, hosts
+    )
+    return _result_answer(options, result, str(result))
+
+
+async def continue_restore(
+    options: RestoreOptions,
+    desired: Desired,
+    restored: Desired,
+    reinstalled: tuple[str, ...],
+    hosts: Hosts,
+) -> Answer:
+    """Does the rest of a restore that an earlier run has begun."""
+
+    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
+        return plan_restore(seen, desired, None)
+
+    result = await _finish_restore(plan_steps, desired, restored, reinstalled, hosts)
+    return _result_answer(options, result, str(result))
+
+
+async def confirm_earlier_restore(
+    options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
+) -> Answer:
+    """The answer if the cluster was restored from the same snapshot before."""
+    text = (
+        f"{desired.cluster} was restored from this snapshot already, so nothing was changed. "
+        "To lose what was written since then, add --again"
+    )
+    try:
+        # The run that restored it may have been killed before this test.
+        await _test_as_client(desired, hosts)
+    except OperationError as error:
+        raise OperationError(f"{text}.\n{error.problem}", *error.fix) from None
+    return _result_answer(options, restore_result(seen, desired), text)
+
+
+def untried_members(seen: Observation, restored: Desired) -> tuple[str, ...]:
+    """The members that start with another revision than their last good one."""
+    return tuple(
+        target.name
+        for target in restored.members
+        if seen[target.name].last_good != target.revision.id
+    )
+
+
+async def _finish_restore(
+    planner: Planner,
+    desired: Desired,
+    restored: Desired,
+    reinstalled: tuple[str, ...],
+    hosts: Hosts,
+) -> RestoreResult:
+    """`restored` is `desired` with the revisions that the members start with."""
+    try:
+        seen = await follow_plan(planner, restored, hosts)
+    except (NotHealthyError, ScriptError) as error:
+        seen = await observe(restored, hosts)
+        if begun_restore(seen) is None:
+            raise
+        raise _unfinished_error(error, seen, desired, restored) from None
+    await _test_as_client(desired, hosts)
+    return restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
+
+
+def _is_outdated(prepared: PreparedRestore, seen: Observation) -> bool:
+    """Whether another run restored or changed the cluster after the user was asked."""
+    begun = {host.restore.token for host in seen.hosts if host.restore and host.restore.begun}
+    finished = {identity.token for identity in seen.identities.values()}
+    if prepared.proposal.snapshot.token in begun | finished:
+        return False
+    return bool(begun) or seen.cluster_ids != prepared.seen.cluster_ids
+
+
+def _unfinished_error(
+    error: OperationError, seen: Observation, desired: Desired, restored: Desired
+) -> OperationError:
+    ways = list(error.fix)
+    if isinstance(error, NotHealthyError) and error.unhealthy:
+        untried = error.unhealthy.intersection(untried_members(seen, restored))
+        ways += _other_revision_ways(desired.stack, not_as_configured(restored, desired), untried)
+    ways += ways_to_end_restore(seen, desired)
+    problem = f"{error.problem.rstrip()}\nThe restore is not finished."
+    return OperationError(problem, *ways, issues=error.issues)
+
+
+def _other_revision_ways(
+    stack: str, kept: Collection[str], untried: Collection[str]
+) -> Iterator[Way]:
+    """How unhealthy members get another revision. `untried` were never healthy with theirs."""
+    if untried:
+        yield way(
+            ByHand(task="correct_configuration", words="correct the configuration"),
+            Pulumi(arguments=("up", "--skip-preview")),
+            when="the cause is the configured revision, "
+            f"with which {comma_list(untried)} never became healthy",
+            note="It uploads the files, and then refuses to go on.",
+        )
+    if kept:
+        yield way(
+            Command(arguments=("restore", "--as-configured"), stack=stack),
+            when=f"the last good revision of {comma_list(kept)} cannot work any more",
+        )
+
+
+async def _test_as_client(desired: Desired, hosts: Hosts) -> None:
+    """Writes and reads at the address of each member: a healthy member can still refuse this."""
+
+    def test_script(name: str) -> Script:
+        values = {"ENDPOINT": desired.member(name).client_url, "KEY": f"{TEST_KEY}/{name}"}
+        return Script("try_client", values)
+
+    try:
+        await run_on_hosts(hosts, desired.names, test_script)
+    except ScriptError as error:
+        raise _client_test_error(error, desired) from None
+
+
+def _client_test_error(error: ScriptError, desired: Desired) -> OperationError:
+    problem = (
+        f"{desired.cluster} has the data of the snapshot, "
+        f"but a write and a read at {error.name} failed: {error.stderr}\n"
+    )
+    if "space exceeded" in error.stderr:
+        free_space = Command(arguments=("free-space",), stack=desired.stack)
+        return OperationError(f"{problem}The database is full.", way(free_space))
+    if "permission denied" in error.stderr:
+        problem += f"The cause: {describe_denial([tools_user(error.name)])}"
+    status = Command(arguments=("status",), stack=desired.stack)
+    return OperationError(problem, way(status, note="It shows what to do."))
+
+
+def _result_answer(options: RestoreOptions, result: RestoreResult, text: str) -> Answer:
+    return Answer(json.dumps(result.as_json, indent=2) if options.json else text)

@@ -1,0 +1,236 @@
+"""Restores a snapshot beside the data of the running members. No client notices this."""
+
+import secrets
+from contextlib import suppress
+from datetime import UTC, datetime
+
+from etcd_cluster.operations.apply.reconcile import follow_plan
+from etcd_cluster.operations.commands.backups.store import is_corrupt
+from etcd_cluster.operations.commands.restore.clients import connected_clients
+from etcd_cluster.operations.commands.restore.finish import (
+    PreparedRestore,
+    confirm_earlier_restore,
+    untried_members,
+)
+from etcd_cluster.operations.commands.restore.options import RestoreOptions
+from etcd_cluster.operations.commands.restore.proposal import Proposal
+from etcd_cluster.operations.commands.restore.script_errors import with_fix
+from etcd_cluster.operations.commands.restore.snapshot_file import another_source
+from etcd_cluster.operations.commands.restore.sources import (
+    SnapshotSource,
+    choose_source,
+    deliver_snapshot,
+)
+from etcd_cluster.operations.commands.shared.declaration import Answer
+from etcd_cluster.operations.commands.shared.transfer import RESTORED
+from etcd_cluster.operations.errors import OperationError, ScriptError
+from etcd_cluster.operations.observe.last_good import read_last_good
+from etcd_cluster.operations.observe.snapshot import SnapshotContents, read_on_host
+from etcd_cluster.operations.plan.installation import refuse_missing_files
+from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.restore.participants import reinstalled_members
+from etcd_cluster.operations.plan.restore.planner import (
+    is_restored,
+    plan_preparation,
+    skipped_revisions,
+)
+from etcd_cluster.operations.plan.restore.revisions import not_as_configured, with_healthy_revisions
+from etcd_cluster.operations.plan.restore.snapshot import (
+    refuse_authentication,
+    refuse_distant_minors,
+    refuse_later_data,
+)
+from etcd_cluster.operations.plan.restore.steps import Snapshot
+from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.accounts import Accounts, describe_limits
+from etcd_cluster.operations.state.backups import Backup
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.inventory import MISSING_USER
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import Origin
+
+
+async def prepare_restore(
+    options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
+) -> PreparedRestore | Answer:
+    """The prepared restore; an Answer if the cluster was restored from this snapshot before."""
+    _check_hosts(seen, desired)
+    clients = await connected_clients(desired, hosts)
+    await hosts.lock(desired.names)
+    source = await choose_source(
+        options.source, desired, seen, hosts, no_checksum=options.no_checksum
+    )
+    reinstalled = reinstalled_members(seen)
+    seen = Observation(hosts=tuple(host for host in seen.hosts if host.name not in reinstalled))
+    if is_restored(seen, source.sha256) and not options.again:
+        source.close()
+        return await confirm_earlier_restore(options, desired, seen, hosts)
+    try:
+        await deliver_snapshot(source, desired.names, hosts)
+        contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
+        restored = await choose_revisions(options, desired, seen, contents.minor, hosts)
+        accounts = None if options.disable_auth else contents.accounts
+        _check_snapshot(contents.minor, accounts, seen, desired, restored)
+        snapshot = describe_snapshot(options, desired, seen, source, contents)
+        ready = await follow_plan(
+            lambda seen, desired: plan_preparation(seen, desired, snapshot), restored, hosts
+        )
+    except BaseException as error:  # also an interrupt
+        await abandon_restore(desired, hosts)
+        if isinstance(error, ScriptError):
+            raise with_fix(error, (another_source(),)) from None
+        raise
+    finally:
+        source.close()
+
+    [revision] = {host.restore.revision for host in ready.hosts if host.restore}
+    member_revisions = {name: status.revision for name, status in ready.statuses.items()}
+    disagreeing = _disagreeing_backup(source)
+    auth_limits = tuple(describe_limits(accounts, desired)) if accounts else None
+    proposal = Proposal(
+        cluster=desired.cluster,
+        snapshot=snapshot,
+        revision=revision,
+        member_revisions=member_revisions,
+        members=desired.names,
+        lost=options.lost,
+        reinstalled=reinstalled,
+        clients=clients,
+        rescued=source.rescued,
+        from_file=source.file is not None and not source.member,
+        other_cluster=_is_of_other_cluster(source, snapshot),
+        newer=_newer_backup(seen, source, revision, disagreeing),
+        disagreeing=disagreeing,
+        kept=not_as_configured(restored, desired),
+        untried=untried_members(seen, restored),
+        auth_limits=auth_limits,
+        corrupt=contents.corrupt,
+        blamed=_blamed_member(source, seen),
+        releases=_changed_releases(seen, restored),
+    )
+    return PreparedRestore(seen=seen, desired=desired, restored=restored, proposal=proposal)
+
+
+async def choose_revisions(
+    options: RestoreOptions, desired: Desired, seen: Observation, snapshot_minor: str, hosts: Hosts
+) -> Desired:
+    """The desired state with the revision that each member starts with."""
+    if options.as_configured:
+        return desired
+    last_good = await read_last_good(list(untried_members(seen, desired)), hosts)
+    return with_healthy_revisions(seen, desired, last_good, snapshot_minor)
+
+
+async def abandon_restore(desired: Desired, hosts: Hosts) -> None:
+    """Deletes the files of a restore that has not begun."""
+    with suppress(OperationError):  # an unreachable host keeps them until the next restore
+        await hosts.lock(desired.names)
+        await run_on_hosts(hosts, desired.names, lambda _: Script("abandon_restore"))
+
+
+def describe_snapshot(
+    options: RestoreOptions,
+    desired: Desired,
+    seen: Observation,
+    source: SnapshotSource,
+    contents: SnapshotContents,
+) -> Snapshot:
+    """What the steps of the restore need to know of the snapshot, with a new token."""
+    former_ids = _former_cluster_ids(seen, desired)
+    revisions = [status.revision for status in seen.statuses.values()]
+    highest_revision = max([source.newest, *revisions])
+    time = f"{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
+    token_parts = [desired.token_prefix, "restored", time, secrets.token_hex(4)]
+    return Snapshot(
+        token="-".join(filter(None, token_parts)),
+        origin=Origin(former=former_ids, sha256=source.sha256, lost=options.lost),
+        source=source.words,
+        bump=skipped_revisions(highest_revision, source.revision, len(former_ids)),
+        minor=contents.minor,
+        auth_switch=contents.auth_switch if options.disable_auth else 0,
+        again=options.again,
+    )
+
+
+def _check_hosts(seen: Observation, desired: Desired) -> None:
+    without_user = [name for name in desired.names if MISSING_USER in seen[name].missing]
+    refusal = refuse_foreign(seen, desired) or refuse_missing_files(seen, without_user)
+    if refusal:
+        raise refusal.error()
+
+
+def _check_snapshot(
+    minor: str, accounts: Accounts | None, seen: Observation, desired: Desired, restored: Desired
+) -> None:
+    """RefusalError if the members cannot start with this snapshot, or clients cannot use it."""
+    as_configured = set(desired.names) - set(not_as_configured(restored, desired))
+    refusal = (
+        refuse_later_data(minor, restored)
+        or refuse_distant_minors(restored)
+        or refuse_missing_files(seen, as_configured)
+        or refuse_authentication(accounts, desired)
+    )
+    if refusal:
+        raise refusal.error()
+
+
+def _former_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]:
+    """The ID of this cluster, and those that it had before earlier restores."""
+    cluster_ids = {desired.known_cluster}
+    for identity in seen.identities.values():
+        cluster_ids.add(identity.cluster_id)
+        if identity.origin:
+            cluster_ids.update(identity.origin.former)
+    return tuple(sorted(cluster_ids - {""}))
+
+
+def _is_of_other_cluster(source: SnapshotSource, snapshot: Snapshot) -> bool:
+    for backup in source.store:
+        if backup.id == source.backup:
+            return bool(backup.cluster_id) and backup.cluster_id not in snapshot.origin.former
+    return False
+
+
+def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
+    """The backup whose order and revision contradict those of the chosen one."""
+    backup_ids = [backup.id for backup in source.store]
+    if source.backup not in backup_ids:
+        return None
+    place = backup_ids.index(source.backup)
+    revision = _revision_of(source.store[place])
+    earlier = [backup for backup in source.store[place + 1 :] if _revision_of(backup) > revision]
+    if earlier:
+        return max(earlier, key=_revision_of)
+    later = (backup for backup in source.store[:place] if _revision_of(backup) < revision)
+    return next(later, None)
+
+
+def _newer_backup(
+    seen: Observation, source: SnapshotSource, revision: int, disagreeing: Backup | None
+) -> Backup | None:
+    """The last backup in the store, if it has a higher revision than the snapshot."""
+    reported = seen.backups.newest if seen.backups else None
+    last = source.store[0] if source.store else reported
+    if last and last != disagreeing and _revision_of(last) > revision:
+        return last
+    return None
+
+
+def _revision_of(backup: Backup) -> int:
+    return backup.revision or 0
+
+
+def _blamed_member(source: SnapshotSource, seen: Observation) -> str:
+    """The member that saved the snapshot, if the alarm CORRUPT names it."""
+    return source.member if source.member and is_corrupt(seen[source.member]) else ""
+
+
+def _changed_releases(seen: Observation, restored: Desired) -> dict[str, tuple[str, str]]:
+    """The members that get another version of etcd, with their version and the new one."""
+    releases = {}
+    for target in restored.members:
+        version = (seen[target.name].release or "").partition("-")[0]
+        if version and version != target.revision.version:
+            releases[target.name] = (version, target.revision.version)
+    return releases

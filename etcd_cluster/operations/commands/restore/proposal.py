@@ -1,0 +1,200 @@
+"""The text that a restore prints before it changes anything. Pure."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from etcd_cluster.operations.commands.restore.result import FORMER_DATA, RESTART_KUBERNETES
+from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
+from etcd_cluster.operations.plan.restore.steps import Snapshot
+from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Backup
+
+
+@dataclass(frozen=True, kw_only=True)
+class Proposal:
+    """What will be lost, which hosts change, and what Kubernetes needs."""
+
+    cluster: str
+    snapshot: Snapshot
+    revision: int  # of the snapshot
+    member_revisions: Mapping[str, int]  # of the members that answer
+    members: tuple[str, ...]
+    lost: tuple[str, ...]  # members whose hosts are lost for good
+    clients: tuple[str, ...]  # the addresses of connected clients
+    reinstalled: tuple[str, ...] = ()  # members that are left out, because their hosts are bare
+    # The snapshot is from a member that does not answer, or from a copy of its database.
+    rescued: bool = False
+    from_file: bool = False  # so it is not known of which cluster the snapshot is
+    other_cluster: bool = False  # the backup is of a cluster that this one does not come from
+    # A backup with a higher revision, which was not made before the snapshot.
+    newer: Backup | None = None
+    # An earlier backup with a higher revision, or a later one with a lower revision.
+    disagreeing: Backup | None = None
+    # Members that start with their last good revision, which is not the configured one.
+    kept: tuple[str, ...] = ()
+    # Members that start with a revision with which they were never healthy.
+    untried: tuple[str, ...] = ()
+    auth_limits: tuple[str, ...] | None = None  # what clients may do; None: authentication is off
+    corrupt: bool = False  # the snapshot has the alarm CORRUPT
+    blamed: str = ""  # the member that saved the snapshot, if the alarm names it
+    # The version of etcd now and after the restore, where they differ.
+    releases: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+
+    def __str__(self) -> str:
+        """The text for the user."""
+        lines = [
+            f"Restore of {self.cluster} from {self.snapshot.source}.",
+            self._loss_line(),
+            *self._other_backup_lines(),
+            *self._content_lines(),
+            self._hosts_line(),
+            *self._absent_member_lines(),
+            self._kubernetes_line(),
+        ]
+        return "\n".join(["", *lines, ""])
+
+    @property
+    def questions(self) -> list[tuple[str, tuple[str, ...]]]:
+        """The questions to the user, each with the names to type."""
+        cluster = (
+            f"Type the name of the cluster ({self.cluster}) to restore it: ",
+            (self.cluster,),
+        )
+        if not self.lost:
+            return [cluster]
+        lost = (f"Type the names of the lost members ({', '.join(self.lost)}): ", self.lost)
+        return [lost, cluster]
+
+    def _loss_line(self) -> str:
+        line = f"What is lost: all changes after revision {self.revision}. {self._extent_of_loss()}"
+        if self.from_file:
+            line += " If the file is of another cluster, all data of this cluster are replaced."
+        return line
+
+    def _extent_of_loss(self) -> str:
+        if self.other_cluster:
+            return (
+                "The backup is of another cluster, "
+                "so all data that this cluster has now are lost too."
+            )
+        if self.rescued:
+            return "The last changes can be missing, even if clients were told that they are saved."
+        if not self.member_revisions:
+            return "No member answers, so it is not known how many there are."
+        return self._distance_to_members()
+
+    def _distance_to_members(self) -> str:
+        """What their revisions show. Members that went back count the same revisions again."""
+        newest = max(sorted(self.member_revisions), key=lambda name: self.member_revisions[name])
+        revision = self.member_revisions[newest]
+        behind = revision - self.revision
+        if behind < 0:
+            return (
+                f"{newest} is only at revision {revision}: the members went back to older data, "
+                "or have other data. What was written to them since then is lost too."
+            )
+        if self.disagreeing:
+            return (
+                f"{newest} is at revision {revision}, "
+                "but this does not show how many changes are lost."
+            )
+        if behind >= LEAST_BUMP:
+            return (
+                "The snapshot is from before the last restore, so all later changes are lost too."
+            )
+        if behind > 1:
+            return f"{newest} was at revision {revision}, so these are the last {behind} changes."
+        if behind == 1:
+            return f"{newest} was at revision {revision}, so this is the last change."
+        return "No member that answers has a higher revision."
+
+    def _other_backup_lines(self) -> Iterator[str]:
+        """Backups that may lose less."""
+        if other := self.disagreeing:
+            is_higher = (other.revision or 0) > self.revision
+            order = "earlier, but has the higher" if is_higher else "later, but has the lower"
+            yield (
+                "Time and revision of the backups disagree: "
+                f"{_backup_name(other)} was made {order} revision {other.revision}. "
+                "In between, the members went back to older data, or a new cluster replaced them. "
+                "Each of the two backups can have changes that the other one lacks. "
+                f"{_how_to_use(other)}"
+            )
+        if self.newer:
+            yield (
+                f"The store has {_backup_name(self.newer)}, "
+                f"with the higher revision {self.newer.revision}. {_how_to_use(self.newer)}"
+            )
+
+    def _content_lines(self) -> Iterator[str]:
+        """What else comes back with the snapshot."""
+        if self.corrupt:
+            yield (
+                "Warning: the cluster had the alarm CORRUPT when this snapshot was saved, so its "
+                "members had different data. The restore gives all members the data of the "
+                "snapshot, and disarms the alarm."
+            )
+        if self.blamed:
+            yield (
+                f"Warning: the alarm names {self.blamed}, so its data may be the damaged ones. "
+                "Use another member."
+            )
+        if self.snapshot.auth_switch:
+            yield (
+                "Authentication: it is on in the snapshot, and is turned off. "
+                "Every client can use all keys."
+            )
+        elif self.auth_limits is not None:
+            rights = "; ".join(self.auth_limits) or "all clients can read and write all keys"
+            yield f"Authentication: it is on, with the users of the snapshot: {rights}."
+
+    def _hosts_line(self) -> str:
+        line = (
+            f"Hosts: etcd stops on {', '.join(self.members)}, and starts with the data of the "
+            "snapshot. Data that a host has now are not deleted. "
+            f"They stay in {FORMER_DATA}{self.snapshot.token}."
+        )
+        if self.kept:
+            names = ", ".join(self.kept)
+            line += f" The last good revision starts on {names}, not the configured one."
+        if self.untried:
+            names = ", ".join(self.untried)
+            line += f" The configured revision starts on {names}, where it was never healthy."
+        if self.releases:
+            changes = [
+                f"{name} starts etcd {new} instead of {now}"
+                for name, (now, new) in sorted(self.releases.items())
+            ]
+            line += f" {', '.join(changes)}."
+        return line
+
+    def _absent_member_lines(self) -> Iterator[str]:
+        if self.lost:
+            yield (
+                f"Lost members: {', '.join(self.lost)}. First remove them from --etcd-servers of "
+                "every API server. Keep their hosts switched off until they are reinstalled: "
+                "with their old data, they can become a second cluster that accepts writes."
+            )
+        if self.reinstalled:
+            yield (
+                f"Left out: {', '.join(self.reinstalled)}, without etcd and data. "
+                "After the restore, 'pulumi up' installs etcd there, and the cluster grows."
+            )
+
+    def _kubernetes_line(self) -> str:
+        connected = "No client is connected now."
+        if self.clients:
+            connected = f"Connected now: {', '.join(self.clients)}."
+        return (
+            f"Kubernetes: stop all API servers before you continue. {connected} "
+            "Clients cannot connect until all members are healthy. "
+            f"After the restore, {RESTART_KUBERNETES}."
+        )
+
+
+def _backup_name(backup: Backup) -> str:
+    return f"backup {backup.id[:SHORT_ID_LENGTH]} of {backup.time:%Y-%m-%d %H:%M} UTC"
+
+
+def _how_to_use(backup: Backup) -> str:
+    short_id = backup.id[:SHORT_ID_LENGTH]
+    return f"To use {short_id}, do not continue, and run the command with --from {short_id}."

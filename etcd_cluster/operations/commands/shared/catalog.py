@@ -1,0 +1,39 @@
+"""The modules of all commands. Pulumi starts many commands, so each imports only its own module."""
+
+from importlib import import_module
+from typing import Any
+
+from etcd_cluster.operations.commands.shared.declaration import Subcommand
+
+PACKAGE = "etcd_cluster.operations.commands"
+MODULES = {  # in the order of --help
+    "status": "status.command",
+    "plan": "plan",
+    "logs": "logs",
+    "preflight": "preflight.command",
+    "observe": "observe",
+    "report": "report.command",
+    "converge": "converge.command",
+    "defrag": "maintenance.defrag",
+    "free-space": "maintenance.free_space",
+    "reboot": "maintenance.reboot",
+    "backups": "backups.listing",
+    "backup": "backups.backup",
+    "drill": "backups.drill",
+    "restore": "restore.command",
+    "compare": "compare",
+    "promote": "promote",
+    "help": "help",
+    "join": "members.join",
+    "leave": "members.leave",
+    "shutdown": "members.shutdown",
+    "vacate": "members.vacate",
+    "guard": "members.guard",
+    "last-backup": "backups.last_backup",
+}
+
+
+def load_command(name: str) -> Subcommand[Any]:
+    """Imports the module of this command, and returns what it declares."""
+    command: Subcommand[Any] = import_module(f"{PACKAGE}.{MODULES[name]}").COMMAND
+    return command

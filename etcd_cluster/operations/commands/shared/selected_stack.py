@@ -1,0 +1,40 @@
+"""The stack that a person means in a terminal, if the command line names none."""
+
+import os
+import sys
+
+from etcd_cluster.config.stack_names import typed_name
+from etcd_cluster.operations.errors import InvalidInputError, OperationError
+
+# In Pulumi Cloud, the short name would mean a stack in the default organization of the user.
+SHOW_NAME = ("pulumi", "stack", "--show-name", "--fully-qualify-stack-names", "--non-interactive")
+VARIABLE = "PULUMI_STACK"  # Pulumi prefers it to the stack of `pulumi stack select`
+NAME_IT = "name the stack with --stack NAME"
+
+
+def is_terminal() -> bool:
+    """Whether standard input is a terminal."""
+    return sys.stdin is not None and sys.stdin.isatty()
+
+
+def read_selected_stack() -> str:
+    """The stack that `pulumi` itself would use here; OperationError if there is none."""
+    import subprocess  # noqa: PLC0415  the commands of `pulumi up` do not need it
+
+    try:
+        pulumi = subprocess.run(SHOW_NAME, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    except FileNotFoundError:
+        raise OperationError(
+            "the selected stack cannot be read: the program pulumi is not on PATH. "
+            "Install Pulumi, or correct PATH"
+        ) from None
+    if pulumi.returncode == 0:
+        return typed_name(pulumi.stdout.strip())
+    if "no stack selected" not in pulumi.stderr:
+        raise OperationError(f"the selected stack cannot be read: {pulumi.stderr.strip()}")
+    if VARIABLE in os.environ:  # Pulumi reports the same if this names no stack
+        raise InvalidInputError(
+            f"{VARIABLE} is '{os.environ[VARIABLE]}', which is no stack of this project. "
+            f"Correct or unset {VARIABLE}, or {NAME_IT}"
+        )
+    raise InvalidInputError(f"no stack is selected. Run 'pulumi stack select', or {NAME_IT}")

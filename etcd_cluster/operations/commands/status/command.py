@@ -1,0 +1,60 @@
+"""`status`: the health of every member, and what does not match the configuration."""
+
+from argparse import ArgumentParser
+from dataclasses import dataclass
+
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.commands.status.model import read_status
+from etcd_cluster.operations.commands.status.page import write_page
+from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.commands.status.watch import watch_status
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+
+NOT_AS_DESIRED = 4  # the exit code
+
+
+@dataclass(frozen=True, kw_only=True)
+class StatusOptions(CommandOptions):
+    """The options of `status`."""
+
+    watch: bool
+    html: str | None
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares the other views: --watch, or --html."""
+        views = parser.add_mutually_exclusive_group()
+        watch = "keep the table up to date until Ctrl-C"
+        views.add_argument("--watch", action="store_true", help=watch)
+        html = "also write the status into this file, as a page for a browser"
+        views.add_argument("--html", metavar="FILE", help=html)
+
+
+async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """The status, as a table or as JSON."""
+    if options.watch:
+        return await watch_status(options, desired)
+    status = await read_status(desired, hosts)
+    if options.html:
+        write_page(options.html, status)
+    code = 0 if status.as_desired else NOT_AS_DESIRED
+    if options.json:
+        return Answer(status.model_dump_json(indent=2, by_alias=True), code)
+    return Answer(status_table(status), code)
+
+
+COMMAND = Subcommand(
+    name="status",
+    group=CommandGroup.LOOK,
+    summary="show the health of every member, and what does not match the configuration",
+    example="--stack production",
+    options=StatusOptions,
+    action=OnHosts(show_status),
+)

@@ -1,0 +1,37 @@
+"""Runs commands as a person types them: in this process on given hosts, or as the whole program."""
+
+import subprocess
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+
+from etcd_cluster.operations.commands.shared.arguments import parse_arguments
+from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+
+PROJECT = Path(__file__).parents[3]
+PROGRAM = (sys.executable, "-m", "operations")
+
+
+def options_of(*arguments: str) -> CommandOptions:
+    return parse_arguments(arguments)[1]
+
+
+def answer_of(*arguments: str) -> Answer:
+    """The answer of a command that reads nothing from standard input."""
+    command, options = parse_arguments(arguments)
+    return command.action(options, "")
+
+
+async def answer_on(hosts: Hosts, desired: Desired, *arguments: str) -> Answer:
+    """The answer of a command whose action is OnHosts. No stack is read or locked."""
+    command, options = parse_arguments([*arguments, "--stack", desired.stack])
+    return await command.action.work(options.with_member_names(str), desired, hosts)
+
+
+def run_program(
+    *arguments: str, stdin: str = "", env: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[str]:
+    """Standard input is a pipe with this text."""
+    return subprocess.run([*PROGRAM, *arguments], cwd=PROJECT, input=stdin, env=env, capture_output=True, text=True)

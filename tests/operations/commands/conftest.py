@@ -1,0 +1,30 @@
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.operations.ssh import script
+from etcd_cluster.operations.state.backups import HostBackups
+from etcd_cluster.operations.state.observed import Observation
+from tests.operations.commands.backup_hosts import DRILL, observed
+from tests.operations.drawn import confirmed
+
+
+@pytest.fixture
+def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str, str], Path]:
+    """Writes a program for backups; all hosts are one directory. They were observed at 12:00, and m1 leads."""
+    for place in ("HELD", "LOCK", "ROOT"):
+        monkeypatch.setitem(script.PLACES, place, str(tmp_path / place))
+    (tmp_path / "ROOT/backup/bin").mkdir(parents=True)
+    state = HostBackups.model_validate({"every": 21600, "drill": DRILL})
+    seen = confirmed()[0]
+    hosts = tuple(one.model_copy(update={"backups": state, "clock": 43200}) for one in seen.hosts)
+    observed(monkeypatch, Observation(hosts=hosts))
+
+    def write(name: str, text: str) -> Path:
+        file = tmp_path / "ROOT/backup/bin" / name
+        file.write_text(f"#!/bin/bash\n{text}\n")
+        file.chmod(0o755)
+        return Path(f"{file}.log")
+
+    return write

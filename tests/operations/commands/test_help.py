@@ -1,0 +1,133 @@
+"""`etcd-cluster help`: the manual without internet."""
+
+import os
+import re
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.operations.commands import help as help_command
+from etcd_cluster.operations.commands.help import OPEN_LINKS
+from etcd_cluster.operations.errors import InvalidInputError, OperationError
+from tests.operations.commands.calls import PROGRAM, PROJECT, answer_of, run_program
+
+PAGES = {path.stem: path.read_text() for path in (PROJECT / "docs").glob("*.md")}
+REFERENCE = re.compile(r"""(?:etcd-cluster help |manual_page\(["'])([a-z][a-z-]*)(?:#([\w-]+))?""")
+
+
+@pytest.fixture
+def manual(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The folder of the manual in a wheel. Another package has left a folder `docs` beside ours."""
+    folders = (tmp_path / "etcd_cluster/docs", tmp_path / "docs")
+    for folder in folders:
+        folder.mkdir(parents=True)
+    (folders[1] / "stranger.md").write_text("# Another package\n")
+    monkeypatch.setattr(help_command, "MANUAL_FOLDERS", folders)
+    return folders[0]
+
+
+def references() -> Iterator[tuple[Path, str, str]]:
+    """The file, the topic and the anchor of each place that sends a person to the manual."""
+    for folder in ("etcd_cluster", "components", "config", "examples"):
+        for path in (PROJECT / folder).rglob("*"):
+            if path.is_file() and path.suffix != ".pyc":
+                for topic, anchor in REFERENCE.findall(path.read_text(errors="replace")):
+                    yield path, topic, anchor
+
+
+def anchors(page: str) -> set[str]:
+    headings = re.findall(r"^#+ (.+)", page, re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+@pytest.mark.parametrize("topic", sorted(PAGES))
+def test_every_page_is_printed_whole(topic: str) -> None:
+    assert answer_of("help", topic).text.startswith(PAGES[topic].rstrip())
+
+
+@pytest.mark.parametrize(
+    "typed",
+    [
+        ["Recovery-By-Hand"],
+        ["recovery-by-hand.md"],
+        ["docs/recovery-by-hand.md#steps"],
+        ["./docs/RECOVERY-BY-HAND.MD"],
+        ["recovery-by-hand#steps"],
+        [" recovery_by_hand "],
+        ["recovery", "by", "hand"],
+    ],
+)
+def test_a_topic_is_found_as_people_type_it(typed: list[str]) -> None:
+    assert answer_of("help", *typed) == answer_of("help", "recovery-by-hand")
+
+
+def test_without_a_topic_all_topics_are_listed_with_their_titles() -> None:
+    listed = dict(re.findall(r"^  (\S+) +(.+)$", answer_of("help").text, re.MULTILINE))
+    assert list(listed) == sorted(PAGES)
+    assert all(f"# {title}\n" in PAGES[topic] for topic, title in listed.items())
+
+
+@pytest.mark.parametrize(
+    ("typed", "nearest"), [("recovry", "recovery"), ("cert", "certificates"), ("stauts", "status")]
+)
+def test_an_unknown_topic_names_the_nearest_one(typed: str, nearest: str) -> None:
+    with pytest.raises(InvalidInputError, match=f"no topic '{typed}'. Did you mean 'etcd-cluster help {nearest}'"):
+        answer_of("help", typed)
+
+
+@pytest.mark.parametrize("typed", ["???", "../README.md"])
+def test_what_is_no_page_of_the_manual_gets_the_list_of_topics(typed: str) -> None:
+    with pytest.raises(InvalidInputError, match=r"\nThe topics are: alerts, architecture, "):
+        answer_of("help", typed)
+
+
+def test_a_command_without_a_page_prints_its_options() -> None:
+    assert answer_of("help", "free-space").text.startswith("usage: etcd-cluster free-space ")
+
+
+def test_a_page_with_the_name_of_a_command_says_where_the_options_are() -> None:
+    assert "run 'etcd-cluster backup --help'" in answer_of("help", "backup").text.removeprefix(PAGES["backup"])
+
+
+def test_a_page_with_links_ends_with_one_line_on_how_to_open_them(manual: Path) -> None:
+    (manual / "linked.md").write_text("# Linked\n[One](plain.md), [two](plain.md#part)\n")
+    (manual / "plain.md").write_text("# Plain\n[etcd](https://etcd.io/README.md)\n")
+    assert answer_of("help", "linked").text == f"# Linked\n[One](plain.md), [two](plain.md#part)\n\n{OPEN_LINKS}"
+    assert OPEN_LINKS not in answer_of("help", "plain").text
+
+
+def test_a_wheel_has_its_pages_inside_the_package(manual: Path) -> None:
+    (manual / "ours.md").write_text("# Ours\n")
+    assert re.findall(r"^  (\S+)", answer_of("help").text, re.MULTILINE) == ["ours"]
+
+
+def test_an_installation_without_the_manual_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(help_command, "MANUAL_FOLDERS", (tmp_path / "docs",))
+    with pytest.raises(OperationError, match=r"the manual is not in .*docs\. Install etcd-cluster again"):
+        answer_of("help")
+
+
+def test_every_topic_and_heading_that_messages_scripts_and_alerts_name_exists() -> None:
+    named = list(references())
+    assert {"alerts", "certificates", "recovery"} <= {topic for _, topic, _ in named}
+    for path, topic, anchor in named:
+        assert topic in PAGES, path
+        assert not anchor or anchor in anchors(PAGES[topic]), path
+
+
+def test_the_manual_needs_no_pulumi_and_no_terminal_with_utf_8() -> None:
+    topic = max(PAGES, key=lambda topic: not PAGES[topic].isascii())
+    done = run_program("help", topic, env={"PATH": "", "PYTHONIOENCODING": "ascii"})
+    assert (done.returncode, done.stderr) == (0, "")
+    assert done.stdout.startswith(PAGES[topic].partition("\n")[0])
+
+
+@pytest.mark.parametrize("arguments", [["help"], ["help", "configuration"], ["help", "--help"]])
+def test_a_reader_that_has_closed_the_pipe_causes_no_error(arguments: list[str]) -> None:
+    reader, writer = os.pipe()
+    os.close(reader)
+    with open(writer, "w") as pipe:
+        done = subprocess.run([*PROGRAM, *arguments], cwd=PROJECT, stdout=pipe, stderr=subprocess.PIPE, text=True)
+    assert (done.returncode, done.stderr) == (0, "")
