@@ -25,7 +25,7 @@ class Trial:
     # Clients that it refused, but accepted with the chain to the former authority.
     with_certificate: set[str] = field(default_factory=set)
 
-    def refused(self) -> dict[str, list[Rejection]]:
+    def rejections_by_client(self) -> dict[str, list[Rejection]]:
         """The rejections that the former authority can have caused, by client.
 
         A client that was refused before does not count. But if its address also had a connection,
@@ -60,7 +60,7 @@ def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
     """
     if not all(trial.has_journal for trial in trials):
         return False
-    refused = {client for trial in trials for client in trial.refused()}
+    refused = {client for trial in trials for client in trial.rejections_by_client()}
     return not refused or bool(set(connected) - refused - accepted_clients(trials))
 
 
@@ -68,14 +68,15 @@ def obstacles(trials: Sequence[Trial], generation: int) -> list[str]:
     """Why members must keep the former authority: a line for each client or member."""
     lines: dict[str, str] = {}
     for trial in trials:
-        for client, rejections in trial.refused().items():
+        for client, rejections in trial.rejections_by_client().items():
             advice = _advice(client, rejections, trial, generation)
             lines.setdefault(client, f"{client}, at {trial.member}: {advice}")
     accepted = accepted_clients(trials)
     for trial in trials:
         if not trial.has_journal:
             lines[trial.member] = _no_journal_text(trial.member)
-        elif not trial.refused():  # otherwise it ended before all clients could connect
+        elif not trial.rejections_by_client():
+            # With rejections, the trial ended before all clients could connect
             for client in trial.expected - accepted:
                 lines.setdefault(client, _not_reconnected_text(client, trial.member))
     return sorted(lines.values())

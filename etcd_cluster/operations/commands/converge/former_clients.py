@@ -121,7 +121,7 @@ async def _try_member(
     if not trial.has_journal:
         return
     await _watch_clients(trial, seconds, desired, hosts, interrupts)
-    if trial.refused():
+    if trial.rejections_by_client():
         await _find_new_certificates(trial, desired, hosts, interrupts)
         return
     # A member that was down would have refused no client.
@@ -132,7 +132,7 @@ async def _try_member(
 def _undecided_clients(trial: Trial) -> set[str]:
     """The clients that have rejected the member, and have not shown their own certificate."""
     distrusting = set()
-    for client, rejections in trial.refused().items():
+    for client, rejections in trial.rejections_by_client().items():
         if all(rejection.is_distrust for rejection in rejections):
             distrusting.add(client)
     return distrusting - trial.with_certificate
@@ -175,7 +175,7 @@ async def _watch_clients(
     async for lasting in _lasting_connections(trial, desired, hosts, interrupts):
         trial.accepted |= {client_name(source, trial.member) for source in lasting}
         now = hosts.clock()
-        if trial.refused():
+        if trial.rejections_by_client():
             end = min(end, now + MORE)
         if now >= end:
             return
