@@ -18,7 +18,11 @@ from etcd_cluster.operations.plan.stop import healthy_client_urls, refuse_stop
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Pulumi, way
-from etcd_cluster.operations.state.member_list import listed_entry, without_members
+from etcd_cluster.operations.state.member_list import (
+    former_cluster_ids,
+    listed_entry,
+    without_members,
+)
 from etcd_cluster.operations.state.observed import Entry, Observation
 
 # A preview sees that Pulumi creates a membership, but not whether it deletes one before.
@@ -125,7 +129,15 @@ def _refuse_first_leave(
     planned = plan_leave(seen, without_members(seen, desired, newcomers), first)
     if not isinstance(planned, Refusal):
         return None
+    if _has_unrecorded_restore(seen, desired):
+        # A restore also makes members of hosts whose join was refused. They must stay.
+        return planned.model_copy(update={"fix": (SKIP_PREVIEW, *planned.fix)})
     return planned.model_copy(update={"fix": (*planned.fix, SKIP_PREVIEW)})
+
+
+def _has_unrecorded_restore(seen: Observation, desired: Desired) -> bool:
+    """Whether the cluster was restored after the last rollout."""
+    return desired.known_cluster in former_cluster_ids(seen)
 
 
 def _refuse_first_join(

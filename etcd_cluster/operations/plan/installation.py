@@ -6,15 +6,20 @@ from etcd_cluster.operations.plan.members import members_with_data
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import mount_cause
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Action, Fix, Pulumi, add_again_action, way
 from etcd_cluster.operations.state.inventory import (
     INSTALL_AGAIN,
+    SET_PROBE,
     describe_missing,
     is_installation_hidden,
 )
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def refuse_missing_files(seen: Observation, names: Iterable[str]) -> Refusal | None:
+def refuse_missing_files(
+    seen: Observation, names: Iterable[str], fix: Fix = INSTALL_AGAIN
+) -> Refusal | None:
     """The refusal if one of these hosts cannot start its member.
 
     So no member is removed that cannot join again.
@@ -30,7 +35,27 @@ def refuse_missing_files(seen: Observation, names: Iterable[str]) -> Refusal | N
     lacking = "; ".join(
         f"the host of {host.name} lacks {describe_missing(host.missing)}" for host in hosts
     )
-    return refusal(f"{lacking}. Only 'pulumi up' installs this.", *INSTALL_AGAIN)
+    return refusal(f"{lacking}. Only 'pulumi up' installs this.", *fix)
+
+
+def refuse_restore_without_files(
+    seen: Observation, desired: Desired, names: Iterable[str]
+) -> Refusal | None:
+    """The refusal if one of these hosts cannot start its member after a restore."""
+    lacking = [name for name in names if seen[name].missing]
+    if seen.has_quorum:
+        return refuse_missing_files(seen, lacking)
+    actions: list[Action] = []
+    if unconfigured := set(lacking).intersection(desired.unconfigured):
+        actions.append(add_again_action(unconfigured))
+    # A preview would end the run before it installs anything.
+    actions += [Pulumi(arguments=("up", "--skip-preview")), AGAIN]
+    note = "Without quorum, Pulumi uploads the files and then refuses to go on."
+    fix = (
+        way(SET_PROBE, *actions, when="the configuration has `probe: false`"),
+        way(*actions, when="it has not", note=note),
+    )
+    return refuse_missing_files(seen, lacking, fix)
 
 
 def _needs_installation(seen: Observation, host: ObservedHost) -> bool:

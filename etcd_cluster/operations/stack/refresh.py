@@ -30,7 +30,8 @@ def refresh_for_leave(desired: Desired, name: str) -> Desired:
     desired = _refresh_from_stack(desired, name, all_members=False)
     if spec is None:
         return desired
-    return with_configuration(_with_written_keys(desired, name, spec), name, spec)
+    desired = with_configuration(_with_written_keys(desired, name, spec), name, spec)
+    return desired.model_copy(update={"unconfigured": _unconfigured_members(desired, spec)})
 
 
 def refresh_all_members(desired: Desired, name: str, *, keep_own_login: bool = False) -> Desired:
@@ -56,11 +57,15 @@ def refresh_for_restore(desired: Desired) -> tuple[Desired, tuple[DesiredMember,
     if spec:
         everyone = _with_written_keys(everyone, "", spec)
         everyone = with_configuration(everyone, "", spec)
-        unconfigured = tuple(one.name for one in everyone.members if one.name not in spec.members)
+        unconfigured = _unconfigured_members(everyone, spec)
         names.update(spec.members)
     members = tuple(member for member in everyone.members if member.name in names)
     former = tuple(member for member in everyone.members if member.name not in names)
     return everyone.model_copy(update={"members": members, "unconfigured": unconfigured}), former
+
+
+def _unconfigured_members(desired: Desired, spec: "ClusterSpec") -> tuple[str, ...]:
+    return tuple(member.name for member in desired.members if member.name not in spec.members)
 
 
 def _read_spec(desired: Desired) -> "ClusterSpec | None":

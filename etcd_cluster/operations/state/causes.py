@@ -89,7 +89,8 @@ def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     if not error:
         return None
     problem = f"etcd cannot start, because the data of {host.name} are damaged ({error})"
-    if not seen.has_quorum:  # only a restore helps, and that is no fix of one member
+    # Then only a restore, or its end, helps. That is no fix of one member.
+    if not seen.has_quorum or host.has_begun_restore:
         return Cause(words=problem)
     note = f"Then {host.name} gets the data from the other members."
     return _cause_with_fix(problem, rebuild_action(host.name), note=note)

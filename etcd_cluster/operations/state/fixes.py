@@ -339,6 +339,13 @@ def rebuild_action(member: str) -> RaiseKey:
     return RaiseKey(key=f"members.{member}.rebuild")
 
 
+def add_again_action(members: Iterable[str]) -> ByHand:
+    """These members have left the configuration, but not the cluster, and are needed."""
+    names = tuple(sorted(members))
+    words = f"add {_names_text(names)} to the configuration again"
+    return ByHand(task="add_former_members", words=words, members=names)
+
+
 def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = False) -> Way:
     """A way with these actions."""
     return Way(when=when, actions=actions, note=note, loses_data=loses_data)

@@ -13,8 +13,9 @@ MISSING_USER = "the user etcd"
 MAX_NAMED = 4  # missing things that a message names
 NAMED_STORE = re.compile(rf"(?<= )(?:{paths.RELEASES}|{paths.SETTINGS})/[\w.+-]+")
 CREDENTIALS = re.compile("^([0-9a-f]{16})\n==> ", re.MULTILINE)
+SET_PROBE = SetKey(key="probe", value="true")
 INSTALL_AGAIN = (
-    way(SetKey(key="probe", value="true"), UP, when="the configuration has `probe: false`"),
+    way(SET_PROBE, UP, when="the configuration has `probe: false`"),
     way(UP, when="it has not"),
 )
 

@@ -13,6 +13,7 @@ from etcd_cluster.operations.state.fixes import (
     ReplaceHosts,
     Way,
     WriteHostKey,
+    add_again_action,
     way,
 )
 from etcd_cluster.operations.state.observed import Observation
@@ -40,6 +41,8 @@ def bring_back_way(
     actions: list[Action] = []
     if silent:
         actions.append(BringBack(members=silent))
+    if unconfigured := set(reinstalled).intersection(desired.unconfigured):
+        actions.append(add_again_action(unconfigured))  # their keys need a place
     if reinstalled:
         # Commands use the recorded keys, so a new key needs `pulumi up`.
         actions += [WriteHostKey(member=name) for name in reinstalled]

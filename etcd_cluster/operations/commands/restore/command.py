@@ -38,7 +38,11 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.inputs import read_input
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.plan.restore.participants import participants, reinstalled_members
+from etcd_cluster.operations.plan.restore.participants import (
+    participants,
+    refuse_former_with_data,
+    reinstalled_members,
+)
 from etcd_cluster.operations.plan.restore.unfinished import begun_restore, members_still_restoring
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.progress import print_progress
@@ -100,6 +104,10 @@ async def _restore_until_question(
     if former:
         seen = await observe(desired.with_members(former), hosts)
         desired = desired.with_members(members_still_restoring(seen, former))
+        is_new = not options.abort and not begun_restore(seen)
+        left_out = refuse_former_with_data(seen, desired)
+        if is_new and left_out:
+            raise left_out.error()
     seen = await observe(desired, hosts)
     options = replace(options, lost=_lost_members(options.lost, seen, desired))
     if options.abort:

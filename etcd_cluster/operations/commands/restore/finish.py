@@ -8,18 +8,25 @@ from etcd_cluster.operations.apply.reconcile import Planner, follow_plan
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
 from etcd_cluster.operations.commands.restore.proposal import Proposal
 from etcd_cluster.operations.commands.restore.result import RestoreResult, restore_result
+from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, ScriptError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.revisions import not_as_configured
-from etcd_cluster.operations.plan.restore.unfinished import begun_restore, ways_to_end_restore
+from etcd_cluster.operations.plan.restore.unfinished import (
+    abort_obstacle,
+    begun_restore,
+    restore_command,
+    ways_to_end_restore,
+)
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import describe_denial, tools_user
+from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Command, Pulumi, Way, way
 from etcd_cluster.operations.state.observed import Observation
@@ -121,12 +128,19 @@ def _is_outdated(prepared: PreparedRestore, seen: Observation) -> bool:
 def _unfinished_error(
     error: OperationError, seen: Observation, desired: Desired, restored: Desired
 ) -> OperationError:
+    if isinstance(error, ScriptError):
+        error = with_fix(error, other_sources=())
+    problem = f"{error.problem.rstrip()}\nThe restore is not finished."
+    is_damaged = any(damage_cause(host, seen) for host in seen.hosts)
+    if isinstance(error, NotHealthyError) and is_damaged and not abort_obstacle(seen):
+        note = "This gives it up: it cannot be finished with damaged data. Then restore again."
+        abort = way(restore_command(desired, "--abort"), note=note)
+        return OperationError(problem, abort, issues=error.issues)
     ways = list(error.fix)
     if isinstance(error, NotHealthyError) and error.unhealthy:
         untried = error.unhealthy.intersection(untried_members(seen, restored))
         ways += _other_revision_ways(desired.stack, not_as_configured(restored, desired), untried)
     ways += ways_to_end_restore(seen, desired)
-    problem = f"{error.problem.rstrip()}\nThe restore is not finished."
     return OperationError(problem, *ways, issues=error.issues)
 
 

@@ -26,7 +26,7 @@ from etcd_cluster.operations.commands.shared.transfer import RESTORED
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.last_good import read_last_good
 from etcd_cluster.operations.observe.snapshot import SnapshotContents, read_on_host
-from etcd_cluster.operations.plan.installation import refuse_missing_files
+from etcd_cluster.operations.plan.installation import refuse_restore_without_files
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.restore.participants import reinstalled_members
 from etcd_cluster.operations.plan.restore.planner import (
@@ -155,7 +155,9 @@ def describe_snapshot(
 
 def _check_hosts(seen: Observation, desired: Desired) -> None:
     without_user = [name for name in desired.names if MISSING_USER in seen[name].missing]
-    refusal = refuse_foreign(seen, desired) or refuse_missing_files(seen, without_user)
+    refusal = refuse_foreign(seen, desired) or refuse_restore_without_files(
+        seen, desired, without_user
+    )
     if refusal:
         raise refusal.error()
 
@@ -168,7 +170,7 @@ def _check_snapshot(
     refusal = (
         refuse_later_data(minor, restored)
         or refuse_distant_minors(restored)
-        or refuse_missing_files(seen, as_configured)
+        or refuse_restore_without_files(seen, desired, as_configured)
         or refuse_authentication(accounts, desired)
     )
     if refusal:

@@ -17,7 +17,15 @@ from etcd_cluster.operations.plan.restore.unfinished import (
 )
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Again, BringBack, ByHand, SwitchOff, way
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    Again,
+    BringBack,
+    ByHand,
+    SwitchOff,
+    add_again_action,
+    way,
+)
 from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import RestoreRecord
@@ -73,6 +81,28 @@ def _participants_of_begun(
     if not has_restored_majority(seen, begun):
         return _refuse_too_few(seen, desired, without_part)
     return without_members(seen, with_only(desired, original), without_part)
+
+
+def refuse_former_with_data(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a restore would leave out a host that answers and has data of this stack.
+
+    `seen` also has the hosts of members that have left the configuration, but not the stack.
+    """
+    members = set(names_of(desired.members))
+    if any(host.name in members for host in seen.hosts_with_quorum):
+        return None  # the cluster itself knows whether they are still members
+    foreign = seen.foreign_hosts(desired.token_prefix, desired.known_cluster)
+    holders = {host.name for host in seen.hosts if host.data and host.identity}
+    former = tuple(sorted(holders.difference(members, foreign)))
+    if not former:
+        return None
+    return refusal(
+        "these members are not in the configuration any more, "
+        f"but their hosts still have data of the cluster: {comma_list(former)}. "
+        "These data can be the newest ones, and can become a second cluster that accepts writes.",
+        way(add_again_action(former), AGAIN),
+        way(SwitchOff(members=former), AGAIN, when="nobody needs these data", loses_data=True),
+    )
 
 
 def reinstalled_members(seen: Observation) -> tuple[str, ...]:

@@ -8,6 +8,7 @@ opens, a restore can be given up.
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan.firewall import restore_firewall
+from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.plan.restore.participants import (
     refuse_unreachable_hosts,
@@ -27,9 +28,11 @@ from etcd_cluster.operations.plan.restore.unfinished import (
     begun_restore,
     is_finished_somewhere,
     refuse_during_abort,
+    undo_state,
 )
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.alarms import cluster_alarms
+from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
@@ -51,8 +54,8 @@ def plan_restore(
     if aborting := refuse_during_abort(seen, desired):
         return aborting
     begun = begun_restore(seen)
-    if begun and is_finished_somewhere(seen, begun.token):
-        # Clients write already.
+    if begun and (is_finished_somewhere(seen, begun.token) or _is_damaged_after_check(seen)):
+        # Clients may write already.
         # A member that lost its data since then joins again without data, like any other one.
         return (FinishRestore(members=begun_members(seen)),)
     if begun:
@@ -84,6 +87,8 @@ def is_restored(seen: Observation, sha256: str) -> bool:
 
     Another restore would lose what was written since then.
     """
+    if not newest_member(seen):  # etcd can read these data on no host
+        return False
     return all(host.data and host.origin and host.origin.sha256 == sha256 for host in seen.hosts)
 
 
@@ -141,6 +146,15 @@ def _has_passed_check(seen: Observation, desired: Desired) -> bool:
     """Whether the step CheckRestored has nothing left to do."""
     is_recorded = all(host.last_good == host.current for host in seen.hosts)
     return is_recorded and not cluster_alarms(seen) and not health_issues(seen, desired)
+
+
+def _is_damaged_after_check(seen: Observation) -> bool:
+    """Whether data were damaged after all members were healthy, when there is no way back.
+
+    Such a member never passes another check, and can be rebuilt only after the restore.
+    """
+    is_committed = "impossible" in map(undo_state, seen.hosts)
+    return is_committed and any(damage_cause(host, seen) for host in seen.hosts)
 
 
 def _recorded_snapshot(record: RestoreRecord) -> Snapshot:
