@@ -31,8 +31,7 @@ def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
         return None
     theirs = Observation(hosts=tuple(seen[name] for name in foreign))
     source = theirs.reached.get(newest_member(theirs))
-    has_backups = theirs.backups is not None
-    move_data = refusals.into_new_stack(foreign, source, desired.stack, has_backups=has_backups)
+    move_data = refusals.into_new_stack(theirs, source, desired.stack)
     take_over = fix_before_new_cluster(seen, desired) or (move_data,)
     return refusals.foreign_cluster(foreign, take_over, _unconfigured_members(theirs, desired))
 

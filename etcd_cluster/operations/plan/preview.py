@@ -7,7 +7,7 @@ from etcd_cluster.operations.plan.members import names_of, with_only
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.refusals import comma_list
-from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
+from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore, restore_command
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
 from etcd_cluster.operations.plan.summary import describe_cluster, describe_steps, ways_to_unpause
 from etcd_cluster.operations.plan.unreachable import issues_blocking_quorum, ways_while_unreachable
@@ -30,7 +30,7 @@ class Preview(Record):
     blind: str = ""  # the unreachable hosts, because of which there is no plan
     # The fix as text, if `refusal` does not have it, and `pulumi up` alone is not enough.
     advice: str = ""
-    fix: Fix = ()  # what to do now; none if the cluster matches the configuration
+    fix: Fix = ()  # what to do now; none if nothing is left to do
 
 
 def preview(
@@ -67,7 +67,7 @@ def preview(
     if issues := _issues_for_a_person(seen, desired, {*recreated, *joining}):
         advice = _describe_fixes(issues).rstrip()
         return Preview(state=state, steps=text, advice=advice, fix=(way(repair_action(issues)),))
-    return Preview(state=state, steps=text, fix=_ways_to_continue(steps, desired))
+    return Preview(state=state, steps=text, fix=_ways_to_continue(steps, seen, desired))
 
 
 def _preview_unreachable(
@@ -76,11 +76,11 @@ def _preview_unreachable(
     issues = issues_blocking_quorum(seen, desired)
     if refusal := refuse_during_restore(seen, desired):
         fix = refusal.fix  # `pulumi up` replaces no host before the restore has ended
-    elif seen.has_member_files:
+    elif seen.has_member_files or desired.known_cluster:
         fix = ways_while_unreachable(seen, desired, unreachable, issues)
     else:
         fix = unreachable_fix(seen, desired, unreachable)
-        if seen.hosts and not desired.known_cluster:
+        if seen.hosts:
             fix += replace_lost_fix(desired, unreachable)
     reasons = [f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable]
     advice = problem_with_fix(_describe_fixes(issues), fix)
@@ -171,7 +171,11 @@ def _describe_fixes(issues: Iterable[HealthIssue]) -> str:
     return "".join(f"{issue.member}: {way_out}\n" for issue in issues for way_out in issue.fix)
 
 
-def _ways_to_continue(steps: Plan, desired: Desired) -> Fix:
+def _ways_to_continue(steps: Plan, seen: Observation, desired: Desired) -> Fix:
+    if not steps and seen.awaits_restore:  # the warning about the backups has the text
+        restore = restore_command(desired, "--from", "latest")
+        # Clients may have written since the hosts last tried a backup.
+        return (way(restore, when="you need the data of the former cluster", loses_data=True),)
     if not steps:
         return ()
     if isinstance(steps[0], Pause):

@@ -24,11 +24,12 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
-from etcd_cluster.operations.state.observed import ObservedHost
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 DATA = "/opt/etcd/data/member"
 IDENTITY = "/opt/etcd/identity.json"
 INITIAL = "/opt/etcd/initial.yml"
+RESTORE = "/opt/etcd/restore"
 HOST_SNAPSHOT = "/root/etcd.db"
 LOCAL_SNAPSHOT = "./etcd.db"  # its copy on this machine
 
@@ -185,16 +186,17 @@ def _with_condition(condition: str, fix: Fix) -> Fix:
     return tuple(ways)
 
 
-def into_new_stack(
-    names: Iterable[str], source: ObservedHost | None, stack: str, *, has_backups: bool
-) -> Way:
+def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str) -> Way:
     """The way that replaces the cluster of another stack. `source` has its newest data."""
     save, restore = _save_and_restore(source, stack) if source else ((), ())
-    if has_backups:
+    if theirs.backups is not None:
         save = (KEEP_PASSWORD, *save)
+    paths = [IDENTITY, INITIAL, DATA]
+    if any(host.has_begun_restore for host in theirs.hosts):
+        paths.append(RESTORE)  # only the other stack could finish it or give it up
     return way(
         *save,
-        *_set_aside(names, IDENTITY, INITIAL, DATA),
+        *_set_aside(theirs.reached, *paths),
         UP,
         *restore,
         note="The new cluster has other certificates: "

@@ -7,7 +7,7 @@ from etcd_cluster.operations.preflight import host_checks, network_checks
 from etcd_cluster.operations.preflight.facts import HostVisit, UnreachableHost
 from etcd_cluster.operations.preflight.finding import Finding, error, findings_table
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 
 NO_ROUTE = ("Network is unreachable", "No route to host")
 
@@ -116,12 +116,32 @@ def preflight_refusal(
     Only one member prints the table: the one that gathered the facts, if its run is stopped too.
     """
     hosts = tuple(sorted({finding.host for finding in findings if finding.level == "error"}))
-    fix = way(ByHand(task="repair_findings", words="repair these errors", members=hosts), AGAIN)
+    fix = _ways_to_pass(hosts, desired, visit)
     gatherer = visit.gathered_by
     if gatherer not in ("", member) and blocking_errors(findings, desired, visit, {gatherer}):
         problem = f"the errors in the table of {gatherer} stop the run. Nothing was changed."
-        return RefusalError(problem, fix)
+        return RefusalError(problem, *fix)
     table = findings_table(findings)
     return RefusalError(
-        f"the errors in this table stop the run. Nothing was changed.\n{table}\n", fix
+        f"the errors in this table stop the run. Nothing was changed.\n{table}\n", *fix
     )
+
+
+def _ways_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) -> Fix:
+    """The fix for the errors of these hosts. A stack without a cluster gets no other advice."""
+    # Slow to import, and only a refusal needs them.
+    from etcd_cluster.operations.state import observed, unreachable  # noqa: PLC0415
+
+    repair = way(ByHand(task="repair_findings", words="repair these errors", members=names), AGAIN)
+    silent = [name for name, host in visit.unreachable.items() if not host.refuses]
+    away = sorted(set(names).intersection(silent, desired.preflight.existing))
+    if not away:
+        return (repair,)
+    replace = unreachable.replace_lost_fix(desired, away)
+    if len(away) < len(names):
+        return (repair, *replace)
+    reasons = [
+        observed.Unreachable(name=name, reason=visit.unreachable[name].reason) for name in away
+    ]
+    seen = observed.Observation(hosts=(), unreachable=tuple(reasons))
+    return (unreachable.bring_back_way(seen, desired), *replace)

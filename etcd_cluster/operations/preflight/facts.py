@@ -29,6 +29,11 @@ class UnreachableHost(Strict):
     why: str
     refuses: bool  # the host answers, but the scripts cannot run as root
 
+    @property
+    def reason(self) -> str:
+        """Why the connection failed, as an observation reports it."""
+        return self.why.removeprefix("the host is unreachable: ")
+
 
 class Facts(Strict):
     """One host."""

@@ -86,6 +86,11 @@ class HostBackups(HostReport):
     backup: BackupAttempt | None = None
     drill: Drill | None = None
 
+    @property
+    def awaits_restore(self) -> bool:
+        """Whether the last attempt asks for a restore, and none was made since then."""
+        return self.backup is not None and self.backup.awaits_restore and not self.restored
+
 
 class BackupSummary(BaseModel):
     """What all hosts know of the backups of their cluster."""
@@ -199,8 +204,7 @@ def _awaited_restore_warnings(reports: Reports) -> list[str]:
     """The reason why an empty cluster makes no backups."""
     reasons = set()
     for report in reports.values():
-        # The last attempt can be older than the restore.
-        if report.backup and report.backup.awaits_restore and not report.restored:
+        if report.backup and report.awaits_restore:
             reasons.add(report.backup.reason)
     return sorted(reasons)
 

@@ -226,6 +226,11 @@ class ObservedHost(Record):
         return source.token if source else None
 
     @property
+    def restore_token(self) -> str | None:
+        """The token of the cluster whose restore has begun on this host, and has not ended."""
+        return self.restore.token if self.restore and self.restore.begun else None
+
+    @property
     def origin(self) -> Origin | None:
         """Where the data come from, if the member is recorded as one of a restored cluster."""
         return self.identity.origin if self.identity else None
@@ -344,7 +349,8 @@ class Observation(Record):
         """Hosts with the token of another stack, unless their cluster is one of this stack."""
         names = []
         for host in self.hosts:
-            has_other_token = host.token and not host.token.startswith(token_prefix)
+            token = host.token or host.restore_token
+            has_other_token = token and not token.startswith(token_prefix)
             is_of_known_cluster = host.identity and host.identity.cluster_id in known_clusters
             if has_other_token and not is_of_known_cluster:
                 names.append(host.name)
@@ -360,6 +366,11 @@ class Observation(Record):
         if not self.hosts:
             return 0
         return median_low(host.clock for host in self.hosts)
+
+    @property
+    def awaits_restore(self) -> bool:
+        """Whether a host reports an empty cluster, and backups of a former one in the store."""
+        return any(host.backups and host.backups.awaits_restore for host in self.hosts)
 
     @property
     def backups(self) -> BackupSummary | None:

@@ -13,7 +13,7 @@ from tests.operations.walk.commands import UP, Line
 from tests.operations.walk.events import RELEASES, bring_back
 from tests.operations.walk.scripts import save_snapshot
 from tests.operations.walk.stack import Configuration, Declared, Stack
-from tests.operations.walk.world import Machine, World
+from tests.operations.walk.world import Machine, Restore, World
 
 Work = Callable[[], object] | Line  # by hand, or a command
 RESTORE = ("restore", "--yes", "--json")  # the administrator agrees to what the advice has named
@@ -224,6 +224,9 @@ def _move_away(machine: Machine, paths: tuple[str, ...]) -> None:
                 machine.identity = ""
             case "initial.yml":
                 machine.initial = ""
+            case "restore":  # the former data are in another directory, and stay
+                machine.archived += (machine.restore.former,) if machine.restore.former else ()
+                machine.restore = Restore()
             case _:
                 raise NotImplementedError(f"tests/operations/walk/actions.py cannot move {path} away")
 

@@ -1,6 +1,6 @@
 """`pulumi up` for existing hosts: which resource runs when, as docs/architecture.md describes it.
 
-The commands of the resources are the real ones. Left out are `guard`, which only waits, and the preflight.
+The commands of the resources are the real ones. Left out are `guard`, which only waits, and most of the preflight.
 """
 
 import asyncio
@@ -27,6 +27,7 @@ from etcd_cluster.operations.state.inventory import Inventory
 from tests.operations.walk.edges import previews
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.hosts import Connections, Run
+from tests.operations.walk.preflight import run_preflight
 from tests.operations.walk.stack import Declared, Recorded, Resources, common, revision, target, wanted
 
 Task = Callable[[], None]
@@ -112,6 +113,7 @@ class Up:
         own = json.dumps(common(self.stack) | {"members": [target(member)]})
         resources = self.stack.members.setdefault(name, Resources(member, own))
         resources.has_shutdown = True
+        yield partial(self._preflight, name)
         yield partial(self._install, name)
         if resources.declared != member:
             yield partial(self._leave, name)
@@ -134,6 +136,13 @@ class Up:
             operation("leave", name, stdin=resources.membership.stdin)
             self.run.change()
             resources.membership = None
+
+    def _preflight(self, name: str) -> None:
+        """After it has passed once, no unreachable host stops it."""
+        resources = self.stack.members[name]
+        if not resources.checked:
+            run_preflight(self.run, self.desired, name)
+        resources.checked = True
 
     def _install(self, name: str) -> None:
         resources, machine = self.stack.members[name], self.world.machines[name]

@@ -60,11 +60,21 @@ def settle(world: World) -> None:
 def write(world: World) -> None:
     """A client writes to every cluster that lets it."""
     for cluster in world.clusters.values():
-        if any(map(world.serves, cluster.joined)):
+        if any(map(world.serves, cluster.joined)) and not awaits_restore(world, cluster.leader):
             leader = world.machines[cluster.leader]
             leader.data = leader.data._replace(writes=leader.data.writes | {world.count()})
             world.in_use = cluster.number
             _replicate(world, cluster)
+
+
+def awaits_restore(world: World, name: str) -> bool:
+    """Whether the member is in a new, empty cluster, and the store has backups of a former one.
+
+    Clients have no certificates for the new cluster. They get them after the restore (docs/recovery.md).
+    """
+    machine = world.machines[name]
+    is_new = machine.data is not None and not machine.data.writes and '"origin": {' not in machine.identity
+    return is_new and bool(world.store)
 
 
 def _live(world: World, name: str, machine: Machine) -> None:

@@ -6,7 +6,7 @@ from etcd_cluster.operations.state.desired import Revision
 from etcd_cluster.operations.state.inventory import MISSING_USER
 from tests.operations.machines import printed
 from tests.operations.targets import etcd
-from tests.operations.walk.etcd import minor
+from tests.operations.walk.etcd import awaits_restore, minor
 from tests.operations.walk.stack import GIB
 from tests.operations.walk.world import Cluster, Machine, World
 
@@ -40,7 +40,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "data": "there" if (machine.data if is_mounted else machine.identity) else "",
         "unmounted": "/opt/etcd/data" if not is_mounted and (machine.identity or machine.current) else "",
         "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB}",
-        "backups": '{"every": 3600}' if machine.backups else "",
+        "backups": _backups(world, name) if machine.backups else "",
     }
     if machine.opened:
         cluster = world.cluster_of(name)
@@ -53,6 +53,14 @@ def observed(world: World, name: str, stores: list[str]) -> str:
 def has_lost_former_data(machine: Machine) -> bool:
     former = machine.restore.saved.data
     return not machine.restore.former and (machine.data is None or machine.data.cluster != former.cluster)
+
+
+def _backups(world: World, name: str) -> str:
+    """The timer has just run. The model has only the result that asks for a restore."""
+    report: dict[str, object] = {"every": 3600}
+    if world.has_quorum(name) and awaits_restore(world, name):
+        report["backup"] = {"time": CLOCK, "ended": "skipped", "reason": "restore one", "awaits_restore": True}
+    return json.dumps(report)
 
 
 def _unit(machine: Machine) -> str:

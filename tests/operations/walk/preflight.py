@@ -1,0 +1,32 @@
+"""The preflight of a walk. Simulated hosts pass every check, so it finds only unreachable hosts."""
+
+from etcd_cluster.operations.preflight.evaluate import all_findings, blocking_errors, preflight_refusal
+from etcd_cluster.operations.preflight.facts import HostVisit
+from etcd_cluster.operations.preflight.gather import _unreachable_host
+from etcd_cluster.operations.state.desired import Desired
+from tests.operations.looks import facts, look
+from tests.operations.walk.hosts import Connections, Run
+
+
+def run_preflight(run: Run, desired: Desired, member: str) -> None:
+    """RefusalError if an unreachable host stops the first run of this member."""
+    visit = _visit(run, desired)
+    if not visit.unreachable:
+        return
+    all_existing = desired.preflight.model_copy(update={"existing": tuple(run.world.configuration.names)})
+    desired = desired.model_copy(update={"preflight": all_existing})
+    findings = all_findings(desired, visit.model_copy(update={"hosts": {}}))
+    if blocking_errors(findings, desired, visit, {member}):
+        raise preflight_refusal(findings, desired, visit, member)
+
+
+def _visit(run: Run, desired: Desired) -> HostVisit:
+    connections = Connections(run, desired.members)
+    hosts, unreachable = {}, {}
+    for name in connections.names:
+        machine = run.world.machines[name]
+        if error := connections.obstacle(name):
+            unreachable[name] = _unreachable_host(error)
+        else:
+            hosts[name] = facts(name, "mark identity.json" * bool(machine.identity), "ours 1" * bool(machine.running))
+    return look().model_copy(update={"gathered_by": "", "hosts": hosts, "unreachable": unreachable})

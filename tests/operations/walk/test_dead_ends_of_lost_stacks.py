@@ -1,0 +1,79 @@
+"""Dead ends that the walk has found after the state of a stack, or all its hosts, were lost."""
+
+import pytest
+
+from tests.operations.walk.commands import STATUS, UP, command
+from tests.operations.walk.histories import assert_leads_out, cluster
+from tests.operations.walk.scripts import back_up
+from tests.operations.walk.stack import Configuration, Declared, Stack
+from tests.operations.walk.world import Machine, World
+
+
+def lose_state(world: World) -> None:
+    world.stack, world.former = Stack(world.stack.number + 1), None
+
+
+def lose_host(world: World, name: str) -> None:
+    world.machines[name].power = "lost"
+    world.machines[name].stop()
+
+
+def kill_restore_after_it_began(world: World, source: str) -> None:
+    for changes in range(30):
+        if all(world.machines[name].restore.begun for name in world.configuration.names):
+            return
+        command(world, "restore", "--yes", "--from", source, killed_after=changes)
+    raise AssertionError(f"the restore has not begun\n{world}")
+
+
+def test_a_host_that_is_lost_before_the_first_run_is_replaced() -> None:
+    world = World(Configuration((Declared("m1"),)))
+    lose_host(world, "m1")
+    assert_leads_out(world)
+
+
+def test_a_new_stack_that_reaches_no_host_says_what_to_do_about_each_one() -> None:
+    world = cluster(2)
+    world.machines["m1"].power = "silent"
+    world.machines["m2"] = Machine(key=2)
+    lose_state(world)
+    assert_leads_out(world)
+
+
+def test_the_only_host_is_lost_and_a_new_cluster_gets_the_backup() -> None:
+    world = cluster(1)
+    assert back_up(world, "m1")
+    lose_host(world, "m1")
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("is_aborted", [False, True])
+def test_a_new_stack_is_not_asked_to_end_the_restore_of_the_lost_one(is_aborted: bool) -> None:
+    world = cluster()
+    kill_restore_after_it_began(world, "m1")
+    if is_aborted:
+        command(world, "restore", "--abort", killed_after=2)
+    lose_state(world)
+    assert_leads_out(world)
+
+
+def test_a_host_that_has_only_the_restore_of_a_lost_stack_belongs_to_that_stack() -> None:
+    world = cluster(1)
+    assert back_up(world, "m1")
+    world.machines["m1"] = Machine()
+    command(world, *UP, "--skip-preview")
+    kill_restore_after_it_began(world, "latest")
+    assert not world.machines["m1"].identity
+    lose_state(world)
+    assert_leads_out(world)
+
+
+def test_a_new_stack_on_empty_hosts_is_led_to_the_backup_of_the_lost_one() -> None:
+    world = cluster(1)
+    assert back_up(world, "m1")
+    world.machines["m1"] = Machine()
+    lose_state(world)
+    assert_leads_out(world)
+    command(world, *UP)
+    [restore] = command(world, *STATUS).fix
+    assert restore.loses_data  # clients may have written since the hosts last tried a backup
