@@ -198,7 +198,7 @@ groups:
           summary: "{{ $labels.cluster }}: a certificate of {{ $labels.member }} expires within a week"
           description: >-
             The certificate {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}. After that, other
-            members or clients cannot connect to this member. If the name of the certificate ends in -ca, replace the
+            members or clients cannot connect to this member. If the name of the certificate ends in -ca, rotate the
             authorities ('etcd-cluster help certificates'). Otherwise run 'pulumi up': it renews the certificate without a restart.
           runbook: etcd-cluster help alerts#etcdcertificateexpiresverysoon
       - alert: EtcdCertificateExpiresSoon
@@ -212,7 +212,7 @@ groups:
           summary: "{{ $labels.cluster }}: a certificate of {{ $labels.member }} expires soon"
           description: >-
             The certificate {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}. If the name of
-            the certificate ends in -ca, replace the authorities ('etcd-cluster help certificates'). Otherwise run 'pulumi up': it
+            the certificate ends in -ca, rotate the authorities ('etcd-cluster help certificates'). Otherwise run 'pulumi up': it
             renews the certificate without a restart.
           runbook: etcd-cluster help alerts#etcdcertificateexpiressoon
       - alert: EtcdClientCertificateExpiresVerySoon

@@ -1,0 +1,59 @@
+"""The README and the pages of docs/ lead nowhere that does not exist, and their examples are valid."""
+
+import re
+from pathlib import Path
+
+import pytest
+import yaml
+
+from etcd_cluster.config.parse import parse
+from tests.config.fixtures import SHA256, FakeFiles
+
+PROJECT = Path(__file__).parents[1]
+MANUAL = sorted((PROJECT / "docs").glob("*.md"))
+PAGES = [PROJECT / "README.md", PROJECT / "CONTRIBUTING.md", *MANUAL]
+HOST_KEYS = re.findall(r"ssh-ed25519 AAAA[\w+/]+", (PROJECT / "Pulumi.hosts.yaml").read_text())
+
+
+def anchors(page: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.+)", page.read_text(), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings}
+
+
+def leads_somewhere(page: Path, link: str) -> bool:
+    name, _, anchor = link.partition("#")
+    target = page.parent / name if name else page
+    return target.exists() and (not anchor or anchor in anchors(target))
+
+
+@pytest.mark.parametrize("page", [*PAGES, PROJECT / "CHANGELOG.md"], ids=lambda page: page.name)
+def test_every_link_leads_to_a_file_and_a_heading(page: Path) -> None:
+    links = re.findall(r"\]\((?!https:)([^)]+)\)", page.read_text())
+    assert [link for link in links if not leads_somewhere(page, link)] == []
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_every_source_file_that_a_page_names_exists(page: Path) -> None:
+    """Paths begin at the top level, in the package, or in its folder operations/."""
+    starts = [PROJECT, PROJECT / "etcd_cluster", PROJECT / "etcd_cluster/operations"]
+    paths = re.findall(r"`([a-z_]+/[a-z_/]+\.(?:py|sh))`", page.read_text())
+    assert [path for path in paths if not any((start / path).exists() for start in starts)] == []
+
+
+def test_the_readme_lists_every_page() -> None:
+    readme = (PROJECT / "README.md").read_text()
+    assert [page.name for page in MANUAL if f"| [{page.stem}](docs/{page.name}) |" not in readme] == []
+
+
+def test_only_the_page_for_maintainers_names_the_command_that_stacks_have_recorded() -> None:
+    assert {page.name for page in PAGES if "-m operations" in page.read_text()} <= {"architecture.md"}
+
+
+@pytest.mark.parametrize("name", ["README.md", "docs/create.md"])
+def test_the_example_of_a_cluster_is_accepted_with_its_checksums_and_keys(name: str) -> None:
+    example = (PROJECT / name).read_text().partition("```yaml\n")[2].partition("```")[0]
+    example = example.replace("sha256: ...", f"sha256: {SHA256}")
+    for key in HOST_KEYS:
+        example = example.replace("ssh-ed25519 ...", key, 1)
+    config = {key.partition(":")[2]: value for key, value in yaml.safe_load(example)["config"].items()}
+    assert len(parse(config, files=FakeFiles()).members) == 3
