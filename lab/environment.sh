@@ -12,15 +12,21 @@ find_toolchain() {
   cat "$state/toolchain"
 }
 
+# A VM has the time stamp counter of this machine. If its kernel measures the frequency while this machine is busy, the
+# clock of the VM can run ten times too fast. On x86, Linux reports twice this frequency, in MHz, as BogoMIPS.
+tsc_option() { awk '$1 == "bogomips" { printf " tsc_early_khz=%d", $3 * 500; exit }' /proc/cpuinfo; }
+
 # configuration STACK: prints the path of the lab's copy of the stack's configuration file. The copy has the accelerator
-# that works on this machine. Pulumi writes its salt into the copy, so the file under version control does not change.
+# that works on this machine, and the frequency of its clock. Pulumi writes its salt into the copy, so the file under
+# version control does not change.
 # If that file is newer, its content replaces the copy, except for the salt.
 configuration() {
   local asked=$checkout/Pulumi.$1.yaml copy=$state/Pulumi.$1.yaml
   if [[ -e $asked && ! $copy -nt $asked ]]; then
     # Commands can already run in the lab while `lab/up` still tests the accelerator.
     until_true 30 test -s "$state/accelerator" || refuse "the lab is not up: run lab/up first"
-    sed -E "s/^( *accelerator:).*/\1 $(cat "$state/accelerator")/" "$asked" >"$copy.new"
+    sed -E -e "s/^( *accelerator:).*/\1 $(cat "$state/accelerator")/" -e "s/ clocksource=tsc/&$(tsc_option)/" \
+      "$asked" >"$copy.new"
     grep '^encryptionsalt:' "$copy" >>"$copy.new" 2>/dev/null || true
     mv "$copy.new" "$copy"
   fi

@@ -1,10 +1,13 @@
 """`lab/run`: runs commands in the namespaces of the lab, with the environment of the stack."""
 
 import os
+import re
 import signal
 import subprocess
 import time
 from pathlib import Path
+
+import pytest
 
 from tests.lab.conftest import PROJECT, Checkout
 
@@ -69,3 +72,13 @@ def test_the_copy_of_a_configuration_file_gets_the_accelerator_and_keeps_its_sal
     running.lab("run", "true")
     assert copy.read_text().splitlines()[-2:] == ["  etcd-cluster:name: changed", "encryptionsalt: v1:abc"]
     assert "salt" not in asked.read_text()
+
+
+def test_a_vm_that_reads_its_time_from_the_processor_gets_its_frequency(
+    running: Checkout, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("STACK", "clock")
+    (running.path / "Pulumi.clock.yaml").write_text("cmdline: rw clocksource=tsc no5lvl\n")
+    running.lab("run", "true")
+    copy = (running.path / ".lab/Pulumi.clock.yaml").read_text()
+    assert re.fullmatch(r"cmdline: rw clocksource=tsc tsc_early_khz=\d{6,7} no5lvl\n", copy)
