@@ -59,10 +59,13 @@ lint-shell:
 lint-go:
 	./toolchain/check
 
-test-unit: lint ## run the tests without root and network
-	$(MAKE) --no-print-directory unit
+test-unit: venv ## run the quick tests, in about a minute, without root, Go or network
+	$(BIN)/pytest -n 2 -m "not slow and not engine and not vm"
 
-unit:
+test-slow: venv ## run the other tests without machines, in some minutes
+	$(BIN)/pytest -n 2 -m "slow and not engine and not vm"
+
+without-machines: venv
 	$(BIN)/pytest -n 2 -m "not engine and not vm"
 
 test-engine: venv ## run the tests with real Pulumi and etcd on container machines (root)
@@ -72,12 +75,12 @@ test-vm: venv ## run the tests of the dev stack on VMs (root)
 	MAKEFLAGS= $(BIN)/pytest -m vm
 
 # This only saves time. The engine tests build what is missing, for example if the end of the lab has stopped a build.
-engine-builds: unit
+engine-builds: without-machines
 	-./lab/release 3.5.37 && ./lab/release 3.7.5 && ./tests/writer/build && ./lab/s3/build && ./lab/restic 13 && nice ./lab/image 13
 
 # A VM that boots uses one core, so unit tests and builds run at the same time. The tests on VMs end with `make down`.
 test: lint ## run all tests, as CI does
-	$(MAKE) --no-print-directory --jobs 2 --output-sync test-vm unit engine-builds
+	$(MAKE) --no-print-directory --jobs 2 --output-sync test-vm without-machines engine-builds
 	$(MAKE) --no-print-directory test-engine
 	./lab/down
 
@@ -96,4 +99,4 @@ lock: venv ## write requirements*.txt from pyproject.toml
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml -o requirements.txt
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' --extra dev pyproject.toml -o requirements-dev.txt
 
-.PHONY: help venv up preview status down clean format lint lint-types lint-shell lint-go test-unit unit engine-builds test-engine test-vm test soak soak-scenarios bench lock
+.PHONY: help venv up preview status down clean format lint lint-types lint-shell lint-go test-unit test-slow without-machines engine-builds test-engine test-vm test soak soak-scenarios bench lock

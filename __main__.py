@@ -1,4 +1,4 @@
-"""The etcd cluster that the stack's configuration describes. components/program.py has its stages."""
+"""The etcd cluster of the stack's configuration. components/program.py has its stages."""
 
 from etcd_cluster import EtcdCluster
 

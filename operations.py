@@ -1,4 +1,4 @@
-"""`python -m operations`: stacks have recorded this command for a checkout. People run `etcd-cluster`."""
+"""Stacks have recorded `python -m operations` for a checkout. People run `etcd-cluster`."""
 
 import sys
 

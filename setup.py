@@ -8,7 +8,7 @@ from setuptools import find_namespace_packages, setup
 LINKS = ("components", "config")
 
 for name in LINKS:
-    # Without symbolic links, git writes the target of a link into a file. The wheel would then lack the folder.
+    # Without symbolic links, git writes a file in place of a link. The wheel would lack the folder.
     if not Path("etcd_cluster", name).is_dir():
         sys.exit(
             f"etcd_cluster/{name} is not a symbolic link to ../{name}. "

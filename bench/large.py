@@ -22,8 +22,8 @@ from bench.command import run_benchmark, stack_on, time_work
 from bench.restore import write_values
 from bench.roll import time_roll
 from tests.engine.conftest import Machines, lab, made
+from tests.engine.releases import LAST, release
 from tests.engine.stack import PROJECT, Stack
-from tests.engine.test_ladder import LAST, release
 
 CLIENTS = 50
 MEGABYTES = 2000

@@ -22,6 +22,7 @@ from bench.compare import ChangeFigures
 from bench.members import BARE, print_table, worse_changes
 from bench.writes import measure_change
 from etcd_cluster.remote.artifacts import file_sha256
+from tests.engine.conftest import lab
 from tests.engine.stack import PROJECT, Stack
 
 PREFIX = "etcd-cluster:"
@@ -30,8 +31,9 @@ TIMEOUT = 3600  # seconds for one `pulumi up`
 
 
 def dev_config() -> dict[str, Any]:
-    """The configuration of the dev stack, without its members."""
-    declared = yaml.safe_load((PROJECT / "Pulumi.dev.yaml").read_text())["config"]
+    """The lab's copy of the configuration of the dev stack, under another name."""
+    lab("run", "true")  # writes the copy
+    declared = yaml.safe_load((PROJECT / ".lab/Pulumi.dev.yaml").read_text())["config"]
     settings = {key.removeprefix(PREFIX): value for key, value in declared.items()}
     return settings | {"name": "machines", "allow": ["even_size"]}
 

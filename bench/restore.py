@@ -23,8 +23,8 @@ from rich.table import Table
 
 from bench.command import ROUNDS, run_benchmark, spread, stack_on
 from tests.engine.conftest import Machines, lab, made
+from tests.engine.sftp_store import CREATE_USER, STORE
 from tests.engine.stack import PROJECT, Stack
-from tests.engine.test_backups import STORE, USER
 
 VALUES = 500  # of 1 MB each
 AT_ONCE = 50  # so many values are written by one command
@@ -88,7 +88,7 @@ def time_script(members: Machines, backup: str) -> float:
 def time_restore(stack: Stack, members: Machines, backup: str) -> float:
     """The seconds of the command, from its start to its end."""
     arguments = ["restore", "--from", backup, "--yes", "--again", "--stack", stack.name]
-    argv = ["./lab/run", ".venv/bin/python", "-m", "operations", *arguments]
+    argv = ["./lab/run", "etcd-cluster", *arguments]
     environment = os.environ | {"PULUMI_OPTION_CONFIG_FILE": str(stack.file)}
     began = time.monotonic()
     done = subprocess.run(argv, cwd=PROJECT, env=environment, capture_output=True, text=True)
@@ -135,7 +135,7 @@ def measure_all() -> list[RestoreFigures]:
     lab("restic")
     results = []
     with made("restore", 4) as machines:
-        machines.run(STORE, USER)
+        machines.run(STORE, CREATE_USER)
         members = replace(machines, machines=machines.machines[:-1])
         store = machines.machines[-1]
         backups = {

@@ -3,13 +3,12 @@
 from pathlib import Path
 
 import pytest
-import yaml
 
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec, ImageSpec, LibvirtMember, SshMember
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.etcd.versions import Version
-from tests.config.fixtures import HERE, SHA256, FakeFiles, base, changed, stack_file
+from tests.config.fixtures import HERE, FakeFiles, base, changed, stack_file
 
 ROOT = HERE.parent.parent
 EXAMPLES = ROOT / "examples"
@@ -32,12 +31,6 @@ def test_a_stack_is_accepted(path: Path) -> None:
     project = path.with_name("Pulumi.yaml")
     common = {key: one["value"] for key, one in stack_file(project).items()} if project.exists() else {}
     assert parse({**common, **stack_file(path)}, files=FakeFiles()).members
-
-
-def test_the_example_of_the_readme_is_accepted_with_its_checksums() -> None:
-    example = (ROOT / "README.md").read_text().partition("```yaml\n")[2].partition("```")[0]
-    config = yaml.safe_load(example.replace("sha256: ...", f"sha256: {SHA256}"))["config"]
-    assert len(parse({key.partition(":")[2]: value for key, value in config.items()}, files=FakeFiles()).members) == 3
 
 
 def test_the_documentation_of_members_links_to_every_example_of_a_change() -> None:

@@ -15,15 +15,10 @@ import yaml
 
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.restores import lose_and_restore_everything
+from tests.engine.sftp_store import CREATE_USER, STORE
 from tests.engine.stack import PROJECT, Stack
 
-MEMBERS, STORE = ("m1", "m2", "m3"), "m4"
-USER = """
-useradd --create-home --shell /bin/sh keeper
-install -d -m 0700 -o keeper /home/keeper/.ssh
-ssh-keygen -q -t ed25519 -N '' -f /root/keeper
-install -m 0600 -o keeper /root/keeper.pub /home/keeper/.ssh/authorized_keys
-"""
+MEMBERS = ("m1", "m2", "m3")
 # `systemctl start` would wait until systemd repeats a run that failed before the cluster existed.
 RUN_TIMER = "systemctl restart etcd-backup; while systemctl is-active --quiet etcd-backup; do sleep 0.2; done"
 UNITS = "/etc/systemd/system"
@@ -35,7 +30,7 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
     """Three machines for members, and one for the store."""
     lab("restic")
     with made("backups", 4) as those:
-        those.run(STORE, USER)
+        those.run(STORE, CREATE_USER)
         yield those
 
 

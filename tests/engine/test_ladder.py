@@ -11,10 +11,10 @@ import pytest
 
 from tests.engine.conftest import VERSION, Machines, lab, made
 from tests.engine.members import plan
+from tests.engine.releases import FIRST, LAST, release
 from tests.engine.stack import Stack, kill_up_at
 from tests.engine.writes import writing
 
-FIRST, LAST = "3.5.37", "3.7.5"
 STATUS = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints) endpoint status -w json"
 
 
@@ -38,10 +38,6 @@ def cluster_with_clients(machines: Machines, folder: Path, version: str) -> Iter
             yield stack
     finally:
         stack.forget()
-
-
-def release(version: str) -> dict[str, str]:
-    return {"version": version, "directory": f".cache/release/{version}"}
 
 
 def set_release(stack: Stack, version: str, **more: str) -> None:

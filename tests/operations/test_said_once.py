@@ -17,7 +17,7 @@ from etcd_cluster.operations.state.health import HealthIssue
 from etcd_cluster.operations.state.observed import Unit
 from tests.operations.drawn import confirmed
 from tests.operations.observations import BARE, changed
-from tests.operations.state.test_causes import MISMATCH, crashed
+from tests.operations.symptoms import MISMATCH, crashed
 
 
 def test_status_has_a_cause_once_although_it_is_also_the_reason_of_the_refusal() -> None:

@@ -161,7 +161,7 @@ class Site:
             unattended = ["--yes", "--skip-preview", "--suppress-outputs"] * (command[1] in {"up", "destroy"})
             return [*command, *unattended, "--non-interactive"]
         agreed = ["--yes"] * (command[0] == "restore")
-        return ["python", "-m", "operations", *command, *agreed, "--json", "--stack", self.stack.name]
+        return ["etcd-cluster", *command, *agreed, "--json", "--stack", self.stack.name]
 
     def _run(self, command: tuple[str, ...], kill_at: Callable[[str], bool]) -> Outcome:
         output, errors = self.folder / "output", self.folder / "errors"

@@ -171,10 +171,11 @@ class Machine(Component):
     @property
     def _interface(self) -> cloud_init.Interface:
         network = self.hypervisor.spec
+        gateway = str(network.gateway) if network.gateway else None
         return cloud_init.Interface(
             mac=self.declared.mac,
             address=f"{self.declared.address}/{network.subnet.prefixlen}",
-            gateway=str(network.gateway) if network.gateway else None,
+            gateway=gateway,
             nameservers=[str(server) for server in network.nameservers],
         )
 

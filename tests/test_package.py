@@ -1,0 +1,49 @@
+"""The wheel has the whole program, or its build fails."""
+
+import shutil
+import subprocess
+import sys
+import zipfile
+from pathlib import Path
+
+import pytest
+
+PROJECT = Path(__file__).parents[1]
+SOURCES = ("components", "config", "docs", "etcd_cluster")
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def checkout(tmp_path: Path) -> Path:
+    for name in SOURCES:
+        shutil.copytree(PROJECT / name, tmp_path / name, symlinks=True)
+    for name in ("LICENSE", "README.md", "pyproject.toml", "setup.py"):
+        shutil.copy(PROJECT / name, tmp_path)
+    return tmp_path
+
+
+def build_wheel(checkout: Path) -> subprocess.CompletedProcess[str]:
+    argv = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--no-build-isolation", "--no-index", "."]
+    return subprocess.run(argv, cwd=checkout, capture_output=True, text=True)
+
+
+def test_the_wheel_has_every_file_of_the_program_and_the_manual(checkout: Path) -> None:
+    listed = subprocess.check_output(["git", "ls-files", *SOURCES], cwd=PROJECT, text=True).splitlines()
+    files = [name for name in listed if (PROJECT / name).is_file() and not name.endswith(".shellcheckrc")]
+    built = build_wheel(checkout)
+    assert built.returncode == 0, built.stderr
+    [wheel] = checkout.glob("*.whl")
+    with zipfile.ZipFile(wheel) as archive:
+        packed = {name for name in archive.namelist() if ".dist-info/" not in name}
+    assert packed >= {f"etcd_cluster/{name.removeprefix('etcd_cluster/')}" for name in files}
+    assert [name for name in packed if "__pycache__" in name or not name.startswith("etcd_cluster/")] == []
+
+
+def test_a_checkout_without_symbolic_links_builds_no_wheel(checkout: Path) -> None:
+    link = checkout / "etcd_cluster/config"
+    link.unlink()
+    link.write_text("../config")
+    built = build_wheel(checkout)
+    assert built.returncode == 1
+    assert "etcd_cluster/config is not a symbolic link to ../config" in built.stderr
+    assert list(checkout.glob("*.whl")) == []
