@@ -38,7 +38,20 @@ def plan_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refus
         else:
             steps += [step for step in join if step not in steps]
     # The steps of one member may remove the reason for the refusal of another member.
-    return tuple(steps) or first_refusal or ()
+    if steps or first_refusal is None:
+        return tuple(steps)
+    if _has_learner_without_files(seen, desired, names):
+        return first_refusal.model_copy(update={"retryable": True})
+    return first_refusal
+
+
+def _has_learner_without_files(seen: Observation, desired: Desired, names: tuple[str, ...]) -> bool:
+    """Whether another member joins first, with its own command: etcd allows only one learner."""
+    for name in seen.reached.keys() - set(names):
+        entry = listed_entry(seen, desired, name)
+        if entry and entry.learner and seen[name].missing:
+            return True
+    return False
 
 
 def _join_order(seen: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:

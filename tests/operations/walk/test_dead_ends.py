@@ -246,3 +246,15 @@ def test_a_rotation_that_waits_in_vain_for_a_lost_quorum_leads_to_the_restore() 
     delete_data(world, "m4")
     damage_data(world)
     assert_leads_out(world)
+
+
+def test_a_member_waits_for_a_learner_whose_host_gets_its_files_in_the_same_run() -> None:
+    world = cluster()
+    add_m4(world)
+    configure(world, settings="refused")
+    assert command(world, *UP).code == 1
+    world.machines["m2"] = Machine(key=2)
+    world.configuration = world.configuration.with_member(Declared("m2", key=2))
+    configure(world, settings="faster")
+    assert command(world, *UP, "--skip-preview").code == 0
+    assert world.serving == ["m1", "m2", "m3", "m4"]
