@@ -34,7 +34,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
         "CLIENT": urlsplit(member.client_url).netloc,
         "PEER": urlsplit(member.peer_url).netloc,
     }
-    script = Script("observe", values)
+    script = Script("observe", values, is_repeated=True)
     try:
         return parse_host(member, await hosts.run(name, script, desired.limits.observe))
     except UnreachableError as error:

@@ -24,7 +24,8 @@ from etcd_cluster.operations.ssh.auth import (
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import BEGUN, Script
-from etcd_cluster.operations.ssh.session import ERROR_LENGTH, SshSession, start_shell, time_limit
+from etcd_cluster.operations.ssh.session import ERROR_LENGTH, SshSession, time_limit
+from etcd_cluster.operations.ssh.shells import Shells
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
 
 ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until the next one
@@ -74,6 +75,7 @@ class Connections:
             for access in with_jump_hosts(target.host):
                 self._dialers.setdefault(access, _Dialer(patience, Attempts(is_vm=False)))
             self._dialers[target.host].attempts.is_vm = target.data_volume
+        self._shells = {target.name: Shells(target.host.user) for target in targets}
         self._host_locks = HostLocks(self, run, turn)  # waits `turn` seconds for another run
 
     async def __aenter__(self) -> Self:
@@ -112,15 +114,11 @@ class Connections:
         """Runs the script as root on the member's host; see `Hosts.run`."""
         if name in self._host_locks:
             script = script.with_signature(self._host_locks.run)
-        shell_input = script.shell_input
+        key = ""
         if seconds is None:
-            limit = time_limit(self._limits.step, script, "limits.step")
-        else:
-            limit = time_limit(seconds, script)
-        async with self._connection_to(name) as connection, limit:
-            process = await start_shell(connection, self._shell_command(name), shell_input)
-            process.stdin.write_eof()
-            result = await process.wait()
+            seconds, key = self._limits.step, "limits.step"
+        async with self._connection_to(name) as connection, time_limit(seconds, script, key):
+            result = await self._shells[name].run(connection, script)
         login_output, begun, output = str(result.stdout or "").partition(BEGUN)
         if result.exit_status != 0 or not begun:
             raise await self._script_error(name, script, result, login_output)
@@ -129,7 +127,7 @@ class Connections:
     async def open_session(self, name: str, script: Script) -> SshSession:
         """Starts the script as root, and waits for its first line; raises the errors of `run`."""
         async with self._connection_to(name) as connection, time_limit(ANSWER, script):
-            process = await start_shell(connection, self._shell_command(name), script.shell_input)
+            process = await self._shells[name].start(connection, script)
             login_output = ""
             try:
                 await process.stdout.readuntil(BEGUN)
@@ -141,9 +139,6 @@ class Connections:
                 login_output = str(error.partial)
             result = await process.wait()
         raise await self._script_error(name, script, result, login_output)
-
-    def _shell_command(self, name: str) -> str:
-        return "bash -s" if self._access[name].user == "root" else "sudo -n bash -s"
 
     @asynccontextmanager
     async def _connection_to(self, name: str) -> AsyncIterator[asyncssh.SSHClientConnection]:

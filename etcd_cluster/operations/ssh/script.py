@@ -1,5 +1,6 @@
 """The scripts that run on hosts: the files in scripts/, with quoted values before them."""
 
+import os
 import shlex
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -29,6 +30,9 @@ PLACES = {
 }
 # The first line on both outputs: anything before it is from the login or sudo.
 BEGUN = "etcd-cluster: begun\n"
+# The last line of each run of a repeated script. No output of a script can contain it.
+ENDED = f"etcd-cluster: ended {os.urandom(8).hex()}\n"
+IDLE_SECONDS = 60  # for which the shell of a repeated script waits for the next request
 CHANGED = 65  # exit code: the host has changed after the step was planned
 
 
@@ -39,6 +43,8 @@ class Script:
     name: str
     values: dict[str, str] = field(default_factory=dict)
     parts: tuple[str, ...] = ()  # not used: a script names the parts of the library itself
+    # Its shell stays on the host, and runs it again on request. Such a script reads no input.
+    is_repeated: bool = False
 
     def with_signature(self, run: str) -> "Script":
         """The same script for this run. It fails if another run has locked the host meanwhile."""
@@ -52,8 +58,7 @@ class Script:
         connection cannot run half a script, and no program in the script can read the rest of it.
         Later input arrives on descriptor 3.
         """
-        variables = {**PLACES, **self.values}
-        assignments = [f"{name}={shlex.quote(value)}" for name, value in variables.items()]
+        assignments = _assignments({**PLACES, **self.values})
         script = library.script_text("for_commands", FOLDER / f"{self.name}.sh")
         return "\n".join(["{", *assignments, script, "} 3<&0 </dev/null", ""])
 
@@ -65,5 +70,17 @@ class Script:
         `head` reads the text. It runs in a new shell, because `bash -s` crashes if `eval` redirects
         its input (5.2).
         """
-        text = f"echo '{BEGUN.strip()}' >&2; echo '{BEGUN.strip()}'\n{self.text}"
+        begin = f"echo '{BEGUN.strip()}'"
+        body = self._loop if self.is_repeated else f"{begin}\n{self.text}"
+        text = f"{begin} >&2\n{body}"
         return f"""exec bash --norc -c 'eval "$(head -c {len(text.encode())})"'\n{text}"""
+
+    @property
+    def _loop(self) -> str:
+        """The text in a subshell, so that no run sees variables of an earlier one."""
+        marks = _assignments({"BEGUN": BEGUN, "ENDED": ENDED, "IDLE_SECONDS": str(IDLE_SECONDS)})
+        return "\n".join([*marks, "run_once() (", self.text, ")", library.script_text("repeat")])
+
+
+def _assignments(variables: dict[str, str]) -> list[str]:
+    return [f"{name}={shlex.quote(value)}" for name, value in variables.items()]

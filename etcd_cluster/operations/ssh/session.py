@@ -1,4 +1,4 @@
-"""A script that runs on a host: its start, its time limit, and a session that stays open."""
+"""A script that runs on a host: its time limit, and a session that stays open."""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -22,17 +22,6 @@ async def time_limit(seconds: float, script: Script, key: str = "") -> AsyncIter
     except TimeoutError:
         limit = f"{key}, {seconds:g} s" if key else f"{seconds:g} s"
         raise TimeoutError(f"'{script.name}' did not end within {limit}") from None
-
-
-async def start_shell(
-    connection: asyncssh.SSHClientConnection, shell: str, text: str
-) -> "asyncssh.SSHClientProcess[str]":
-    """Starts the shell, and sends the text to it."""
-    process = await connection.create_process(shell, encoding="utf-8", errors="replace")
-    # If sudo or the login has already failed, its output has the reason.
-    with suppress(BrokenPipeError):
-        process.stdin.write(text)
-    return process
 
 
 class SshSession:

@@ -1,0 +1,83 @@
+"""The root shells on one host.
+
+A run observes its hosts again and again. So the shell of such a script stays, and runs it again on
+request. That saves a session of sshd, sudo and three starts of bash, and two round trips.
+"""
+
+import asyncio
+from contextlib import suppress
+from dataclasses import dataclass
+
+from etcd_cluster.operations.ssh.library import asyncssh
+from etcd_cluster.operations.ssh.script import BEGUN, ENDED, Script
+
+
+@dataclass(frozen=True)
+class _Shell:
+    script: Script
+    process: "asyncssh.SSHClientProcess[str]"
+
+
+class Shells:
+    """Starts scripts on the host of one member. At most one shell waits between them."""
+
+    def __init__(self, user: str) -> None:
+        self._command = "bash -s" if user == "root" else "sudo -n bash -s"
+        self._waiting: _Shell | None = None
+
+    async def start(
+        self, connection: asyncssh.SSHClientConnection, script: Script
+    ) -> "asyncssh.SSHClientProcess[str]":
+        """Starts the script in a new shell."""
+        await self._end_waiting_shell()  # a hardened sshd allows only two sessions at a time
+        process = await connection.create_process(self._command, encoding="utf-8", errors="replace")
+        # If sudo or the login has already failed, its output has the reason.
+        with suppress(BrokenPipeError):
+            process.stdin.write(script.shell_input)
+        return process
+
+    async def run(
+        self, connection: asyncssh.SSHClientConnection, script: Script
+    ) -> asyncssh.SSHCompletedProcess:
+        """The exit status and the outputs of the script."""
+        if not script.is_repeated:
+            process = await self.start(connection, script)
+            process.stdin.write_eof()
+            return await process.wait()
+        shell = self._waiting
+        if shell and shell.script == script and not shell.process.is_closing():
+            self._waiting = None
+            shell.process.stdin.write("\n")
+            result = await self._read_result(shell)
+            # Otherwise the shell had ended just before the request.
+            if BEGUN in str(result.stdout) or connection.is_closed():
+                return result
+        return await self._read_result(_Shell(script, await self.start(connection, script)))
+
+    async def _read_result(self, shell: _Shell) -> asyncssh.SSHCompletedProcess:
+        """The result of one run. If the shell has not ended, it waits for the next one."""
+        output = ""
+        try:
+            output = await shell.process.stdout.readuntil(ENDED)
+        except asyncio.IncompleteReadError as error:
+            output = str(error.partial or "")
+        except (OSError, asyncssh.Error):
+            pass  # the connection is lost, so the result has no exit status
+        if not output.endswith(ENDED):
+            result = await shell.process.wait()
+            result.stdout = output
+            return result
+        other, self._waiting = self._waiting, shell
+        await _end_shell(other)
+        return asyncssh.SSHCompletedProcess(exit_status=0, stdout=output.removesuffix(ENDED))
+
+    async def _end_waiting_shell(self) -> None:
+        shell, self._waiting = self._waiting, None
+        await _end_shell(shell)
+
+
+async def _end_shell(shell: _Shell | None) -> None:
+    if shell is None or shell.process.is_closing():
+        return
+    shell.process.stdin.write_eof()
+    await shell.process.wait_closed()
