@@ -99,6 +99,7 @@ def print_table(figures: Sequence[CreateFigures]) -> None:
     table = Table(
         "members",
         "seconds",
+        "seconds for each member",
         "seconds of a shell script",
         "times the script",
         "seconds without changes",
@@ -108,7 +109,10 @@ def print_table(figures: Sequence[CreateFigures]) -> None:
     )
     for size in sorted({one.members for one in figures}):
         runs = [one for one in figures if one.members == size]
-        times = [(one.seconds, one.bare, one.seconds / one.bare, one.no_op) for one in runs]
+        times = [
+            (one.seconds, one.seconds / size, one.bare, one.seconds / one.bare, one.no_op)
+            for one in runs
+        ]
         counts = [(one.connections, one.commands_before_rollout, one.commands) for one in runs]
         time_cells = [spread(column, "{:.1f}".format) for column in zip(*times, strict=True)]
         count_cells = [str(max(column)) for column in zip(*counts, strict=True)]

@@ -27,7 +27,7 @@ from tests.engine.stack import Stack
 
 WRITES = 80  # a second, of all clients together
 GOALS = (
-    "goals for the medians of `pulumi up`: at most 2 times the loop, "
+    "goals for the medians of `pulumi up`: at most 2 s for each member on top of the loop, "
     "gaps of at most 60 ms and 1.5 s"
 )
 _VALUES = count(101)
@@ -42,10 +42,16 @@ class Round:
     up: ChangeFigures
     no_op: float  # seconds of a `pulumi up` without changes
 
+    @property
+    def extra_per_member(self) -> float:
+        """The seconds that `pulumi up` needs for each member on top of the loop."""
+        return (self.up.seconds - self.loop.seconds) / self.members
+
 
 COLUMNS: tuple[tuple[str, Callable[[Round], float], str], ...] = (  # title, value, format
     ("pulumi up", lambda one: one.up.seconds, "{:.1f} s"),
     ("the loop", lambda one: one.loop.seconds, "{:.1f} s"),
+    ("more for each member", lambda one: one.extra_per_member, "{:.1f} s"),
     ("times the loop", lambda one: one.up.seconds / one.loop.seconds, "{:.1f}"),
     ("without changes", lambda one: one.no_op, "{:.1f} s"),
     ("longest gap", lambda one: one.up.gap * 1000, "{:.0f} ms"),
