@@ -19,6 +19,7 @@ from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state import store_causes
 from etcd_cluster.remote.bundle import File, pack
+from etcd_cluster.shell import library
 
 SCRIPTS = Path(__file__).parents[2] / "etcd" / "backup"
 UNITS = (".service", ".timer")
@@ -73,8 +74,8 @@ def _secrets_line(backup: BackupSpec, password: str) -> str:
 def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
     """The scripts, their table of causes, and the units with their times."""
     files = {"bin/causes": File(content=store_causes.causes_table())}
-    for path in filter(Path.is_file, SCRIPTS.iterdir()):
-        text = path.read_text()
+    for path in SCRIPTS.iterdir():
+        text = library.program_text(path)
         if path.name.endswith(UNITS):
             unit = text.replace("@EVERY@", _interval(backup)).replace("@DRILL_TIME@", drill_at)
             files[f"units/{path.name}"] = File(content=unit)

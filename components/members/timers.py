@@ -8,6 +8,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state.client_copies import ExpiryByClient
 from etcd_cluster.remote.bundle import pack_public
+from etcd_cluster.shell import library
 
 SOURCES = Path(__file__).parents[2] / "etcd"
 
@@ -40,4 +41,4 @@ def _textfile_bundle(spec: ClusterSpec, member: Member, clients: ExpiryByClient)
 
 
 def _source_files(folder: str) -> dict[str, str]:
-    return {path.name: path.read_text() for path in (SOURCES / folder).iterdir()}
+    return {path.name: library.program_text(path) for path in (SOURCES / folder).iterdir()}

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from etcd_cluster.operations.state import store_causes
+from etcd_cluster.shell import library
 from tests.snapshots import snapshot_file
 
 SCRIPTS = Path(__file__).parents[2] / "etcd_cluster/etcd/backup"
@@ -68,8 +69,11 @@ class Host:
         self.root, self.bin, self.store = path, path / "current/bin", path / "backup/store"
         for folder in (self.bin, self.store, path / "current/settings", path / "data", path / "path"):
             folder.mkdir(parents=True)
-        (path / "current/settings/checksum.sh").symlink_to(SCRIPTS.parents[1] / "shell/checksums.sh")
-        (path / "backup/bin").mkdir()
+        self.programs = path / "backup/bin"
+        self.programs.mkdir()
+        for file in SCRIPTS.iterdir():
+            if not file.suffix:
+                self.program(self.programs / file.name, library.program_text(file))
         (path / "backup/bin/causes").write_text(store_causes.causes_table())
         self.identity()
         (path / "endpoints").write_text("https://192.0.2.1:2379,https://192.0.2.2:2379,https://192.0.2.3:2379")
@@ -124,7 +128,7 @@ class Host:
     def run(self, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
         variables = {"PATH": f"{self.root}/path:/usr/bin:/bin", "ETCD_ROOT": str(self.root)}
         variables["ETCD_MAINTENANCE_LOCK"] = str(self.root / "lock")
-        return subprocess.run([SCRIPTS / name, *arguments], env=variables, capture_output=True, text=True)
+        return subprocess.run([self.programs / name, *arguments], env=variables, capture_output=True, text=True)
 
     def calls(self, word: str) -> list[str]:
         """The calls of restic with this word."""

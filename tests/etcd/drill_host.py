@@ -5,7 +5,7 @@ import subprocess
 from datetime import timedelta
 from pathlib import Path
 
-from tests.etcd.backup_host import SCRIPTS, Host, stored
+from tests.etcd.backup_host import Host, stored
 
 RESTIC = """#!/bin/bash
 cd "${0%/*}/store"
@@ -70,4 +70,4 @@ class Drilled(Host):
         variables = {"PATH": f"{self.root}/path:/usr/bin:/bin", "ETCD_ROOT": str(self.root)}
         variables |= {"ETCD_MAINTENANCE_LOCK": f"{self.root}/lock", "ETCD_HELD": f"{self.root}/held"}
         variables["ETCD_DRILL_SCRATCH"] = f"{self.root}/scratch"
-        return subprocess.run([SCRIPTS / "drill", *arguments], env=variables, capture_output=True, text=True)
+        return subprocess.run([self.programs / "drill", *arguments], env=variables, capture_output=True, text=True)

@@ -63,7 +63,7 @@ def test_a_member_without_quorum_makes_no_backup_but_reports_the_one_of_another_
     }
 
 
-@pytest.mark.parametrize("missing", ["identity.json", "current/settings/checksum.sh"])
+@pytest.mark.parametrize("missing", ["identity.json", "current/bin/etcdctl"])
 def test_a_new_member_makes_no_backup_yet_but_systemd_tries_again(host: Host, missing: str) -> None:
     (host.root / missing).unlink()
     assert host.run("backup").returncode == 1

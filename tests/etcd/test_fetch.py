@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.etcd.backup_host import SCRIPTS, Host, stored
+from tests.etcd.backup_host import Host, stored
 from tests.snapshots import flip_a_bit
 
 PROJECT = Path(__file__).parents[2]
@@ -94,7 +94,7 @@ def test_a_backup_that_is_too_large_for_the_disk_is_not_read(host: Host) -> None
 
 def started(host: Host, **more: str) -> subprocess.Popen[str]:
     """The script, with progress each second."""
-    command = [SCRIPTS / "fetch", "00000001", host.root / "restore/etcd.db", SUM, "0"]
+    command = [host.programs / "fetch", "00000001", host.root / "restore/etcd.db", SUM, "0"]
     variables = {"PATH": "/usr/bin:/bin", "ETCD_ROOT": str(host.root), "PROGRESS_EVERY": "1"} | more
     return subprocess.Popen(command, env=variables, stderr=subprocess.PIPE, text=True, start_new_session=True)
 

@@ -16,7 +16,16 @@ FIRST_PARTS = {
     **dict.fromkeys(sorted(PACKAGE.glob("operations/ssh/scripts/*.sh")), "for_commands"),
     **dict.fromkeys(sorted(PACKAGE.glob("remote/scripts/*.sh")), "for_install"),
 }
-PROGRAMS = sorted(path for path in PACKAGE.glob("etcd/check/*") if not path.suffix)
+PROGRAMS = [
+    path
+    for folder in ("backup", "check", "defrag", "textfile")
+    for path in sorted((PACKAGE / "etcd" / folder).iterdir())
+    if not path.suffix
+]
+FROM_ELSEWHERE = {
+    "etcd/backup/drill-inside": {"etcdctl"},  # the program, in the PATH of the sandbox
+    "etcd/check/snapshot": {"undamaged"},  # from checksum.sh of the same revision
+}
 DEFINITION = re.compile(r"^(\w+)\(\) [{(]", re.MULTILINE)
 CALL = re.compile(
     r"(?:^ *|[$<]\(|[|&;!{] |\b(?:if|elif|until|while|then|else|do) |trap '?)(?=(\w+)(?:[ ;)]|$))", re.MULTILINE
@@ -40,6 +49,8 @@ def whole_text(path: Path) -> str:
     """Everything that the shell on the host reads for this file."""
     if path in FIRST_PARTS:
         return library.script_text(FIRST_PARTS[path], path)
+    if path.name == "upkeep":  # its programs source `lib` first
+        return library.program_text(path.with_name("lib")) + library.program_text(path)
     sourced = [path.with_name(name) for name in FILE_BESIDE.findall(path.read_text())]
     return "".join(map(library.program_text, [*sourced, path]))
 
@@ -74,8 +85,7 @@ def test_a_script_defines_no_function_of_the_library(path: Path) -> None:
 @pytest.mark.parametrize("path", [*FIRST_PARTS, *PROGRAMS], ids=short_name)
 def test_a_script_has_every_function_of_the_library_that_it_calls(path: Path) -> None:
     text = whole_text(path)
-    has_own_copy = {"undamaged"} if short_name(path) == "etcd/check/snapshot" else set()
-    assert calls(text) & {*FUNCTIONS} <= {*definitions(text), *has_own_copy}
+    assert (calls(text) & {*FUNCTIONS}) - {*definitions(text)} == FROM_ELSEWHERE.get(short_name(path), set())
     assert "$LIBRARY" not in library.without_comments(text)
 
 
