@@ -23,6 +23,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits
 from etcd_cluster.operations.state.inventory import Inventory, describe_missing
 from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.remote.shell_input import readable_input
 
 SECONDS = 10  # that the check of a host may take
 TRIGGER = re.compile(r"(.*?)(?: \(repeated (\d+)\))?", re.DOTALL)
@@ -47,6 +48,12 @@ class HostInstallation:
         self._inventory: asyncio.Future[Inventory | None] | None = None
         # Whether this run installs missing files again; known when `install` is registered.
         self.is_repeated = False
+
+    @property
+    def recorded_input(self) -> str:
+        """The standard input with which `install` last ran; empty if it never did."""
+        stdin = self._outputs(self._install_resource).get("stdin")
+        return stdin if isinstance(stdin, str) else ""
 
     def preflight_trigger(self) -> pulumi.Output[str]:
         """The trigger of the preflight. A reinstalled host is checked like a new one."""
@@ -126,8 +133,8 @@ class HostInstallation:
         inventory = await self._inventory_after(self._install_resource)
         if inventory is None:
             return ()
-        install = self._outputs(self._install_resource)
-        return inventory.missing(install.get("create", ""), install.get("stdin", ""))
+        command = self._outputs(self._install_resource).get("create", "")
+        return inventory.missing(command, readable_input(self.recorded_input))
 
     async def _inventory_after(self, resource: str) -> Inventory | None:
         """What the host has; None if the resource has not run on it, or with `probe: false`."""

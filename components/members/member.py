@@ -87,6 +87,7 @@ class MemberFiles(Component):
             replace(host, before_write=(*host.before_write, refuse_csh)),
             script,
             trigger=installed.install_trigger(),
+            recorded_input=installed.recorded_input,
             shown=spec.backup is not None,
             opts=self.child(depends_on=uploads),
         )

@@ -14,6 +14,7 @@ import pulumi
 import pulumi_command as command
 
 from etcd_cluster.remote.host import JumpTarget, SshTarget
+from etcd_cluster.remote.shell_input import shell_input
 from etcd_cluster.shell import library
 
 SCRIPTS = Path(__file__).parent / "scripts"
@@ -89,17 +90,6 @@ def script_text(*names: str, **values: str) -> str:
     return "\n".join([*assignments, library.script_text("for_install", *files)])
 
 
-def shell_input(script: str, data: str) -> str:
-    """The standard input of a shell: the script, then the script's own input.
-
-    The script is read completely before it runs. `head` reads it, because a shell reads a pipe
-    byte by byte.
-    """
-    block = f"{{\n{script}\n}}\n"
-    reader = f"""exec bash --norc -c 'eval "$(head -c {len(block.encode())})"' bash "$@"\n"""
-    return f"{reader}{block}{data}"
-
-
 def command_line(user: str, arguments: Sequence[str]) -> str:
     """The command for the login shell of `user`, which runs a `shell_input` as root."""
     sudo = "" if user == "root" else "sudo -n "
@@ -128,6 +118,7 @@ def run_script(
     script: InstallScript,
     *,
     trigger: pulumi.Input[str],
+    recorded_input: str,
     shown: bool = False,
     opts: pulumi.ResourceOptions,
 ) -> command.remote.Command:
@@ -143,7 +134,9 @@ def run_script(
         name,
         connection=connection_args(host),
         create=arguments.apply(lambda values: command_line(host.user, values)),
-        stdin=text_and_input.apply(lambda values: shell_input(*values)),
+        stdin=text_and_input.apply(
+            lambda values: shell_input(values[0], values[1], recorded_input)
+        ),
         triggers=[trigger],
         add_previous_output_in_env=False,
         logging=command.remote.Logging.STDERR if shown else command.remote.Logging.NONE,

@@ -10,6 +10,7 @@ from etcd_cluster.components import outputs
 from etcd_cluster.components.members.backup import plain_files, secret_files
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.remote.shell_input import readable_input
 from tests.components.stacks import RELEASE, RESTIC, S3, existing, host_key, own_program
 from tests.program import OUTPUTS, Program, run
 
@@ -50,7 +51,7 @@ def test_secrets_are_only_on_standard_input(installed: Program) -> None:
 def test_a_stack_without_backups_gets_only_the_script_that_removes_them(on_hosts: Program, installed: Program) -> None:
     without, with_backup = (one["c-m1-install"].inputs for one in (on_hosts, installed))
     assert (without["logging"], with_backup["logging"]) == ("none", "stderr")
-    assert "bin/backup" not in without["stdin"]["value"]
+    assert "bin/backup" not in readable_input(without["stdin"]["value"])
     assert not [name for name in on_hosts if "restic" in name]
 
 

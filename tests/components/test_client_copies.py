@@ -10,6 +10,7 @@ from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT, expiry_warnings
 from etcd_cluster.operations.state.fixes import UP
+from etcd_cluster.remote.shell_input import readable_input
 from tests.components.stacks import RELEASE, existing
 from tests.operations.targets import desired
 from tests.program import run
@@ -64,7 +65,8 @@ def test_hosts_report_the_date_of_the_copies_and_the_confirmation_changes_only_t
     renewed = run(config, outputs)
     confirmed = run(config | {"certificates": {"copied": {"apiserver": "2027-01-01"}}}, outputs)
     for program, end in ((renewed, FIRST), (confirmed, SECOND)):
-        assert f"apiserver={datetime.fromisoformat(end).timestamp():.0f}" in str(program["c-m1-install"].inputs)
+        script = readable_input(program["c-m1-install"].inputs["stdin"]["value"])
+        assert f"apiserver={datetime.fromisoformat(end).timestamp():.0f}" in script
     assert renewed["c-rollout"].inputs["stdin"] == confirmed["c-rollout"].inputs["stdin"]
 
 

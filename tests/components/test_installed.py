@@ -8,6 +8,7 @@ import pytest
 from etcd_cluster.components.hosts import installed
 from etcd_cluster.operations.state.inventory import Inventory
 from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.remote.shell_input import shell_input
 
 HOST = SshTarget(
     name="m1", address="192.0.2.1", user="root", host_key="key", identity="machine", data_identity="machine"
@@ -15,7 +16,8 @@ HOST = SshTarget(
 RELEASE, SETTINGS = "/opt/etcd/releases/3.6.16-0c5e1f2a", "/opt/etcd/settings/00000000000000aa"
 CREDENTIALS = "/opt/etcd/credentials/00000000000000bb"
 COMMAND = f"bash -s -- '' '' {RELEASE} \"$HOME\"/upload '' {SETTINGS} '==> etcd.yml 0644\n' /opt/etcd/credentials"
-STDIN = "script >/opt/etcd/installed\n\n00000000000000bb\n==> peer.crt 0644\n"
+SCRIPT, DATA = "script >/opt/etcd/installed", "\n00000000000000bb\n==> peer.crt 0644\n"
+STDIN = shell_input(SCRIPT, DATA)
 COMPLETE = Inventory(
     stores=frozenset({RELEASE, SETTINGS, CREDENTIALS}),
     missing_files=(),
@@ -84,7 +86,13 @@ def test_the_run_after_a_repair_shows_no_difference_and_a_second_loss_is_repaire
 
 def test_a_host_of_an_earlier_release_needs_no_list_of_its_files(host_has) -> None:
     host_has(has_list=False)
-    assert triggers(recorded(stdin=STDIN.replace("/opt/etcd/installed", ""))) == [SAME] * 3
+    assert triggers(recorded(stdin=f"script\n{DATA}")) == [SAME] * 3
+
+
+def test_lost_files_are_found_if_the_recorded_script_is_not_compressed(host_has) -> None:
+    for lost in ({"has_list": False}, {"stores": {RELEASE, SETTINGS}}):
+        host_has(**lost)
+        assert triggers(recorded(stdin=f"{SCRIPT}\n{DATA}")) == [SAME, SAME, AGAIN]
 
 
 def test_no_host_is_checked_for_another_machine_or_without_probe(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -5,7 +5,8 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.remote.bundle import File, pack
-from etcd_cluster.remote.commands import command_line, script_text, shell_input
+from etcd_cluster.remote.commands import command_line, script_text
+from etcd_cluster.remote.shell_input import shell_input
 
 CREDENTIALS = {"peer.crt": File(content="public\n"), "peer.key": File(content="secret\n", mode="0600")}
 

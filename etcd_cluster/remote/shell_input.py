@@ -1,0 +1,49 @@
+"""The standard input of the shell that runs `install`: a compressed script, then its own input.
+
+The state has this text twice for each member, and Pulumi writes the whole state twice for each
+resource that it changes.
+"""
+
+import base64
+import re
+import zlib
+
+_GZIP = 31  # with this value of `wbits`, zlib reads and writes the format of gzip
+# The script is read completely before it runs, and gzip fails if a part of it is missing.
+_READER = (
+    "exec bash --norc -c "
+    """'script=$(head -c {size} | base64 -d | gzip -d) && eval "$script"' bash "$@"\n"""
+)
+_READER_LINE = re.compile(r"exec bash .*head -c (\d+) \| base64 .*\n")
+
+
+def shell_input(script: str, data: str, recorded: str = "") -> str:
+    """The input that runs this script. `recorded` is the input that the state has, if any."""
+    encoded, _ = _split(recorded)
+    # The zlib of another machine can compress differently. That must not look like a change.
+    if not encoded or _decode(encoded) != script:
+        encoded = _encode(script)
+    return f"{_READER.format(size=len(encoded))}{encoded}{data}"
+
+
+def readable_input(stdin: str) -> str:
+    """The input with its script as text. Releases before 0.3.0 did not compress the script."""
+    encoded, data = _split(stdin)
+    return f"{_decode(encoded)}\n{data}" if encoded else stdin
+
+
+def _split(stdin: str) -> tuple[str, str]:
+    """The encoded script, which may be empty, and the rest."""
+    reader = _READER_LINE.match(stdin)
+    if reader is None:
+        return "", stdin
+    end = reader.end() + int(reader[1])
+    return stdin[reader.end() : end], stdin[end:]
+
+
+def _encode(script: str) -> str:
+    return base64.encodebytes(zlib.compress(script.encode(), level=9, wbits=_GZIP)).decode()
+
+
+def _decode(encoded: str) -> str:
+    return zlib.decompress(base64.b64decode(encoded), wbits=_GZIP).decode()
