@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# etcdctl for root and the group etcd, with the endpoints and certificates of this cluster. Flags and environment
-# variables replace them.
+# etcdctl for root and the group etcd, with the endpoints and certificates of this cluster. Flags
+# and environment variables replace them.
 # shellcheck source=check/lib
 source /opt/etcd/check/lib
 for word; do

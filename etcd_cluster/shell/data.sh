@@ -7,7 +7,8 @@ has_data() { # without a write-ahead log, the other files have no data of a memb
 
 require_no_data() {
   if has_data || [[ -e "$ROOT/identity.json" ]]; then
-    stop_with 65 "$ROOT has data or an identity, but had none a moment ago. Check this host before a new member starts on it"
+    stop_with 65 "$ROOT has data or an identity, but had none a moment ago. \
+Check this host before a new member starts on it"
   fi
 }
 
@@ -33,15 +34,18 @@ mount_data() {
   [[ -n "$place" ]] || return 0
   # With `nofail` in /etc/fstab, mount succeeds also without the disk.
   output=$(mount "$place" 2>&1) || timeout 15 systemctl start "$place" 2>/dev/null || true
-  mountpoint -q "$place" || stop_with 66 "$place cannot be mounted${output:+ (${output%%$'\n'*})}. Attach its disk and \
+  mountpoint -q "$place" ||
+    stop_with 66 "$place cannot be mounted${output:+ (${output%%$'\n'*})}. Attach its disk and \
 mount it, then run the command again. If the disk is lost, mount an empty file system there"
 }
 
 archive_data() { # etcd cannot start with these data again
-  [[ ! -e "$ROOT/data/member" ]] || mv -T "$ROOT/data/member" "$ROOT/data/left-$(date -u +%Y%m%dT%H%M%SZ)"
+  [[ ! -e "$ROOT/data/member" ]] ||
+    mv -T "$ROOT/data/member" "$ROOT/data/left-$(date -u +%Y%m%dT%H%M%SZ)"
 }
 
-has_lost_former_data() { # TOKEN: whether the host had data before this restore, which are now neither in their place nor beside it
+# Whether the host had data before this restore, which are now neither in their place nor beside it.
+has_lost_former_data() { # TOKEN
   [[ -e "$ROOT/restore/undo/had_data" && ! -e "$ROOT/data/before-$1" ]] || return 1
   [[ ! -e "$ROOT/data/member" ]] || grep -qsF "\"$1\"" "$ROOT/identity.json"
 }

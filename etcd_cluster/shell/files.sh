@@ -11,14 +11,16 @@ put_file() { # FILE < content
 
 put_link() { # TARGET NAME
   [[ ! -L "$2" || "$(readlink "$2")" != "$1" ]] || return 0
-  [[ -L "$2" || ! -e "$2" ]] || stop_with 66 "$2 exists, but this program did not create it. Move it away, then run the command again"
+  [[ -L "$2" || ! -e "$2" ]] ||
+    stop_with 66 "$2 exists, but this program did not create it. Move it away, \
+then run the command again"
   ln -sfn "$1" "$2.new"
   mv -fT "$2.new" "$2"
 }
 
 enter_new_directory() { # PATH: creates it for root alone, and makes it the working directory
-  # The data directory belongs to the user etcd, who can put a link in the place of PATH at any time. So root writes there
-  # only with paths that are relative to this directory.
+  # The data directory belongs to the user etcd, who can put a link in the place of PATH at any
+  # time. So root writes there only with paths that are relative to this directory.
   mkdir -m 0700 "$1"
   cd "$1" || exit
   [[ -O . && .. -ef "${1%/*}" && "$(stat -c %a .)" == *700 ]] ||

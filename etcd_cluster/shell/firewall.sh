@@ -1,19 +1,23 @@
 # shellcheck shell=bash
-# Everything on this host that depends on the list of members: a block in HOSTS, the endpoints, and a firewall table
-# with its unit. Needs HOSTS_BLOCK, ENDPOINTS, FIREWALL, FIREWALL_SERVICE.
+# Everything on this host that depends on the list of members: a block in HOSTS, the endpoints, and
+# a firewall table with its unit. Needs HOSTS_BLOCK, ENDPOINTS, FIREWALL, FIREWALL_SERVICE.
 source "$LIBRARY/files.sh"
 
 update_firewall() {
-  command -v nft >/dev/null || stop_with 66 "nft is not installed: install the package nftables, then run the command again"
+  command -v nft >/dev/null ||
+    stop_with 66 "nft is not installed: install the package nftables, then run the command again"
   replace_hosts_block "$HOSTS_BLOCK"
   put_file "$ROOT/endpoints" <<<"$ENDPOINTS"
   put_file "$ROOT/firewall.nft" <<<"$FIREWALL"
-  nft --check --file "$ROOT/firewall.nft" || stop_with 66 "nft rejects $ROOT/firewall.nft. Repair nftables on this host, then run the command again"
+  nft --check --file "$ROOT/firewall.nft" ||
+    stop_with 66 "nft rejects $ROOT/firewall.nft. Repair nftables on this host, \
+then run the command again"
   put_unit "$FIREWALL_UNIT" "$FIREWALL_SERVICE"
   run_after_flush "-nft -f $ROOT/firewall.nft"
   systemctl enable --quiet --no-reload "${FIREWALL_UNIT##*/}"
   has_read_units || systemctl daemon-reload
-  # A reload replaces the table in one transaction. A restart would leave the ports open for a moment.
+  # A reload replaces the table in one transaction. A restart would leave the ports open for a
+  # moment.
   systemctl reload-or-restart "${FIREWALL_UNIT##*/}"
   nft --stateless list table inet etcd | put_file "$ROOT/firewall.loaded"
 }
@@ -21,14 +25,17 @@ update_firewall() {
 # Debian's nftables.service empties the whole ruleset whenever it starts, stops or reloads.
 run_after_flush() { # COMMAND
   mkdir -p "${AFTER_FLUSH%/*}"
-  put_unit "$AFTER_FLUSH" "$(printf '# Put here by etcd-cluster\n[Service]\n' && printf "%s=$1\n" ExecStartPost ExecStopPost ExecReload)"
+  local commands
+  commands=$(printf "%s=$1\n" ExecStartPost ExecStopPost ExecReload)
+  put_unit "$AFTER_FLUSH" $'# Put here by etcd-cluster\n[Service]\n'"$commands"
 }
 
 put_unit() { # FILE TEXT: a newer file needs a reload of systemd, even if it has the same text
   [[ -e "$1" && "$(<"$1")" == "$2" ]] || put_file "$1" <<<"$2"
 }
 
-# systemd reads a unit when it first needs it. NeedDaemonReload alone does not show every new drop-in.
+# systemd reads a unit when it first needs it. NeedDaemonReload alone does not show every new
+# drop-in.
 has_read_units() {
   local known
   known=$(systemctl show -p LoadState -p NeedDaemonReload -p DropInPaths "${FIREWALL_UNIT##*/}" nftables.service)
@@ -40,6 +47,8 @@ replace_hosts_block() { # TEXT: replaces the etcd-cluster block in HOSTS; other 
   # Some hosts have no such file.
   if [[ ! -e "$HOSTS" ]]; then put_file "$HOSTS" </dev/null; fi
   [[ "$(grep -cxF "$begin" "$HOSTS" || true)" == "$(grep -cxF "$end" "$HOSTS" || true)" ]] ||
-    stop_with 66 "$HOSTS has only one of the lines '$begin' and '$end'. Delete the rest of this block, then run the command again"
-  { sed "/^$begin\$/,/^$end\$/d" "$HOSTS" && if [[ -n "$1" ]]; then printf '%s\n' "$1"; fi; } | put_file "$HOSTS"
+    stop_with 66 "$HOSTS has only one of the lines '$begin' and '$end'. \
+Delete the rest of this block, then run the command again"
+  { sed "/^$begin\$/,/^$end\$/d" "$HOSTS" && if [[ -n "$1" ]]; then printf '%s\n' "$1"; fi; } |
+    put_file "$HOSTS"
 }

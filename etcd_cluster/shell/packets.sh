@@ -1,8 +1,10 @@
 # shellcheck shell=bash
-# Finds connections that carry small packets, but no large ones. The kernel of the other host acknowledges what arrives,
-# so no program has to answer there, and a firewall that drops ping does not matter.
+# Finds connections that carry small packets, but no large ones. The kernel of the other host
+# acknowledges what arrives, so no program has to answer there, and a firewall that drops ping does
+# not matter.
 
-lost_packets() { # ADDRESS/PORT...: prints "ADDRESS/PORT MTU" for each one to which large packets are lost
+# Prints "ADDRESS/PORT MTU" for each one to which large packets are lost.
+lost_packets() { # ADDRESS/PORT...
   local target
   (
     for target; do timeout 15 bash --norc -c "$(declare -f send_packets); send_packets $target" 2>/dev/null & done
@@ -14,7 +16,8 @@ send_packets() { # ADDRESS/PORT
   local size=16000 socket waiting="" state="" end
   exec 5<>"/dev/tcp/$1" || return
   socket=$(readlink "/proc/$$/fd/5")
-  # The header of a TLS record that is longer than the rest, so that etcd waits and does not close the connection.
+  # The header of a TLS record that is longer than the rest, so that etcd waits and does not close
+  # the connection.
   printf '\x16\x03\x01\x40\x00' >&5
   dd if=/dev/zero bs="$size" count=1 status=none >&5
   for ((end = SECONDS + 4; SECONDS < end; )); do

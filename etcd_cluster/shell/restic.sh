@@ -1,20 +1,24 @@
 # shellcheck shell=bash
-# Shared by the programs for backups, which run as root on the host of each member. They print progress on standard
-# error and the result on standard output.
+# Shared by the programs for backups, which run as root on the host of each member. They print
+# progress on standard error and the result on standard output.
 #   restic SECONDS ARGS   runs restic with the store of this cluster, with a time limit
-#   locked_restic SECONDS ARGS   the same for a call without --no-lock, and sets ANSWER to the output
-#   require_store         fails with the cause if the store cannot be used. Call it before anything that needs the store
-#   explain WORDS ERROR   prints the cause of this error of restic, with its fix. bin/causes has all known ones: 'pulumi up'
-#                         writes it from operations/state/store_causes.py
-#   entries               prints the backups in the store, the one made last first, one a line, with the words of `entry`.
-#                         If it fails, it prints the reason instead
+#   locked_restic SECONDS ARGS
+#                         the same for a call without --no-lock, and sets ANSWER to the output
+#   require_store         fails with the cause if the store cannot be used. Call it before anything
+#                         that needs the store
+#   explain WORDS ERROR   prints the cause of this error of restic, with its fix. bin/causes has all
+#                         known ones: 'pulumi up' writes it from operations/state/store_causes.py
+#   entries               prints the backups in the store, the one made last first, one a line, with
+#                         the words of `entry`. If it fails, it prints the reason instead
 #   entry WORDS           prints such a line as JSON
 #   is_restored           whether the data of this cluster came from a restore
 #   await_maintenance     waits until no other backup, drill or defragmentation runs on this host
-#   result FILE ENDED REASON NAME VALUE ...   replaces backup.json or drill.json. VALUE is JSON
+#   result FILE ENDED REASON NAME VALUE ...
+#                         replaces backup.json or drill.json. VALUE is JSON
 #
-# record.json has cluster, cluster_id, member, version, revision, hashkv, compact_revision, count, sha256, size, time,
-# order, members, and `confirmed` if a majority of the members had the same data.
+# record.json has cluster, cluster_id, member, version, revision, hashkv, compact_revision, count,
+# sha256, size, time, order, members, and `confirmed` if a majority of the members had the same
+# data.
 # The cluster may have compacted old revisions after the snapshot. So compact the restored data to
 # compact_revision before you compare hashkv at `revision`.
 source "$LIBRARY/for_programs.sh"
@@ -24,7 +28,8 @@ source "$LIBRARY/no_proxy.sh"
 
 umask 077
 BACKUP=$ROOT/backup
-SNAPSHOT=$BACKUP/snapshot # restic stores this path. With another path, old backups are neither found nor removed
+# restic stores this path. With another path, old backups are neither found nor removed.
+SNAPSHOT=$BACKUP/snapshot
 unset "${!RESTIC_@}" "${!AWS_@}" no_proxy NO_PROXY # the login of root may have other values
 # shellcheck disable=SC1091  # written by 'pulumi up'
 source "$BACKUP/settings"
@@ -38,10 +43,13 @@ store_options() { # sets OPTIONS for the kind of the store
   [[ ! -e "$BACKUP/ca.crt" ]] || OPTIONS+=(--cacert "$BACKUP/ca.crt")
   if [[ "$repository" == s3:* ]]; then
     export AWS_SHARED_CREDENTIALS_FILE=$BACKUP/credentials
-    [[ ! -e "$BACKUP/options" ]] || while read -r option; do OPTIONS+=(-o "$option"); done <"$BACKUP/options"
+    [[ ! -e "$BACKUP/options" ]] ||
+      while read -r option; do OPTIONS+=(-o "$option"); done <"$BACKUP/options"
   elif [[ "$repository" =~ ^sftp:(//)?([^@/]+@)?(\[[^]]+\]|[^]:/[]+)(:([0-9]+))?[:/] ]]; then
-    login=$(tr -d '[]' <<<"${BASH_REMATCH[2]}${BASH_REMATCH[3]}") # ssh wants an IPv6 address without brackets
-    # restic 0.14 has no option for arguments of ssh. Without BatchMode, ssh would wait for an answer for ever.
+    # ssh wants an IPv6 address without brackets.
+    login=$(tr -d '[]' <<<"${BASH_REMATCH[2]}${BASH_REMATCH[3]}")
+    # restic 0.14 has no option for arguments of ssh. Without BatchMode, ssh would wait for an
+    # answer for ever.
     OPTIONS+=(-o "sftp.command=${SFTP_COMMAND:-ssh -F none -o BatchMode=yes -o ConnectTimeout=15 \
 -o ServerAliveInterval=15 -o StrictHostKeyChecking=yes -o UserKnownHostsFile=$BACKUP/known_hosts -o IdentitiesOnly=yes \
 -i $BACKUP/credentials -p ${BASH_REMATCH[5]:-22} $login -s sftp}")
@@ -61,7 +69,8 @@ restic() { # SECONDS ARGS
 }
 
 locked_restic() { # SECONDS ARGS
-  # With $(...), a signal ends this script before restic. Then the closed pipe kills restic, and its lock stays.
+  # With $(...), a signal ends this script before restic. Then the closed pipe kills restic, and its
+  # lock stays.
   local code=0
   restic "$@" >"$BACKUP/restic.log" 2>&1 || code=$?
   # shellcheck disable=SC2034  # used by the scripts
@@ -69,7 +78,9 @@ locked_restic() { # SECONDS ARGS
   return "$code"
 }
 
-last_error() { # of an output of restic or etcdctl, without the lines that only explain it, and without a stack trace
+# Prints the last error in an output of restic or etcdctl, without the lines that only explain it,
+# and without a stack trace.
+last_error() {
   sed -E 's/\r$//; /^(Is there a repository|(s3|sftp):[^ ]|\/|$)|signal [a-z]+ received|context canceled/d
     /^(\t|[a-z][[:alnum:]_./(*)-]*\.[[:alnum:]_]+$|unable to create lock in backend$)/d
     /^(lock was created at |storage ID |the .unlock)/d
@@ -79,7 +90,9 @@ last_error() { # of an output of restic or etcdctl, without the lines that only 
       END { print (length(line) > 300 ? substr(line, 1, 140) " ... " substr(line, length(line) - 154) : line) }'
 }
 
-cause_of() { # ERROR: prints the name, the problem and the advice of its cause, between tabs; nothing if it is not known
+# Prints the name, the problem and the advice of its cause, between tabs; nothing if it is not
+# known.
+cause_of() { # ERROR
   local name pattern words
   while IFS=$'\t' read -r name pattern words; do
     [[ ! "$1" =~ $pattern ]] || { printf '%s\t%s\n' "$name" "$words" && return; }
@@ -88,7 +101,8 @@ cause_of() { # ERROR: prints the name, the problem and the advice of its cause, 
 
 has_cause() { [[ "$(cause_of "$1" | cut -f1)" =~ ^($2)$ ]]; } # ERROR NAME|NAME...
 
-explain() { # WORDS ERROR: the cause, the error and the advice. If the cause is not known, WORDS and the error
+# The cause, the error and the advice. If the cause is not known, WORDS and the error.
+explain() { # WORDS ERROR
   local problem advice
   IFS=$'\t' read -r _ problem advice <<<"$(cause_of "$2")"
   echo "${problem:-$1}${2:+: ${2%[.?]}}${advice:+. $advice}"
@@ -111,9 +125,11 @@ ssh_error() { # restic can end before it has passed on the error of ssh
   { timeout 20 "${command[@]}" </dev/null 2>&1 >/dev/null || true; } | last_error
 }
 
-cause() { # prints why the store cannot be used. Returns 0 if it can, 2 if it has no repository, otherwise 1
-  # The exit codes of restic differ between its versions, and most causes have the same one. restic 0.18 repeats a
-  # request after almost every error, so the end of its time does not show that the store is silent.
+# Prints why the store cannot be used. Returns 0 if it can, 2 if it has no repository, otherwise 1.
+cause() {
+  # The exit codes of restic differ between its versions, and most causes have the same one. restic
+  # 0.18 repeats a request after almost every error, so the end of its time does not show that the
+  # store is silent.
   local answer error code=0 seconds=${ANSWERS_WITHIN:-20}
   answer=$(restic "$seconds" --no-lock --no-cache cat config 2>&1) || code=$?
   ((code)) || return 0
@@ -132,7 +148,8 @@ cause() { # prints why the store cannot be used. Returns 0 if it can, 2 if it ha
 }
 
 write_error() { # prints the error if the store takes no file
-  # Without --no-lock, restic writes a lock into the store. A lock of another host is no fault: that host uses the store.
+  # Without --no-lock, restic writes a lock into the store. A lock of another host is no fault: that
+  # host uses the store.
   local error seconds=${ANSWERS_WITHIN:-60}
   ! locked_restic "$seconds" cat config || return 0
   error=$(last_error <<<"$ANSWER")
@@ -147,9 +164,11 @@ require_store() {
 is_restored() { [[ -e "$ROOT/identity.json" && "$(<"$ROOT/identity.json")" == *'"origin": {'* ]]; }
 
 entries() {
-  # Clocks can be wrong, and revisions go back with older disks. So each backup has an order: its time, but always later
-  # than the order of all backups before it. Backups of earlier releases have only their time.
-  # Hosts that missed a restore can go on with the former cluster. Its backups never count as newer than those of this one.
+  # Clocks can be wrong, and revisions go back with older disks. So each backup has an order: its
+  # time, but always later than the order of all backups before it. Backups of earlier releases have
+  # only their time.
+  # Hosts that missed a restore can go on with the former cluster. Its backups never count as newer
+  # than those of this one.
   local former answer
   former=$(sed -nE 's/.*"former": \[([^]]*)\].*/\1/p' "$ROOT/identity.json" 2>/dev/null || true)
   if ! answer=$(restic 300 --no-lock snapshots --json --host "$CLUSTER" --path "$SNAPSHOT" 2>&1); then
@@ -186,8 +205,9 @@ await_maintenance() {
   open_lock 9 "$MAINTENANCE"
   flock -n 9 && return
   note "waiting: another backup, a drill or a defragmentation runs on this host"
-  flock -w 3600 9 || fail "another backup, a drill or a defragmentation has run on this host for an hour. Run \
-'systemctl status etcd-backup etcd-drill', stop what hangs, then try again"
+  flock -w 3600 9 ||
+    fail "another backup, a drill or a defragmentation has run on this host for an hour. \
+Run 'systemctl status etcd-backup etcd-drill', stop what hangs, then try again"
 }
 
 result() { # FILE ENDED REASON [NAME VALUE] ...

@@ -7,8 +7,10 @@ restore_token() { # prepared.json or begun.json: prints nothing if the file does
 }
 
 delete_restore() {
-  rm -rf "$ROOT"/data/restored-* "$ROOT"/restore/etcd.db* # first, so that the record stays until they are deleted
-  rm -f "$ROOT"/restore/{prepared,begun}.json # without undo/, a record would be that of a restore to finish
+  # First, so that the record stays until they are deleted.
+  rm -rf "$ROOT"/data/restored-* "$ROOT"/restore/etcd.db*
+  # Without undo/, a record would be that of a restore to finish.
+  rm -f "$ROOT"/restore/{prepared,begun}.json
   rm -rf "$ROOT/restore"
   sync "$ROOT"
 }

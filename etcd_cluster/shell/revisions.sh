@@ -3,15 +3,18 @@
 source "$LIBRARY/files.sh"
 source "$LIBRARY/service.sh"
 
-compose_configuration() { # REVISION: joins its settings and the initial-* settings into the file that etcd reads
-  cat "$ROOT/revisions/$1/settings/etcd.yml" "$ROOT/initial.yml" | put_file "$ROOT/revisions/$1/cfg/etcd.yml"
+# Joins its settings and the initial-* settings into the file that etcd reads.
+compose_configuration() { # REVISION
+  cat "$ROOT/revisions/$1/settings/etcd.yml" "$ROOT/initial.yml" |
+    put_file "$ROOT/revisions/$1/cfg/etcd.yml"
 }
 
 activate_revision() { # REVISION RELEASE SETTINGS CREDENTIALS RESTART
   local made="$ROOT/revisions/$1" place
   for place in "releases/$2/etcd" "releases/$2/etcdctl" "settings/$3/etcd.yml" "settings/$3/etcd.service" \
     "credentials/$4/server.crt"; do
-    [[ -e "$ROOT/$place" ]] || stop_with 66 "$ROOT/$place does not exist. Run 'pulumi up', which uploads it"
+    [[ -e "$ROOT/$place" ]] ||
+      stop_with 66 "$ROOT/$place does not exist. Run 'pulumi up', which uploads it"
   done
   mkdir -p "$made/cfg"
   put_link "../../releases/$2" "$made/bin"
@@ -42,8 +45,8 @@ install_unit() { # FILE
   adapt_unit
 }
 
-# Also keeps the last good revision and the running one. The running revision shows whether a change needs a restart,
-# and after several certificate renewals it is not one of the last three.
+# Also keeps the last good revision and the running one. The running revision shows whether a change
+# needs a restart, and after several certificate renewals it is not one of the last three.
 keep_last_three() {
   local old last_good running
   last_good=$(readlink "$ROOT/proved" || true)

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# Shared by the drill and by the rescue of a member: runs a script as a unit of systemd that has no network. The files
-# of a sandbox are in RUN_DIRECTORY.
+# Shared by the drill and by the rescue of a member: runs a script as a unit of systemd that has no
+# network. The files of a sandbox are in RUN_DIRECTORY.
 #
-# `systemd-run --wait` and `--pipe` need D-Bus, which some hosts do not have, and SELinux refuses the descriptors that
-# `--pipe` passes. So the unit has the type oneshot, whose start lasts until its end, and it opens its input and its
-# output itself.
+# `systemd-run --wait` and `--pipe` need D-Bus, which some hosts do not have, and SELinux refuses
+# the descriptors that `--pipe` passes. So the unit has the type oneshot, whose start lasts until
+# its end, and it opens its input and its output itself.
 SANDBOX_TIMEOUT=124 SANDBOX_OUT_OF_MEMORY=137 # exit codes of run_sandbox, besides 0 and 1
 
 unit_property() { systemctl show -p "$2" --value "$1.service"; } # UNIT NAME
@@ -19,8 +19,8 @@ remove_sandbox() { # UNIT
 enter_sandbox() { # DIRECTORY NETWORKS_OF_THE_HOST
   local network
   exec >"$1/output" 2>&1 <"$1/input"
-  # systemd ignores PrivateNetwork= if it cannot create a network namespace. The list of interfaces does not show that:
-  # some modules of the kernel, such as ipip, put one into every namespace.
+  # systemd ignores PrivateNetwork= if it cannot create a network namespace. The list of interfaces
+  # does not show that: some modules of the kernel, such as ipip, put one into every namespace.
   network=$(readlink /proc/self/ns/net)
   if [[ -z "$network" || "$2" == *"$network"* ]]; then
     echo "this host cannot create network namespaces, so a copy of etcd could reach the members"
@@ -31,7 +31,8 @@ enter_sandbox() { # DIRECTORY NETWORKS_OF_THE_HOST
 create_sandbox_files() { # DIRECTORY SCRIPT
   local networks
   networks=$(readlink /proc/self/ns/net /proc/1/ns/net) || [[ "$networks" ]]
-  # The input can have all secrets of the cluster. The parent keeps other users out, and the sandbox does not see it.
+  # The input can have all secrets of the cluster. The parent keeps other users out, and the sandbox
+  # does not see it.
   mkdir -m 0700 "${1%/*}"
   mkdir -m 0755 "$1"
   mkfifo -m 0644 "$1/input"
@@ -40,7 +41,8 @@ create_sandbox_files() { # DIRECTORY SCRIPT
   chmod 0644 "$1/script"
 }
 
-run_sandbox() ( # UNIT SECONDS SCRIPT PROPERTY... -- ARGUMENTS < INPUT: prints the output of the script when it has ended
+# Prints the output of the script when it has ended.
+run_sandbox() ( # UNIT SECONDS SCRIPT PROPERTY... -- ARGUMENTS < INPUT
   unit=$1 seconds=$2 files=$RUN_DIRECTORY/$1/files options=()
   create_sandbox_files "$files" "$3" || exit 1
   shift 3
@@ -64,14 +66,16 @@ run_sandbox() ( # UNIT SECONDS SCRIPT PROPERTY... -- ARGUMENTS < INPUT: prints t
   # An upgrade of systemd ends systemd-run, but not the unit.
   while ((code)) && [[ "$(unit_property "$unit" SubState)" == start ]]; do
     sleep 1
-    [[ "$(unit_property "$unit" SubState) $(unit_property "$unit" Result)" != "dead success" ]] || code=0
+    [[ "$(unit_property "$unit" SubState) $(unit_property "$unit" Result)" != "dead success" ]] ||
+      code=0
   done
   cat "$files/output"
   ((code)) || exit 0
   case "$(unit_property "$unit" Result)" in
     timeout) exit "$SANDBOX_TIMEOUT" ;;
     oom-kill) exit "$SANDBOX_OUT_OF_MEMORY" ;;
-    *) [[ -s "$files/output" ]] || echo "${answer:-"'journalctl -u $unit' on the host prints the reason"}" ;;
+    *) [[ -s "$files/output" ]] ||
+      echo "${answer:-"'journalctl -u $unit' on the host prints the reason"}" ;;
   esac
   exit 1
 )

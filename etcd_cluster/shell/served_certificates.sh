@@ -1,9 +1,11 @@
 # shellcheck shell=bash
-# The certificates that the ports of a running member serve. etcd reads its certificates at each new handshake, but open
-# connections keep the former ones. So a healthy member can still have bad new certificates. Needs ROOT, SECONDS_EACH,
-# and CLIENT and PEER: address and port of each.
+# The certificates that the ports of a running member serve. etcd reads its certificates at each new
+# handshake, but open connections keep the former ones. So a healthy member can still have bad new
+# certificates. Needs ROOT, SECONDS_EACH, and CLIENT and PEER: address and port of each.
 
-served_certificates() { # prints for each port: its name, the served serial, the serial of the file, the error that a client finds
+# Prints for each port: its name, the served serial, the serial of the file, the error that a client
+# finds.
+served_certificates() {
   if type -P openssl >/dev/null; then
     # During a restore, the firewall closes the client port to all other addresses.
     handshake client "$CLIENT" server client-ca.crt "127.0.0.1:${CLIENT##*:}"
@@ -11,8 +13,8 @@ served_certificates() { # prints for each port: its name, the served serial, the
   fi
 }
 
-# The authority of a company may have signed those of the cluster. Members do not trust the former, so openssl needs
-# -partial_chain.
+# The authority of a company may have signed those of the cluster. Members do not trust the former,
+# so openssl needs -partial_chain.
 handshake() { # PORT PLACE CERTIFICATE AUTHORITIES [ADDRESS AND PORT TO CONNECT TO]
   local output own="$ROOT/current/ssl/$3" address="${2%:*}"
   address="${address#[}"

@@ -6,22 +6,29 @@ source "$LIBRARY/units.sh"
 
 is_loaded() { [[ "$(systemctl show -p LoadState --value etcd.service)" == loaded ]]; }
 
-# Saves observations, which take CPU time from the member. Only 5 seconds, because without quorum etcd is never ready.
+# Saves observations, which take CPU time from the member. Only 5 seconds, because without quorum
+# etcd is never ready.
 await_ready() { timeout 5 systemctl start etcd.service 2>/dev/null || true; }
 
-unit_drop_in() { # prints the settings of etcd.service that belong to this host, and not to a revision
-  # With this setting, the working directory of the process shows the revision that it was started from.
+# Prints the settings of etcd.service that belong to this host, and not to a revision.
+unit_drop_in() {
+  # With this setting, the working directory of the process shows the revision that it was started
+  # from.
   printf '[Service]\nWorkingDirectory=%s/current\n' "$ROOT"
-  # Hardened hosts and some containers allow no user namespaces. There, systemd starts no unit with PrivateUsers=yes.
+  # Hardened hosts and some containers allow no user namespaces. There, systemd starts no unit with
+  # PrivateUsers=yes.
   unshare --map-root-user true 2>/dev/null || echo PrivateUsers=no
 }
 
-is_adapted() { [[ -e "$UNIT.d/revision.conf" && "$(<"$UNIT.d/revision.conf")" == "$(unit_drop_in)" ]]; }
+is_adapted() {
+  [[ -e "$UNIT.d/revision.conf" && "$(<"$UNIT.d/revision.conf")" == "$(unit_drop_in)" ]]
+}
 
 adapt_unit() { # before etcd starts: the host may have changed since the last start
   mkdir -p "$UNIT.d"
   is_adapted || unit_drop_in | put_file "$UNIT.d/revision.conf"
-  [[ "$(systemctl show -p NeedDaemonReload --value etcd.service)" == no ]] || systemctl daemon-reload
+  [[ "$(systemctl show -p NeedDaemonReload --value etcd.service)" == no ]] ||
+    systemctl daemon-reload
 }
 
 start_etcd() { # does not wait: etcd is ready only when the cluster has quorum
@@ -41,7 +48,8 @@ restart_etcd() {
 halt_etcd() { # it does not start at the next boot either
   is_loaded || return 0
   systemctl disable --quiet etcd.service
-  # A leader tries for seconds to move its leadership, although all members stop. Its log is on the disk already.
+  # A leader tries for seconds to move its leadership, although all members stop. Its log is on the
+  # disk already.
   if ! timeout 2 systemctl stop etcd.service; then
     systemctl kill --signal=KILL etcd.service || true
     systemctl stop etcd.service

@@ -3,7 +3,8 @@
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/space.sh"
 
-# Creates STAGING, an empty directory beside DESTINATION. If it is not renamed, it is deleted when the script ends.
+# Creates STAGING, an empty directory beside DESTINATION. If it is not renamed, it is deleted when
+# the script ends.
 begin_staging() { # DESTINATION
   PLACE=$(dirname "$1")
   trap 'report_full_disk "$?"; rm -rf "${STAGING:-}"' EXIT
@@ -54,13 +55,15 @@ add_missing_files() { # STORE
   find "$1" -type d -exec sync {} +
 }
 
-# Renames STAGING to DESTINATION. The files and then the new name are written to the disk, so that a store survives a
-# power cut completely or not at all. `status` uses the file .sums to find changed files.
+# Renames STAGING to DESTINATION. The files and then the new name are written to the disk, so that a
+# store survives a power cut completely or not at all. `status` uses the file .sums to find changed
+# files.
 publish_store() { # DESTINATION [SUMS, if they are known]
   local known
   known=${2:-$(staged_checksums)}
   printf '%s\n' "$known" >"$STAGING/.sums"
-  find "$STAGING" -exec sync {} + # not the whole file system: the running member would wait for the disk
+  # Not the whole file system: the running member would wait for the disk.
+  find "$STAGING" -exec sync {} +
   if [ -d "$1" ]; then add_missing_files "$1"; else mv -T "$STAGING" "$1"; fi
   sync "$PLACE"
 }

@@ -1,7 +1,8 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of release.sh
-# RESTIC UPLOAD SHA256 FILES: where restic goes, its upload or nothing, the checksum of its file, and the bundle of the files that
-# are not secret. SCRIPTS is the bundle of the scripts and units. On standard input the URL of restic, then the bundle of the
-# secret files in base64, each on one line. Runs after release.sh, with its functions. Safe to run again.
+# RESTIC UPLOAD SHA256 FILES: where restic goes, its upload or nothing, the checksum of its file,
+# and the bundle of the files that are not secret. SCRIPTS is the bundle of the scripts and units.
+# On standard input the URL of restic, then the bundle of the secret files in base64, each on one
+# line. Runs after release.sh, with its functions. Safe to run again.
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/stores.sh"
 source "$LIBRARY/units.sh"
@@ -9,7 +10,8 @@ source "$LIBRARY/units.sh"
 destination=$1 uploaded=$2 wanted=$3 plain=$4
 shift 4
 read_url
-IFS= read -r secrets || fail "the login to the backup store did not arrive; the running member was not changed"
+IFS= read -r secrets ||
+  fail "the login to the backup store did not arrive; the running member was not changed"
 backup=/opt/etcd/backup units=/etc/systemd/system
 optional="credentials ca.crt known_hosts options proxy"
 
@@ -38,27 +40,36 @@ install_restic() {
   rm -rf "$STAGING/archive" "$STAGING/unpacked"
   chmod 0755 "$STAGING" "$STAGING/restic"
   output=$("$STAGING/restic" version 2>&1 </dev/null) ||
-    fail "the restic of $source does not run on this host ($(uname -m)): $output; nothing was changed"
+    fail "the restic of $source does not run on this host ($(uname -m)): $output; \
+nothing was changed"
   publish_store "$destination"
 }
 
-# Whether this host already uses the same store, login and restic. It also does if it has only lost files of them.
+# Whether this host already uses the same store, login and restic. It also does if it has only lost
+# files of them.
 same_store() {
   local file
   for file in restic repository password $optional; do
-    if [ ! -e "$backup/$file" ] && [ -e "$STAGING/$file" ] && grep -qsxF "$backup/$file" /opt/etcd/installed; then continue; fi
-    [ ! -e "$backup/$file" ] && [ ! -e "$STAGING/$file" ] || cmp -s "$backup/$file" "$STAGING/$file" || return 1
+    if [ ! -e "$backup/$file" ] && [ -e "$STAGING/$file" ] &&
+      grep -qsxF "$backup/$file" /opt/etcd/installed; then
+      continue
+    fi
+    [ ! -e "$backup/$file" ] && [ ! -e "$STAGING/$file" ] ||
+      cmp -s "$backup/$file" "$STAGING/$file" || return 1
   done
 }
 
-# Whether a member gets a new host, on which no former store can be known. In a new cluster, the first host tries the store.
+# Whether a member gets a new host, on which no former store can be known. In a new cluster, the
+# first host tries the store.
 is_new_host() {
-  [ ! -e /opt/etcd/current ] && { [ -d /opt/etcd/data/member ] || ! grep -q '^FIRST=yes' "$STAGING/settings"; }
+  [ ! -e /opt/etcd/current ] &&
+    { [ -d /opt/etcd/data/member ] || ! grep -q '^FIRST=yes' "$STAGING/settings"; }
 }
 
 can_list() { ETCD_ROOT=$STAGING "$STAGING/bin/list" </dev/null >/dev/null 2>&1; }
 
-# Release 0.2.0 gave restic a path with #, ? or % as a URL, which means another place. Backups that are there stay in use.
+# Release 0.2.0 gave restic a path with #, ? or % as a URL, which means another place. Backups that
+# are there stay in use.
 has_backups_at_former_place() {
   local found=1
   ! cmp -s "$backup/repository" "$STAGING/former_repository" || return 0
@@ -76,18 +87,23 @@ choose_place() {
   [ -e "$STAGING/former_repository" ] || return 0
   if has_backups_at_former_place; then
     mv -f "$STAGING/former_repository" "$STAGING/repository"
-    note "${ERROR_PREFIX}warning: an earlier release read backup.store as a URL, whose path ends before # or ?, and in which \
-%XX is one character. The backups stay at that path. Write that path into backup.store"
+    note "${ERROR_PREFIX}warning: an earlier release read backup.store as a URL, whose path ends \
+before # or ?, and in which %XX is one character. The backups stay at that path. \
+Write that path into backup.store"
   fi
   rm -f "$STAGING/former_repository"
 }
 
-# An unreachable store must not block the repair of a member. A new login that is wrong replaces nothing.
+# An unreachable store must not block the repair of a member. A new login that is wrong replaces
+# nothing.
 check_store() {
   ETCD_ROOT=$STAGING "$STAGING/bin/check" </dev/null >/dev/null && return
-  same_store || is_new_host || fail "the backup store of the configuration cannot be used, so the backups of this host were not changed. Correct \
-'backup' in the configuration, or remove it until the store works, then run 'pulumi up' again"
-  note "${ERROR_PREFIX}warning: this host cannot use the backup store now. The member does not need it, so 'pulumi up' continues"
+  same_store || is_new_host ||
+    fail "the backup store of the configuration cannot be used, so the backups of this host were \
+not changed. Correct 'backup' in the configuration, or remove it until the store works, \
+then run 'pulumi up' again"
+  note "${ERROR_PREFIX}warning: this host cannot use the backup store now. \
+The member does not need it, so 'pulumi up' continues"
 }
 
 list_files() {
@@ -100,17 +116,20 @@ list_files() {
   done <<<"$(find "$STAGING" ! -type d ! -path "$STAGING/backup" ! -name former_repository -printf '%P\n')"
 }
 
-# Files that a run of the former scripts has open stay as they are: each one is replaced by a rename.
+# Files that a run of the former scripts has open stay as they are: each one is replaced by a
+# rename.
 replace_files() {
   local file
   install -d -m 0700 "$backup" "$backup/bin"
   for file in $optional; do
     [ -e "$STAGING/$file" ] || rm -f "$backup/$file"
   done
-  mv -f "$STAGING"/bin/* "$backup/bin/" # first: bin/check shows that the directory and the units are ours
+  # first: bin/check shows that the directory and the units are ours.
+  mv -f "$STAGING"/bin/* "$backup/bin/"
   # The time of this file is since when the host has backups. Each run replaces the settings.
   [ -e "$backup/since" ] || touch "$STAGING/since"
-  [ -e "$backup/since" ] || [ ! -e "$backup/settings" ] || touch -r "$backup/settings" "$STAGING/since"
+  [ -e "$backup/since" ] || [ ! -e "$backup/settings" ] ||
+    touch -r "$backup/settings" "$STAGING/since"
   find "$STAGING" -maxdepth 1 ! -type d ! -name backup -exec mv -ft "$backup" {} +
   mv -f "$STAGING"/units/* "$units/"
 }
@@ -119,11 +138,13 @@ is_complete "$destination" || install_restic
 [ -z "$uploaded" ] || rm -rf "$uploaded"
 for unit in "$units"/etcd-{backup,drill}.{service,timer}; do
   [ ! -e "$unit" ] || is_ours "$unit" ||
-    fail "$unit exists, but this program did not create it: move it away, then run 'pulumi up' again"
+    fail "$unit exists, but this program did not create it: move it away, \
+then run 'pulumi up' again"
 done
 [ -e "$backup/bin/check" ] || [[ "$(readlink "$backup/restic")" == "${destination%/*}"/* ]] ||
   [ -z "$(find "$backup" -mindepth 1 ! -path "$backup/bin*" -print -quit 2>/dev/null)" ] ||
-  fail "$backup exists, but this program did not create it: move it away, then run 'pulumi up' again"
+  fail "$backup exists, but this program did not create it: move it away, \
+then run 'pulumi up' again"
 begin_staging "$backup"
 unpack_bundle <<<"$plain$SCRIPTS$(base64 -d <<<"$secrets")"
 ln -s "$destination/restic" "$STAGING/restic"

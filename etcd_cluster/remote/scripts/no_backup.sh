@@ -1,8 +1,10 @@
 # shellcheck shell=bash
-# Removes the timers and files of backups that the configuration had before. The store does not change. restic stays beside the
-# releases of etcd: if this run fails later, Pulumi does not upload it again. Safe to run again.
+# Removes the timers and files of backups that the configuration had before. The store does not
+# change. restic stays beside the releases of etcd: if this run fails later, Pulumi does not upload
+# it again. Safe to run again.
 backup=/opt/etcd/backup units=/etc/systemd/system
-if [ -e "$backup/bin/check" ]; then # otherwise, the directory and such units belong to another program
+# Without bin/check, the directory and such units belong to another program.
+if [ -e "$backup/bin/check" ]; then
   systemctl disable --now --quiet etcd-backup.timer etcd-drill.timer || true
   systemctl stop etcd-backup.service etcd-drill.service || true
   rm -f "$units"/etcd-{backup,drill}.{service,timer}

@@ -3,10 +3,11 @@
 device=$1
 shift
 
-# Purging Debian's package etcd-server deletes the user etcd, maybe while etcd runs. With the former IDs, if they are
-# still free, that process keeps the access to its files.
+# Purging Debian's package etcd-server deletes the user etcd, maybe while etcd runs. With the former
+# IDs, if they are still free, that process keeps the access to its files.
 former_id() { # u|g: prints the option for useradd or groupadd
-  [ "$(stat -L -c "%${1^^}" /opt/etcd/data 2>/dev/null)" != UNKNOWN ] || stat -L -c "-$1%$1" /opt/etcd/data
+  [ "$(stat -L -c "%${1^^}" /opt/etcd/data 2>/dev/null)" != UNKNOWN ] ||
+    stat -L -c "-$1%$1" /opt/etcd/data
 }
 
 # shellcheck disable=SC2046  # one option or none
@@ -18,16 +19,21 @@ install -d -m 0755 /opt/etcd /opt/etcd/releases /opt/etcd/settings /opt/etcd/rev
 install -d -m 0750 -o root -g etcd /opt/etcd/credentials
 
 prepare_volume() {
-  [ -b "$device" ] || fail "the data volume $device does not exist. Check the disks of the VM, then run 'pulumi up' again"
+  [ -b "$device" ] ||
+    fail "the data volume $device does not exist. Check the disks of the VM, \
+then run 'pulumi up' again"
   # Only an empty device is formatted.
   if ! blkid -p "$device" >/dev/null 2>&1; then
     [ -z "$(wipefs --noheadings "$device")" ] ||
-      fail "$device is not empty, but has no file system. If you do not need its content, erase it with wipefs, then run 'pulumi up' again"
+      fail "$device is not empty, but has no file system. If you do not need its content, \
+erase it with wipefs, then run 'pulumi up' again"
     mkfs.ext4 -q -m 0 -L etcd-data "$device"
   fi
-  # A replaced volume has no file system yet. Without nofail, the machine would then boot into a rescue shell.
+  # A replaced volume has no file system yet. Without nofail, the machine would then boot into a
+  # rescue shell.
   grep -q ' /opt/etcd/data ' /etc/fstab ||
-    echo "LABEL=etcd-data /opt/etcd/data ext4 noatime,nofail,x-systemd.device-timeout=60s 0 2" >>/etc/fstab
+    echo "LABEL=etcd-data /opt/etcd/data ext4 noatime,nofail,x-systemd.device-timeout=60s 0 \
+2" >>/etc/fstab
   install -d -m 0755 /opt/etcd/data
   systemctl daemon-reload
   mountpoint -q /opt/etcd/data || mount /opt/etcd/data

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Installs a release. Arguments: DESTINATION UPLOAD SHA256 VERSION CHECKSUMS. Runs after prepare.sh.
-# UPLOAD is a file on this host, which is removed in the end. If it is empty, the first line on standard input is the URL of
-# the release. SHA256 is the checksum of the archive. If it is empty, CHECKSUMS has one checksum for each binary.
+# UPLOAD is a file on this host, which is removed in the end. If it is empty, the first line on
+# standard input is the URL of the release. SHA256 is the checksum of the archive. If it is empty,
+# CHECKSUMS has one checksum for each binary.
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/download.sh"
 source "$LIBRARY/staging.sh"
@@ -10,7 +11,8 @@ source "$LIBRARY/stores.sh"
 destination=$1 uploaded=$2 wanted=$3 version=$4 checksums=$5
 shift 5
 
-# Reads the URL from standard input. The URL may contain a token. So messages name only its host and file.
+# Reads the URL from standard input. The URL may contain a token. So messages name only its host and
+# file.
 read_url() {
   IFS= read -r url || fail "the URL of the release did not arrive; nothing was changed"
   local place=${url%%[?#]*}
@@ -20,20 +22,24 @@ read_url() {
 
 download() {
   curl_url "$url" --retry 3 --max-time 600 --output "$1" ||
-    fail "could not download $source; nothing was changed. If this host cannot reach the URL, write delivery: push"
+    fail "could not download $source; nothing was changed. If this host cannot reach the URL, \
+write delivery: push"
 }
 
 require_checksum() {
   local got
   got=$(sha256_lines "$1" | cut -c-64)
-  [ "$got" = "$wanted" ] || fail "$source has the SHA-256 checksum $got, but $wanted is expected; nothing was changed"
+  [ "$got" = "$wanted" ] ||
+    fail "$source has the SHA-256 checksum $got, but $wanted is expected; nothing was changed"
 }
 
 # Sets `archive` to the uploaded or downloaded file. Fails if its checksum is wrong.
 fetch_archive() {
   if [ -n "$uploaded" ]; then
     archive=$uploaded
-    [ -f "$archive" ] || fail "the uploaded file $archive does not exist any more. Set probe to true if it is false, then run 'pulumi up' again"
+    [ -f "$archive" ] ||
+      fail "the uploaded file $archive does not exist any more. Set probe to true if it is false, \
+then run 'pulumi up' again"
   else
     archive=$STAGING/archive
     download "$archive"
@@ -43,14 +49,17 @@ fetch_archive() {
 
 extract_archive() {
   if [ "$(head --bytes=7 "$1" | tr -d '\0')" = '!<arch>' ]; then
-    command -v dpkg-deb >/dev/null || fail "$source is a Debian package, but this host has no dpkg-deb. Configure a tar archive instead"
+    command -v dpkg-deb >/dev/null ||
+      fail "$source is a Debian package, but this host has no dpkg-deb. \
+Configure a tar archive instead"
     dpkg-deb --extract "$1" "$2"
   else
     tar --extract --no-same-owner --directory "$2" --file "$1"
   fi
 }
 
-# pick DIRECTORY: moves the programs from anywhere below DIRECTORY into STAGING. etcdutl is optional.
+# pick DIRECTORY: moves the programs from anywhere below DIRECTORY into STAGING. etcdutl is
+# optional.
 pick() {
   local binary found
   for binary in etcd etcdctl etcdutl; do
@@ -64,14 +73,16 @@ pick() {
   done
 }
 
-# etcd must run on this host, and must have the configured version, because plans depend on this version.
+# etcd must run on this host, and must have the configured version, because plans depend on this
+# version.
 verify() {
   local output
   output=$("$STAGING/etcd" --version 2>&1 </dev/null) ||
     fail "the etcd of $source does not run on this host ($(uname -m)): $output; nothing was changed"
   output=$(sed -n 's/^etcd Version: //p' <<<"$output")
   [ "$output" = "$version" ] ||
-    fail "$source contains etcd ${output:-without a version}, but release.version is $version; nothing was changed"
+    fail "$source contains etcd ${output:-without a version}, but release.version is $version; \
+nothing was changed"
 }
 
 read_url
@@ -79,7 +90,8 @@ if ! is_complete "$destination"; then
   begin_staging "$destination"
   mkdir "$STAGING/unpacked"
   fetch_archive
-  extract_archive "$archive" "$STAGING/unpacked" || fail "could not unpack $source; nothing was changed"
+  extract_archive "$archive" "$STAGING/unpacked" ||
+    fail "could not unpack $source; nothing was changed"
   pick "$STAGING/unpacked"
   rm -rf "$STAGING/archive" "$STAGING/unpacked"
   [ -z "$checksums" ] || [ "$(staged_checksums)" = "$checksums" ] ||

@@ -1,11 +1,13 @@
 # shellcheck shell=bash
-# Installs settings and credentials. Arguments: the directory for the settings, the bundle with etcd.yml, and the parent
-# directory for the credentials. COMMON is the bundle of the other settings. Standard input has the name of the directory
-# for the credentials, then their bundle. Runs last.
+# Installs settings and credentials. Arguments: the directory for the settings, the bundle with
+# etcd.yml, and the parent directory for the credentials. COMMON is the bundle of the other
+# settings. Standard input has the name of the directory for the credentials, then their bundle.
+# Runs last.
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/stores.sh"
 
-# store DESTINATION MODE OWNER < bundle. The name of a destination is a digest of its content, so a complete one stays.
+# store DESTINATION MODE OWNER < bundle. The name of a destination is a digest of its content, so a
+# complete one stays.
 store() {
   if is_complete "$1"; then
     cat >/dev/null

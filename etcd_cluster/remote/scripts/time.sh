@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# SERVERS: the time servers for chrony, in one argument. If it is empty, the servers of an earlier run are removed. Runs
-# after prepare.sh. Safe to run again.
+# SERVERS: the time servers for chrony, in one argument. If it is empty, the servers of an earlier
+# run are removed. Runs after prepare.sh. Safe to run again.
 source "$LIBRARY/time_servers.sh"
 
 servers=$1
@@ -9,10 +9,13 @@ configuration=/etc/chrony/chrony.conf unit=chrony.service
 TIME_SOURCES=/etc/chrony/sources.d/etcd-cluster.sources
 
 install_chrony() {
-  command -v apt-get >/dev/null || fail "chrony is not installed, and this host has no apt. Install chrony, or remove 'time' from the configuration"
+  command -v apt-get >/dev/null ||
+    fail "chrony is not installed, and this host has no apt. Install chrony, \
+or remove 'time' from the configuration"
   local apt=(env DEBIAN_FRONTEND=noninteractive apt-get --quiet --quiet --yes)
   "${apt[@]}" install chrony </dev/null &>/dev/null || { "${apt[@]}" update && "${apt[@]}" install chrony; } </dev/null >/dev/null ||
-    fail "apt could not install chrony: make the package mirror reachable, install chrony yourself, or remove 'time' from the configuration"
+    fail "apt could not install chrony: make the package mirror reachable, \
+install chrony yourself, or remove 'time' from the configuration"
 }
 
 add_time_servers() { # SERVERS
@@ -20,7 +23,8 @@ add_time_servers() { # SERVERS
   # Systems other than Debian have these names.
   if [ ! -e "$configuration" ]; then configuration=/etc/chrony.conf unit=chronyd.service; fi
   grep -qs "^sourcedir ${TIME_SOURCES%/*}\$" "$configuration" ||
-    fail "$configuration does not read ${TIME_SOURCES%/*}: add the line 'sourcedir ${TIME_SOURCES%/*}', or remove 'time' from the configuration"
+    fail "$configuration does not read ${TIME_SOURCES%/*}: add the line 'sourcedir \
+${TIME_SOURCES%/*}', or remove 'time' from the configuration"
   install -d -m 0755 "${TIME_SOURCES%/*}"
   # shellcheck disable=SC2086  # a line for each
   printf 'server %s iburst\n' $1 >"$TIME_SOURCES.new"
@@ -30,7 +34,8 @@ add_time_servers() { # SERVERS
   systemctl enable --now --quiet "$unit"
   # If a condition of the unit is not met, systemctl does not start the unit, and reports no error.
   systemctl is-active --quiet "$unit" ||
-    fail "chrony does not run: 'systemctl status ${unit%.service}' shows why. A container uses the clock of its host: there, remove 'time' from the configuration"
+    fail "chrony does not run: 'systemctl status ${unit%.service}' shows why. \
+A container uses the clock of its host: there, remove 'time' from the configuration"
   chronyc reload sources >/dev/null
 }
 

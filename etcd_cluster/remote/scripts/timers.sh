@@ -1,12 +1,13 @@
 # shellcheck shell=bash
-# TEXTFILE and DEFRAG: each is the bundle of a program and of the units that run it regularly. An empty bundle removes
-# them. Safe to run again.
+# TEXTFILE and DEFRAG: each is the bundle of a program and of the units that run it regularly. An
+# empty bundle removes them. Safe to run again.
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/units.sh"
 
 units=/etc/systemd/system
 
-is_foreign() { # UNIT DIRECTORY: sets FOREIGN to a file with their name that this program did not create
+# Sets FOREIGN to a file with their name that this program did not create.
+is_foreign() { # UNIT DIRECTORY
   for FOREIGN in "$units/$1".{service,timer}; do
     if [ -e "$FOREIGN" ] && ! is_ours "$FOREIGN"; then return 0; fi
   done
@@ -41,7 +42,8 @@ remove_timer() { # UNIT DIRECTORY
   remove_program "$2"
 }
 
-list_timer() { # UNIT DIRECTORY BUNDLE: adds its files to INSTALLED, and sets MISSING to one that does not exist
+# Adds its files to INSTALLED, and sets MISSING to one that does not exist.
+list_timer() { # UNIT DIRECTORY BUNDLE
   local name file
   MISSING=""
   while IFS= read -r name; do
@@ -55,13 +57,16 @@ update_timer() { # UNIT DIRECTORY BUNDLE
   if [ -z "$3" ]; then
     [ ! -e "$2/.bundle" ] || remove_timer "$1" "$2"
   elif is_foreign "$1" "$2"; then
-    fail "$FOREIGN exists, but this program did not create it: move it away, then run 'pulumi up' again"
+    fail "$FOREIGN exists, but this program did not create it: move it away, \
+then run 'pulumi up' again"
   else
     list_timer "$@"
     if [ -n "$MISSING" ] || [ "$(<"$2/.bundle")" != "$3" ]; then install_timer "$@"; fi
   fi
 }
 
-# This timer is on by default, so a defragmentation that an administrator has set up, or a masked unit, is no error.
-is_foreign etcd-defrag /opt/etcd/defrag || update_timer etcd-defrag /opt/etcd/defrag "${DEFRAG%$'\n'}"
+# This timer is on by default, so a defragmentation that an administrator has set up, or a masked
+# unit, is no error.
+is_foreign etcd-defrag /opt/etcd/defrag ||
+  update_timer etcd-defrag /opt/etcd/defrag "${DEFRAG%$'\n'}"
 update_timer etcd-metrics /opt/etcd/textfile "${TEXTFILE%$'\n'}"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# After the member was removed: stops and disables etcd, and archives the data, so that no etcd starts with them again.
-# The identity is deleted last: if this script is interrupted, the next run still recognises the removed member.
+# After the member was removed: stops and disables etcd, and archives the data, so that no etcd
+# starts with them again. The identity is deleted last: if this script is interrupted, the next run
+# still recognises the removed member.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/service.sh"

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
-# Runs PROGRAM, one of the programs for backups, with ARGUMENTS, one a line. Answers each line on descriptor 3 with the
-# progress since the last answer, and at the end with the exit code and the output. Interrupts the program when this run or
-# its connection ends, or after SILENCE seconds without a line. Takes no lock: the cluster can be changed meanwhile.
+# Runs PROGRAM, one of the programs for backups, with ARGUMENTS, one a line. Answers each line on
+# descriptor 3 with the progress since the last answer, and at the end with the exit code and the
+# output. Interrupts the program when this run or its connection ends, or after SILENCE seconds
+# without a line. Takes no lock: the cluster can be changed meanwhile.
 file="$ROOT/backup/bin/$PROGRAM"
 [[ -x "$file" ]] || stop_with 65 "$file does not exist. Run 'pulumi up', which installs it"
 scratch=$(mktemp -d "$TMPDIR/etcd-backup.XXXXXX")
@@ -23,7 +24,8 @@ interrupt() { # restic needs some time to remove its lock from the store
 trap interrupt EXIT
 
 command=("$file")
-if [[ -n "${LOGIN:-}" && -e "$ROOT/backup/credentials" ]] && ! cmp -s "$ROOT/backup/credentials" <(printf %s "$LOGIN"); then
+if [[ -n "${LOGIN:-}" && -e "$ROOT/backup/credentials" ]] &&
+  ! cmp -s "$ROOT/backup/credentials" <(printf %s "$LOGIN"); then
   # Only this program sees the login of the configuration. The files of the host do not change.
   (umask 077 && printf %s "$LOGIN" >"$scratch/login")
   # shellcheck disable=SC2016  # for the inner shell

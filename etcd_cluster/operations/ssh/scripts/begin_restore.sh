@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# From here on, the restore has to be finished or given up: records this, keeps all clients out, and stops etcd. After a
-# boot, etcd does not start again before the restore does it. Needs what firewall.sh needs.
+# From here on, the restore has to be finished or given up: records this, keeps all clients out, and
+# stops etcd. After a boot, etcd does not start again before the restore does it. Needs what
+# firewall.sh needs.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/locks.sh"
@@ -29,6 +30,7 @@ if [[ -e "$ROOT/restore/prepared.json" ]]; then
   mv -fT "$ROOT/restore/prepared.json" "$ROOT/restore/begun.json"
   sync "$ROOT/restore"
 fi
-[[ -e "$ROOT/restore/begun.json" ]] || stop_with 65 "the restore is not prepared on this host any more"
+[[ -e "$ROOT/restore/begun.json" ]] ||
+  stop_with 65 "the restore is not prepared on this host any more"
 update_firewall
 halt_etcd

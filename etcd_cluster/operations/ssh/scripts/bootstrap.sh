@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Prepares a host for a new cluster: firewall, initial-* settings and first revision. Starts nothing.
+# Prepares a host for a new cluster: firewall, initial-* settings and first revision. Starts
+# nothing.
 # Needs INITIAL, REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART, and what firewall.sh needs.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# Exits with 67 if this member has v2 data, which etcd 3.6 cannot read. It uses the etcdutl of the running release: other
-# releases may not have this check, and after an interrupted run `current` may be another release.
+# Exits with 67 if this member has v2 data, which etcd 3.6 cannot read. It uses the etcdutl of the
+# running release: other releases may not have this check, and after an interrupted run `current`
+# may be another release.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
 
@@ -8,8 +9,9 @@ lock
 checker="/proc/$(systemctl show -p MainPID --value etcd.service)/cwd/bin/etcdutl"
 [[ -x "$checker" ]] || stop_with 65 "etcd does not run on this host any more"
 
-# etcdutl deletes and renames files, for example those of a defragmentation. So it gets links to the files that it reads.
-# The log comes first: otherwise etcd may delete the part that belongs to the linked raft snapshots.
+# etcdutl deletes and renames files, for example those of a defragmentation. So it gets links to the
+# files that it reads. The log comes first: otherwise etcd may delete the part that belongs to the
+# linked raft snapshots.
 links="$ROOT/data/left-v2-check" # a name that preflight and uninstall know
 rm -rf "$links"
 trap 'rm -rf "$links"' EXIT
@@ -18,8 +20,8 @@ mkdir -p member/{wal,snap}
 ln -t member/wal "$ROOT"/data/member/wal/*.wal
 find "$ROOT/data/member/snap" -name '*.snap' -exec ln -t member/snap {} +
 
-# etcdutl holds the whole log in memory, but the member beside it is more important. With GOGC=100, the default, it needs
-# nearly twice as much.
+# etcdutl holds the whole log in memory, but the member beside it is more important. With GOGC=100,
+# the default, it needs nearly twice as much.
 memory=$(awk '/^MemAvailable:/ { print int($2 * 3 / 4096) }' /proc/meminfo)
 export GOGC=10 GOMAXPROCS=1
 code=0
@@ -31,9 +33,10 @@ output=$(
 last=${output##*$'\n'}
 case "$code $last" in
   0\ *) ;;
-  137\ *) stop_with 66 "the check for v2 data was killed, because it needed more than $memory MiB of memory, three \
-quarters of what is available. Restore the former release, set settings.snapshot_count to 10000 and run 'pulumi up': then \
-the check needs less memory. After that, upgrade again" ;;
+  137\ *) stop_with 66 "the check for v2 data was killed, because it needed more than $memory MiB \
+of memory, three quarters of what is available. Restore the former release, \
+set settings.snapshot_count to 10000 and run 'pulumi up': then the check needs less memory. \
+After that, upgrade again" ;;
   *"detected custom"*) stop_with 67 "$last" ;;
   *) stop_with 66 "the check for v2 data failed: $last" ;;
 esac

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# From here on, the restore cannot be given up. Every host knows this before the first client port opens.
+# From here on, the restore cannot be given up. Every host knows this before the first client port
+# opens.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
 

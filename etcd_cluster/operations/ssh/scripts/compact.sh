@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# Removes the former values of all keys, and waits until this member has freed their space. etcd also waits if another
-# member has asked for the same compaction before. Needs ENDPOINT, REVISION, SECONDS_EACH.
+# Removes the former values of all keys, and waits until this member has freed their space. etcd
+# also waits if another member has asked for the same compaction before. Needs ENDPOINT, REVISION,
+# SECONDS_EACH.
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/locks.sh"
 

@@ -16,6 +16,7 @@ done
 sed '/^-----END CERTIFICATE/q' "$from/server.crt" >"$made/server.crt"
 (cd "$made" && sha256sum -- *.crt *.key >.sums)
 activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
-# etcd logs refused clients as warnings, and the level debug would bury them. Only this revision reads this file.
+# etcd logs refused clients as warnings, and the level debug would bury them. Only this revision
+# reads this file.
 sed -i -E 's/^log-level: "(error|debug)"$/log-level: "warn"/' "$ROOT/revisions/$REVISION/cfg/etcd.yml"
 restart_etcd

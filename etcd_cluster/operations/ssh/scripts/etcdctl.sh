@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Runs etcdctl for one change, at the member ENDPOINT. ARGUMENTS are separated by spaces and contain none.
+# Runs etcdctl for one change, at the member ENDPOINT. ARGUMENTS are separated by spaces and contain
+# none.
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/locks.sh"
 

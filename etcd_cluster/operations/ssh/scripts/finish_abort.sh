@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Loads the former firewall, starts etcd if it ran before the restore, and deletes the files of the restore. Needs what
-# firewall.sh needs, for a host that had no firewall.
+# Loads the former firewall, starts etcd if it ran before the restore, and deletes the files of the
+# restore. Needs what firewall.sh needs, for a host that had no firewall.
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/restores.sh"
@@ -18,5 +18,7 @@ fi
 update_firewall
 if grep -qx UnitFileState=enabled "$undo/unit"; then enable_unit etcd.service; fi
 systemctl reset-failed etcd.service 2>/dev/null || true
-if grep -qxE 'ActiveState=(active|activating)' "$undo/unit"; then systemctl start --no-block etcd.service; fi
+if grep -qxE 'ActiveState=(active|activating)' "$undo/unit"; then
+  systemctl start --no-block etcd.service
+fi
 delete_restore

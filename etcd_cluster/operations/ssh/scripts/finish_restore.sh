@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Lets clients in, and deletes the snapshot and the record of the restore. Needs what firewall.sh needs.
+# Lets clients in, and deletes the snapshot and the record of the restore. Needs what firewall.sh
+# needs.
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/restores.sh"

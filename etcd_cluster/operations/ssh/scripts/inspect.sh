@@ -1,9 +1,10 @@
 # shellcheck shell=bash
-# Prints facts that only `status` shows, one word and its value on each line. Changes nothing; needs ROOT, UNIT, HELD.
-# The kernel lists the locks. An attempt to take the lock could block a run.
+# Prints facts that only `status` shows, one word and its value on each line. Changes nothing; needs
+# ROOT, UNIT, HELD.
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/stores.sh"
 
+# The kernel lists the locks. An attempt to take the lock could block a run.
 inode=$(stat -c %i "$HELD" 2>/dev/null || echo none)
 if grep -q "FLOCK .*:$inode " /proc/locks; then echo "held $(<"$HELD")"; fi
 
@@ -30,15 +31,17 @@ cat "$revision/settings/etcd.yml" "$ROOT/initial.yml" 2>/dev/null | cmp -s - "$r
 cmp -s "$revision/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
 find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n' 2>/dev/null || true
 
-# Health says nothing about rights. A read that needs no quorum shows whether authentication is on: etcd then denies it
-# at least for the server certificate, whose name is no user. Needs ENDPOINT, CLIENTS and TEST_KEY.
+# Health says nothing about rights. A read that needs no quorum shows whether authentication is on:
+# etcd then denies it at least for the server certificate, whose name is no user. Needs ENDPOINT,
+# CLIENTS and TEST_KEY.
 ask() { here --command-timeout=2s "$@"; }
 
 is_denied() { [[ "$(ask "$@" 2>&1)" =~ "permission denied"|"user name"|"user not found" ]]; }
 
 has_authentication() {
   local read=(get "$TEST_KEY" --consistency=s) answer
-  answer=$(ask "${read[@]}" 2>&1) || { [[ "$answer" == *"permission denied"* ]] && return; } || return 1
+  answer=$(ask "${read[@]}" 2>&1) || { [[ "$answer" == *"permission denied"* ]] && return; } ||
+    return 1
   is_denied --cert="$revision/ssl/server.crt" --key="$revision/ssl/server.key" "${read[@]}"
 }
 
@@ -62,4 +65,7 @@ print_accounts() {
   echo "authentication on"
 }
 
-if [[ "$(systemctl show -p ActiveState --value etcd.service)" == active ]] && has_authentication; then print_accounts; fi
+if [[ "$(systemctl show -p ActiveState --value etcd.service)" == active ]] &&
+  has_authentication; then
+  print_accounts
+fi

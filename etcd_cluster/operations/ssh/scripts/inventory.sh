@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Prints what this host has of the installation, one word and its value on each line. Changes nothing.
+# Prints what this host has of the installation, one word and its value on each line. Changes
+# nothing.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/login.sh"
 source "$LIBRARY/stores.sh"

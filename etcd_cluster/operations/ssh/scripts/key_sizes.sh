@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# Prints the first LIMIT keys from FROM on, each in base64 with the length of its value, and then the number of all keys
-# from there on. No value leaves the host. Needs ENDPOINT, LIMIT, and FROM with the escapes of printf.
+# Prints the first LIMIT keys from FROM on, each in base64 with the length of its value, and then
+# the number of all keys from there on. No value leaves the host. Needs ENDPOINT, LIMIT, and FROM
+# with the escapes of printf.
 source "$LIBRARY/etcdctl.sh"
 
 printf -v first %b "$FROM"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Prints the parts of the last good revision, one word and its value on each line; nothing if the host has none, or only
-# a part of it. Changes nothing.
+# Prints the parts of the last good revision, one word and its value on each line; nothing if the
+# host has none, or only a part of it. Changes nothing.
 revision="$ROOT/proved"
 for file in bin/etcd bin/etcdutl settings/etcd.yml ssl/{server,peer,tools}.crt restart; do
   [[ -e "$revision/$file" ]] || exit 0

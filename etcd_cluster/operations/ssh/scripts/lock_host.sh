@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Locks this host against other runs for as long as heartbeats of this run arrive on descriptor 3. This script ends with
-# the run, with the connection, or after SILENCE seconds without a heartbeat. Then the kernel releases the lock. Needs
-# HELD, SILENCE.
+# Locks this host against other runs for as long as heartbeats of this run arrive on descriptor 3.
+# This script ends with the run, with the connection, or after SILENCE seconds without a heartbeat.
+# Then the kernel releases the lock. Needs HELD, SILENCE.
 source "$LIBRARY/locks.sh"
 
 open_lock 8 "$HELD"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Records the last good revision: a member that is not healthy with a later one is rolled back to it. Needs ROOT,
-# REVISION.
+# Records the last good revision: a member that is not healthy with a later one is rolled back to
+# it. Needs ROOT, REVISION.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
 

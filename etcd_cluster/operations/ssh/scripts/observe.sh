@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Prints a mark, then each value behind a line of that mark and the value's name. Changes nothing; needs ROOT, ENDPOINT,
-# SECONDS_EACH, the STORES of the desired revision, and what served_certificates.sh needs. This script takes CPU time
-# from the running member, so it starts no program for work that the shell can do itself. In a subshell, `exec` saves a
-# process.
+# Prints a mark, then each value behind a line of that mark and the value's name. Changes nothing;
+# needs ROOT, ENDPOINT, SECONDS_EACH, the STORES of the desired revision, and what
+# served_certificates.sh needs. This script takes CPU time from the running member, so it starts no
+# program for work that the shell can do itself. In a subshell, `exec` saves a process.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/restores.sh"
@@ -29,7 +29,8 @@ from_file() { # NAME FILE
   report "$1" "$value"
 }
 
-ask() { # NAME ARGUMENTS...: writes the output of etcdctl to a file. The settings of Go save a fifth of its CPU time
+# Writes the output of etcdctl to a file. The settings of Go save a fifth of its CPU time.
+ask() { # NAME ARGUMENTS...
   local name="$1"
   shift
   GOGC=off GOMAXPROCS=1 timeout -k 1 "$((SECONDS_EACH + 1))" \
@@ -60,12 +61,13 @@ ask_member() {
   done
 }
 
-# Everything that `update_firewall` wrote. Nothing if the loaded table was changed, or if it would be missing after the
-# next boot or flush.
+# Everything that `update_firewall` wrote. Nothing if the loaded table was changed, or if it would
+# be missing after the next boot or flush.
 firewall_state() {
   local line ours="" block="" loaded endpoints firewall service
   read_file loaded "$ROOT/firewall.loaded"
-  [[ -n "$loaded" && -e "$AFTER_FLUSH" && -e "${FIREWALL_UNIT%/*}/multi-user.target.wants/${FIREWALL_UNIT##*/}" ]] || return 0
+  local at_boot="${FIREWALL_UNIT%/*}/multi-user.target.wants/${FIREWALL_UNIT##*/}"
+  [[ -n "$loaded" && -e "$AFTER_FLUSH" && -e "$at_boot" ]] || return 0
   [[ "$(exec nft --stateless list table inet etcd 2>/dev/null)" == "$loaded" ]] || return 0
   while IFS= read -r line; do
     [[ "$line" != '# BEGIN etcd-cluster' ]] || ours=yes
@@ -78,7 +80,8 @@ firewall_state() {
   report files "$block$endpoints"$'\n'"$firewall"$'\n'"$service"
 }
 
-# If a member finds no quorum when it starts, only its own host can show that its certificates have expired.
+# If a member finds no quorum when it starts, only its own host can show that its certificates have
+# expired.
 report_expired() {
   local name names=""
   type -P openssl >/dev/null || return 0
@@ -89,8 +92,8 @@ report_expired() {
   report expired "$names"
 }
 
-# The end of the journal. If etcd fails repeatedly, the lines before its last failure, because the lines of a new start
-# do not show the reason.
+# The end of the journal. If etcd fails repeatedly, the lines before its last failure, because the
+# lines of a new start do not show the reason.
 end_of_journal() {
   local journal=(journalctl -u etcd.service --no-pager -o cat) stack=$'^($|\t|goroutine |created by |[^ ]+\\(.*\\)$)'
   if [[ "$unit" == *NRestarts=0* && "$unit" != *SubState=auto-restart* ]] ||
@@ -103,17 +106,23 @@ end_of_journal() {
 # shellcheck disable=SC2153  # UNIT is given
 is_activated() {
   local link
-  for link in "$ROOT"/current/{bin,settings,ssl} "$ROOT"/{cfg,ssl,check}; do [[ -L "$link" ]] || return 1; done
+  for link in "$ROOT"/current/{bin,settings,ssl} "$ROOT"/{cfg,ssl,check}; do
+    [[ -L "$link" ]] || return 1
+  done
   [[ -e "$ROOT/current/cfg/etcd.yml" && -e "$ROOT/current/restart" && -e "$UNIT" ]]
 }
 
 unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
-if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then unit=${unit/ActiveState=activating/ActiveState=failed}; fi
+if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
+  unit=${unit/ActiveState=activating/ActiveState=failed}
+fi
 process=0 running="" has_wrong_owner="" missing=""
 current="" release="" certificates=""
 last_good="" last_good_release="" former=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
+links=("$ROOT"/{current,proved}{,/bin,/ssl})
+directories=("$ROOT"/{data,data/member,current/ssl}/.)
 while read -r place owner target; do
   case $place in
     */.) [[ "$owner" == etcd ]] || has_wrong_owner=yes ;;
@@ -126,11 +135,13 @@ while read -r place owner target; do
     # A process that was just forked still has another working directory.
     *) if [[ "$target" == "$REAL/revisions/"* ]]; then running=${target##*/}; fi ;;
   esac
-done < <(exec find "$ROOT/current"{,/bin,/ssl} "$ROOT/proved"{,/bin,/ssl} "$ROOT"/{data,data/member,current/ssl}/. "/proc/$process/cwd" \
+done < <(exec find "${links[@]}" "${directories[@]}" "/proc/$process/cwd" \
   -maxdepth 0 -printf '%p %u %l\n' 2>/dev/null)
 is_activated || report incomplete yes
 for place in ${STORES:-}; do is_complete "$ROOT/$place" || missing+="$ROOT/$place"$'\n'; done
-if [[ -n "${STORES:-}" && -n "$has_wrong_owner" ]] && ! getent passwd etcd >/dev/null; then missing+="the user etcd"; fi
+if [[ -n "${STORES:-}" && -n "$has_wrong_owner" ]] && ! getent passwd etcd >/dev/null; then
+  missing+="the user etcd"
+fi
 
 printf -v now '%(%s)T' -1
 report clock "$now"
@@ -156,12 +167,14 @@ if [[ -e "$ROOT/restore/undo/state" ]]; then
   token=$(restore_token begun.json)
   if has_lost_former_data "$token" && [[ -z "$(missing_mount)" ]]; then report former_data lost; fi
 fi
-# Not one that is being made: its name ends in .new. After the restored data were moved into their place, it is empty.
+# Not one that is being made: its name ends in .new. After the restored data were moved into their
+# place, it is empty.
 if compgen -G "$ROOT/data/restored-*[0-9a-f]" >/dev/null; then report beside there; fi
 firewall_state
 if has_data; then
   report data there
-elif [[ -e "$ROOT/identity.json" || "$unit" == *LoadState=loaded* ]] && place=$(missing_mount) && [[ -n "$place" ]]; then
+elif [[ -e "$ROOT/identity.json" || "$unit" == *LoadState=loaded* ]] && place=$(missing_mount) &&
+  [[ -n "$place" ]]; then
   report unmounted "$place"
   # Such data are not lost: `start` mounts them, and the next observation finds them.
   [[ ! -e "$ROOT/identity.json" ]] || report data there
@@ -169,8 +182,10 @@ fi
 # Snapshots may be on another disk than the data.
 place="$ROOT/snapshots" disk="" room=""
 [[ -d "$place" ]] || place=$ROOT
-{ read -r _ && read -r disk && read -r _ room; } < <(exec df -B1 --output=size,avail "$ROOT/data" "$place" 2>/dev/null) || true
-for file in "$ROOT"/snapshots/*.new*; do # from a run that was killed: the next snapshot deletes them
+{ read -r _ && read -r disk && read -r _ room; } \
+  < <(exec df -B1 --output=size,avail "$ROOT/data" "$place" 2>/dev/null) || true
+# A run that was killed has left these files. The next snapshot deletes them.
+for file in "$ROOT"/snapshots/*.new*; do
   if [[ -f "$file" ]]; then room=$((room + $(stat -c %s "$file"))); fi
 done
 report disk "$disk"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# Answers questions about this host, which arrive on descriptor 3, until the connection closes. A dot ends each answer.
-# Leaves no files, and writes none at all if the member's etcd runs. Needs ROOT, UNIT, PORTS, ADDRESS.
+# Answers questions about this host, which arrive on descriptor 3, until the connection closes. A
+# dot ends each answer. Leaves no files, and writes none at all if the member's etcd runs. Needs
+# ROOT, UNIT, PORTS, ADDRESS.
 source "$LIBRARY/download.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/login.sh"
@@ -37,7 +38,9 @@ programs() {
   for program in nft ip ss openssl curl; do
     if ! type -P "$program" >/dev/null; then report lacks "$program"; fi
   done
-  if type -P nft >/dev/null && ! output=$(nft list tables 2>&1); then report no_firewall "${output%%$'\n'*}"; fi
+  if type -P nft >/dev/null && ! output=$(nft list tables 2>&1); then
+    report no_firewall "${output%%$'\n'*}"
+  fi
 }
 
 synchronised() {
@@ -54,7 +57,11 @@ processes() {
     pid=${file//[!0-9]/}
     # The process may have just ended.
     program=$(readlink "/proc/$pid/exe") || continue
-    if [[ "$program" == "$REAL/"* ]]; then running=yes && report ours "$pid"; else report foreign "$pid $program"; fi
+    if [[ "$program" == "$REAL/"* ]]; then
+      running=yes && report ours "$pid"
+    else
+      report foreign "$pid $program"
+    fi
   done
 }
 
@@ -79,7 +86,8 @@ leftovers() {
   # shellcheck disable=SC2016  # dpkg's own variables
   packages=$(dpkg-query -W -f '<${Package} ${db:Status-Status}>' etcd etcd-server 2>/dev/null) || true
   for place in etcd etcd-server; do
-    if [[ "$packages" == *"<$place installed>"* ]] || { type -P rpm && rpm -q "$place"; } &>/dev/null; then
+    if [[ "$packages" == *"<$place installed>"* ]] ||
+      { type -P rpm && rpm -q "$place"; } &>/dev/null; then
       report package "$place"
     fi
   done
@@ -96,10 +104,12 @@ directory() {
     if [[ -e "$ROOT/$kept" ]]; then report mark "$kept"; fi
   done
   if mountpoint -q "$place"; then report mounted yes; fi
-  df -B1 --output=avail,fstype,target "$(nearest_directory "$place")" | awk 'NR == 2 { print "disk", $1, $2, $3 }'
+  df -B1 --output=avail,fstype,target "$(nearest_directory "$place")" |
+    awk 'NR == 2 { print "disk", $1, $2, $3 }'
 }
 
-# Writes as etcd writes its log: small synchronous writes, one at a time, into a file that already has its full size.
+# Writes as etcd writes its log: small synchronous writes, one at a time, into a file that already
+# has its full size.
 measure() { # DIRECTORY
   local scratch
   rm -rf "$1"/.preflight.* # from a preflight that was killed
@@ -107,7 +117,8 @@ measure() { # DIRECTORY
   (
     enter_new_directory "$scratch" 2>/dev/null
     fallocate -l 262144 log 2>/dev/null
-    # After two seconds no more writes begin. With --foreground the last one still ends, and it may be the slowest.
+    # After two seconds no more writes begin. With --foreground the last one still ends, and it may
+    # be the slowest.
     printf 'seek=%s\n' {0..99} |
       LC_ALL=C timeout --foreground 2 xargs -n 1 dd if=/dev/zero of=log bs=2300 count=1 conv=notrunc oflag=dsync 2>&1 |
       sed -n 's/^2300 .*copied, \([^ ]*\) s.*/write \1/p'
@@ -120,7 +131,9 @@ facts() {
   local measuring=""
   processes
   # The measurement mostly waits for the disk, so the other facts are gathered at the same time.
-  if [[ -z "$running" ]]; then exec 4< <(measure "$(nearest_directory "$ROOT/data")") && measuring=$!; fi
+  if [[ -z "$running" ]]; then
+    exec 4< <(measure "$(nearest_directory "$ROOT/data")") && measuring=$!
+  fi
   system
   programs
   synchronised
@@ -137,7 +150,9 @@ listen() {
   local place=$ADDRESS port tries free=() arguments=()
   [[ "$ADDRESS" != *:* ]] || place="[$ADDRESS]"
   for port; do
-    if [[ -z "$(ss -Hltn "sport = :$port")" ]]; then free+=("$port") && arguments+=(-l "$place:$port"); fi
+    if [[ -z "$(ss -Hltn "sport = :$port")" ]]; then
+      free+=("$port") && arguments+=(-l "$place:$port")
+    fi
   done
   [[ ${#free[@]} -gt 0 ]] || return 0
   listening=yes
@@ -153,8 +168,8 @@ listen() {
   done
 }
 
-# Connects to each "ADDRESS/PORT" at the same time, and prints "ADDRESS/PORT yes" or "ADDRESS/PORT no REASON". Then
-# prints the routes to them.
+# Connects to each "ADDRESS/PORT" at the same time, and prints "ADDRESS/PORT yes" or "ADDRESS/PORT
+# no REASON". Then prints the routes to them.
 reach() { # TARGETS...
   local target output reason=$'([^\n]+)'
   # shellcheck disable=SC2016  # for the inner shell
@@ -171,8 +186,8 @@ reach() { # TARGETS...
   printf 'route get %s\n' "${@%/*}" | ip -o -force -batch - 2>/dev/null || true
 }
 
-# Prints why the first byte of URL cannot be downloaded. Does nothing if DIRECTORY, which is for the release, already
-# exists.
+# Prints why the first byte of URL cannot be downloaded. Does nothing if DIRECTORY, which is for the
+# release, already exists.
 download() { # URL DIRECTORY
   local output cut=23 # curl's exit code if its output is closed
   if [[ -d "$2" ]] || ! type -P curl >/dev/null; then return; fi

@@ -1,8 +1,9 @@
 # shellcheck shell=bash
-# Restores the snapshot in restore/etcd.db into a directory beside the data of the member, which may run meanwhile. When
-# the directory is complete, writes restore/prepared.json: RECORD with the new IDs of the cluster and the member. Needs
-# RELEASE, SETTINGS and CREDENTIALS of the revision, SHA256 of the snapshot, TOKEN, NAME, PEER_URL, MEMBERS, BUMP, RECORD.
-# AUTH_SWITCH is 0, or the offset of the byte in the snapshot that turns authentication off.
+# Restores the snapshot in restore/etcd.db into a directory beside the data of the member, which may
+# run meanwhile. When the directory is complete, writes restore/prepared.json: RECORD with the new
+# IDs of the cluster and the member. Needs RELEASE, SETTINGS and CREDENTIALS of the revision, SHA256
+# of the snapshot, TOKEN, NAME, PEER_URL, MEMBERS, BUMP, RECORD. AUTH_SWITCH is 0, or the offset of
+# the byte in the snapshot that turns authentication off.
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
@@ -26,7 +27,8 @@ require_revision() {
   done
 }
 
-switch_authentication() { # 0 or 1. `auth disable` sets the same byte, but needs the user root of the former cluster
+# `auth disable` sets the same byte, but needs the user root of the former cluster.
+switch_authentication() { # 0 or 1
   ((AUTH_SWITCH)) && [[ -e "$snapshot" ]] || return 0
   printf %b "\\0$1" | dd of="$snapshot" bs=1 seek="$AUTH_SWITCH" conv=notrunc status=none
 }
@@ -42,11 +44,13 @@ require_space() { # the member needs room too: each file of its log has 64 MiB
   size=$(stat -c %s "$snapshot")
   needed=$(($(with_margin "$size") + (128 << 20)))
   why=$(check_space "the restored data need" "$needed" "$ROOT/data") ||
-    stop_with 66 "$why, for example delete archived data ($ROOT/data/left-*), then run the command again"
+    stop_with 66 "$why, for example delete archived data ($ROOT/data/left-*), \
+then run the command again"
 }
 
 restore() { # sets LOG
-  local options=() why damaged="the snapshot is damaged: its own checksum is wrong. Choose another backup"
+  local options=() why damaged="the snapshot is damaged: its own checksum is wrong. \
+Choose another backup"
   ((BUMP == 0)) || options=(--bump-revision "$BUMP" --mark-compacted)
   if ((AUTH_SWITCH)); then
     undamaged "$snapshot" || stop_with 66 "$damaged"
@@ -58,8 +62,8 @@ restore() { # sets LOG
   why=$(sed -n 's/^Error: //p' <<<"$LOG" | tail -n 1)
   # The file is the one that was stored or sent, but it was damaged before that.
   [[ "$why" != *"expected sha256"* && "$why" != *"missing hash"* ]] || stop_with 66 "$damaged"
-  stop_with 66 "etcdutl cannot restore the snapshot: ${why:-$(tail -n 1 <<<"$LOG")}. Correct this, then \
-run the command again"
+  stop_with 66 "etcdutl cannot restore the snapshot: ${why:-$(tail -n 1 <<<"$LOG")}. Correct this, \
+then run the command again"
 }
 
 new_id() { # FIELD: prints it from the line about this member in the log of the restore
@@ -81,7 +85,8 @@ record_ids() { # writes prepared.json
 lock
 begun=$(restore_token begun.json)
 [[ "${begun:-$TOKEN}" == "$TOKEN" ]] ||
-  stop_with 65 "another restore has begun on this host. Run the command of that restore again: it continues"
+  stop_with 65 "another restore has begun on this host. Run the command of that restore again: \
+it continues"
 if is_prepared; then exit 0; fi
 mount_data
 umask 077

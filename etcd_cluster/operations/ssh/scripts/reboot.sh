@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Stops the member, and reboots its host. It is one script, so that a killed run leaves no stopped member.
+# Stops the member, and reboots its host. It is one script, so that a killed run leaves no stopped
+# member.
 source "$LIBRARY/locks.sh"
 
 lock

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
-# Writes the lines on descriptor 3, each one a part of the file in Base64, to FILE, and answers each with a dot. An
-# empty line is the end. The first answer is 'there' if FILE already has the checksum SHA256, otherwise 'started'.
-# Leaves no part of the file if this run or its connection ends, or after SILENCE seconds without a line. Needs SIZE.
+# Writes the lines on descriptor 3, each one a part of the file in Base64, to FILE, and answers each
+# with a dot. An empty line is the end. The first answer is 'there' if FILE already has the checksum
+# SHA256, otherwise 'started'. Leaves no part of the file if this run or its connection ends, or
+# after SILENCE seconds without a line. Needs SIZE.
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/space.sh"
 
@@ -22,8 +23,8 @@ receive() {
   while ((length > last)); do
     last=$length
     echo "$answer"
-    # `read` of the shell would read each byte on its own. `head` may read more than a line, but nothing follows a line
-    # before its answer.
+    # `read` of the shell would read each byte on its own. `head` may read more than a line, but
+    # nothing follows a line before its answer.
     timeout "$SILENCE" head -n 1 <&3 | base64 -d >>"$FILE.part"
     length=$(stat -c %s "$FILE.part")
     answer=.
@@ -42,7 +43,8 @@ require_space
 trap 'rm -f "$FILE.part"' EXIT
 receive
 has_checksum "$FILE.part" "$SHA256" ||
-  stop_with 66 "$FILE did not arrive on this host as it was sent: its checksum is wrong. Run the command again"
+  stop_with 66 "$FILE did not arrive on this host as it was sent: its checksum is wrong. \
+Run the command again"
 sync "$FILE.part"
 mv -fT "$FILE.part" "$FILE"
 printf 'done\n.\n'

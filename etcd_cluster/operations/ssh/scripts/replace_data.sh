@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# Moves the data of the member aside, and the restored ones into their place. Each line can be done already. The identity
-# is written last: if it has the token of the restored cluster, everything before it is complete.
+# Moves the data of the member aside, and the restored ones into their place. Each line can be done
+# already. The identity is written last: if it has the token of the restored cluster, everything
+# before it is complete.
 # Needs TOKEN, INITIAL, IDENTITY, REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
@@ -13,7 +14,8 @@ restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
 [[ -e "$restored" ]] || stop_with 65 "$restored does not exist any more"
 if [[ -e "$restored/member" ]]; then
   if [[ -e "$ROOT/data/member" ]]; then
-    [[ ! -e "$former" ]] || stop_with 66 "$former exists already. Move it away, then run the command again"
+    [[ ! -e "$former" ]] ||
+      stop_with 66 "$former exists already. Move it away, then run the command again"
     mv -T "$ROOT/data/member" "$former"
   fi
   mv -T "$restored/member" "$ROOT/data/member"

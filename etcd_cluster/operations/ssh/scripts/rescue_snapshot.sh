@@ -1,7 +1,8 @@
 # shellcheck shell=bash
-# Saves a snapshot of a member that does not answer, and prints its path. Starts a copy of the data as a cluster of one
-# member, in a sandbox without network: the last writes of the former cluster can be missing. The data of the member do
-# not change, and its etcd stops only while they are copied. Needs NAME of the member, and SECONDS_EACH.
+# Saves a snapshot of a member that does not answer, and prints its path. Starts a copy of the data
+# as a cluster of one member, in a sandbox without network: the last writes of the former cluster
+# can be missing. The data of the member do not change, and its etcd stops only while they are
+# copied. Needs NAME of the member, and SECONDS_EACH.
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
@@ -39,14 +40,16 @@ copy_data() {
 }
 
 # shellcheck disable=SC2329  # runs in the sandbox
-start_copy() { # RELEASE NAME DATA: starts etcd until it has applied its whole log. Prints the reason if that fails
+# Starts etcd until it has applied its whole log. Prints the reason if that fails.
+start_copy() { # RELEASE NAME DATA
   local client=http://127.0.0.1:12379 peer=http://127.0.0.1:12380 answer
   unset "${!ETCD_@}" "${!ETCDCTL_@}" {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
   "$1/etcd" --name "$2" --data-dir "$3" --force-new-cluster --unsafe-no-fsync --listen-client-urls "$client" \
     --advertise-client-urls "$client" --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
     --initial-cluster "$2=$peer" >"$3/log" 2>&1 &
   # A cluster with authentication wants a user, but only after it has applied its log.
-  until answer=$("$1/etcdctl" --endpoints="$client" get health 2>&1) || [[ "$answer" == *"user name is empty"* ]]; do
+  until answer=$("$1/etcdctl" --endpoints="$client" get health 2>&1) ||
+    [[ "$answer" == *"user name is empty"* ]]; do
     if ! kill -0 $! 2>/dev/null; then
       sed -nE '/"level":"(fatal|panic)"/s/.*"error":"([^"]*)".*/\1/p' "$3/log" | tail -n 1
       exit 1
@@ -64,16 +67,18 @@ run_copy() {
   ((code)) || return 0
   ((code != SANDBOX_TIMEOUT)) || why="it did not end within $SECONDS_EACH s"
   ((code != SANDBOX_OUT_OF_MEMORY)) || why="this host has too little memory"
-  stop_with 66 "etcd did not start with a copy of the data of $NAME: $why. Use another member or a backup"
+  stop_with 66 "etcd did not start with a copy of the data of $NAME: $why. \
+Use another member or a backup"
 }
 
 save() {
-  # The database of a member that was stopped is a snapshot without its last 32 bytes, the checksum. `etcdctl snapshot
-  # save` would need a user if the cluster has authentication.
+  # The database of a member that was stopped is a snapshot without its last 32 bytes, the checksum.
+  # `etcdctl snapshot save` would need a user if the cluster has authentication.
   local sum
   mv -T member/snap/db "$file.new"
   # The user etcd could have left a link, and root would change the file that it leads to.
-  if [[ -L "$file.new" ]] || ! "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null 2>&1; then
+  if [[ -L "$file.new" ]] ||
+    ! "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null 2>&1; then
     stop_with 66 "the data of $NAME are damaged. Use another member or a backup"
   fi
   sum=$(sha256_of "$file.new")
@@ -88,12 +93,12 @@ save() {
 lock
 state=$(systemctl show -p ActiveState --value etcd.service)
 [[ "$state" != active ]] ||
-  stop_with 65 "etcd on $NAME runs and may still serve clients, so it is not stopped. If it hangs, run 'systemctl \
-stop etcd' on this host, then run the command again"
+  stop_with 65 "etcd on $NAME runs and may still serve clients, so it is not stopped. If it hangs, \
+run 'systemctl stop etcd' on this host, then run the command again"
 has_data || stop_with 65 "$ROOT/data has no data of a member. Use another member or a backup"
 unshare --net true 2>/dev/null ||
-  stop_with 66 "this host cannot create network namespaces, so a copy of $NAME could reach the other members. Use \
-another member or a backup"
+  stop_with 66 "this host cannot create network namespaces, so a copy of $NAME could reach the \
+other members. Use another member or a backup"
 trap clean EXIT
 clean # after a run that was killed
 umask 077

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Deletes the restored data, and gives the member its former data, identity and revision. Each line can be done already.
-# Starts nothing. Needs TOKEN.
+# Deletes the restored data, and gives the member its former data, identity and revision. Each line
+# can be done already. Starts nothing. Needs TOKEN.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
@@ -9,14 +9,16 @@ source "$LIBRARY/revisions.sh"
 undo="$ROOT/restore/undo" restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
 
 return_data() {
-  # If the host had data and they are not in $former, they were never moved, or they are back already.
+  # If the host had data and they are not in $former, they were never moved, or they are back
+  # already.
   [[ -e "$former" || ! -e "$undo/had_data" ]] || return 0
   [[ -e "$restored/member" ]] || rm -rf "$ROOT/data/member"
   [[ ! -e "$former" ]] || mv -T "$former" "$ROOT/data/member"
   sync "$ROOT/data"
 }
 
-saved_revision() { # LINK: prints the revision that it named; nothing if there was none, or if it is deleted
+# Prints the revision that it named; nothing if there was none, or if it is deleted.
+saved_revision() { # LINK
   local target
   target=$(readlink "$undo/$1") || return 0
   [[ ! -d "$ROOT/$target" ]] || echo "${target##*/}"
@@ -25,19 +27,31 @@ saved_revision() { # LINK: prints the revision that it named; nothing if there w
 return_files() {
   local file current last_good
   for file in initial.yml identity.json; do
-    if [[ -e "$undo/$file" ]]; then put_file "$ROOT/$file" <"$undo/$file"; else rm -f "$ROOT/$file"; fi
+    if [[ -e "$undo/$file" ]]; then
+      put_file "$ROOT/$file" <"$undo/$file"
+    else
+      rm -f "$ROOT/$file"
+    fi
   done
   current=$(saved_revision current)
   last_good=$(saved_revision proved)
-  if [[ -n "$last_good" ]]; then put_link "revisions/$last_good" "$ROOT/proved"; else rm -f "$ROOT/proved"; fi
-  if [[ -n "$current$last_good" && -e "$ROOT/initial.yml" ]]; then activate_existing "${current:-$last_good}"; fi
+  if [[ -n "$last_good" ]]; then
+    put_link "revisions/$last_good" "$ROOT/proved"
+  else
+    rm -f "$ROOT/proved"
+  fi
+  if [[ -n "$current$last_good" && -e "$ROOT/initial.yml" ]]; then
+    activate_existing "${current:-$last_good}"
+  fi
   sync "$ROOT"
 }
 
 lock
-grep -qsxE 'begun|returned' "$undo/state" || stop_with 65 "the restore is not being given up on this host"
+grep -qsxE 'begun|returned' "$undo/state" ||
+  stop_with 65 "the restore is not being given up on this host"
 [[ "$(<"$undo/state")" != returned ]] || exit 0
-! systemctl is-active --quiet etcd.service || stop_with 65 "etcd was started while the restore is given up"
+! systemctl is-active --quiet etcd.service ||
+  stop_with 65 "etcd was started while the restore is given up"
 mount_data
 return_data
 return_files

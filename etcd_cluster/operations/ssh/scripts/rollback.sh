@@ -7,6 +7,8 @@ source "$LIBRARY/service.sh"
 
 lock
 former="$ROOT/revisions/$REVISION"
-[[ -d "$former" ]] || stop_with 66 "revision $REVISION does not exist any more. Restore the former configuration, then run 'pulumi up'"
+[[ -d "$former" ]] ||
+  stop_with 66 "revision $REVISION does not exist any more. Restore the former configuration, \
+then run 'pulumi up'"
 activate_existing "$REVISION"
 [[ "$RESTARTED" != yes ]] || restart_etcd

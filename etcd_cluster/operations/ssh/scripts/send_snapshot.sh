@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# Answers each line on descriptor 3 with the next PART bytes of FILE in Base64, and with nothing at its end. Deletes FILE
-# when this run or its connection ends, or after SILENCE seconds without a line: it has all secrets of the cluster.
+# Answers each line on descriptor 3 with the next PART bytes of FILE in Base64, and with nothing at
+# its end. Deletes FILE when this run or its connection ends, or after SILENCE seconds without a
+# line: it has all secrets of the cluster.
 trap 'rm -f "$FILE"' EXIT
 exec 4<"$FILE"
 echo started

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# After drop_former.sh: the member sends the chain to the former authority again, and still accepts only certificates
-# of the new one. etcd reads this file at each handshake. Needs FORMER and CREDENTIALS, like drop_former.sh.
+# After drop_former.sh: the member sends the chain to the former authority again, and still accepts
+# only certificates of the new one. etcd reads this file at each handshake. Needs FORMER and
+# CREDENTIALS, like drop_former.sh.
 source "$LIBRARY/locks.sh"
 
 lock

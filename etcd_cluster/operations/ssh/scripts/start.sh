@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Starts the member. Waits for it only with WAIT, because etcd is ready only when the cluster has quorum.
+# Starts the member. Waits for it only with WAIT, because etcd is ready only when the cluster has
+# quorum.
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/service.sh"
 

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Prepares the host of a member that was added to a running cluster, and starts the member as a learner without data.
-# Needs INITIAL, REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART.
+# Prepares the host of a member that was added to a running cluster, and starts the member as a
+# learner without data. Needs INITIAL, REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
@@ -10,7 +10,8 @@ source "$LIBRARY/units.sh"
 
 lock
 require_no_data
-if [[ -e "$ROOT/data/member" ]]; then # from an earlier start that could not connect to any other member
+# An earlier start that could not connect to any other member leaves this directory.
+if [[ -e "$ROOT/data/member" ]]; then
   if is_loaded; then systemctl stop etcd.service; fi
   require_no_data
   archive_data

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Stops the member cleanly; it starts again at the next boot. With PEER_URL, only if the member has this peer URL: the
-# host may have been found in an older configuration.
+# Stops the member cleanly; it starts again at the next boot. With PEER_URL, only if the member has
+# this peer URL: the host may have been found in an older configuration.
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/service.sh"
 

@@ -1,10 +1,12 @@
 # shellcheck shell=bash
-# Writes KEY at the member ENDPOINT, reads it and deletes it, as a client does. Fails with the error of etcd.
+# Writes KEY at the member ENDPOINT, reads it and deletes it, as a client does. Fails with the error
+# of etcd.
 source "$LIBRARY/etcdctl.sh"
 
 ask() {
   local answer
-  answer=$(here --command-timeout=20s "$@" 2>&1) || stop_with 66 "$(tail -n 1 <<<"$answer" | sed 's/^Error: //')"
+  answer=$(here --command-timeout=20s "$@" 2>&1) ||
+    stop_with 66 "$(tail -n 1 <<<"$answer" | sed 's/^Error: //')"
   echo "$answer"
 }
 

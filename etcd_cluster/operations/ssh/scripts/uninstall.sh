@@ -1,7 +1,8 @@
 # shellcheck shell=bash
-# Uninstalls etcd from the host of MEMBER. If the host now belongs to another stack (its token does not begin with
-# TOKEN_PREFIX), or to another member, this script changes nothing and prints 'foreign' or the name of that member. With DATA
-# 'keep', the data get a dated name; with 'delete' they are deleted. Units that this program did not install stay.
+# Uninstalls etcd from the host of MEMBER. If the host now belongs to another stack (its token does
+# not begin with TOKEN_PREFIX), or to another member, this script changes nothing and prints
+# 'foreign' or the name of that member. With DATA 'keep', the data get a dated name; with 'delete'
+# they are deleted. Units that this program did not install stay.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/locks.sh"
@@ -29,7 +30,8 @@ remove_files() {
   for link in cfg ssl check; do [[ ! -L "$ROOT/$link" ]] || rm "$ROOT/$link"; done
   [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/"* ]] || rm "$WRAPPER"
   rm -rf "$ROOT"/{current,proved,revisions,settings,releases,credentials}
-  [[ ! -e "$ROOT/backup/bin/check" ]] || rm -rf "$ROOT/backup" # otherwise, it was not created by this program
+  # Without bin/check, this program has not created the directory.
+  [[ ! -e "$ROOT/backup/bin/check" ]] || rm -rf "$ROOT/backup"
   [[ ! -e "$ROOT/defrag/.bundle" ]] || rm -rf "$ROOT/defrag"
   if [[ -e "$ROOT/textfile/write" ]]; then
     "$ROOT/textfile/write" remove || true # node_exporter would serve the last values for ever
@@ -66,7 +68,9 @@ is_of_another_member() { # the member on this host may have got a new name in th
 
 lock
 if is_of_another_stack || is_of_another_member; then exit 0; fi
-for file in "${UNIT%/*}"/etcd-{backup,defrag,drill,metrics}.{timer,service}; do remove_unit "$file"; done
+for file in "${UNIT%/*}"/etcd-{backup,defrag,drill,metrics}.{timer,service}; do
+  remove_unit "$file"
+done
 remove_unit "$UNIT"
 remove_unit "$FIREWALL_UNIT"
 rm -f "$AFTER_FLUSH"

@@ -7,4 +7,5 @@ source "$LIBRARY/units.sh"
 lock
 mkdir -p "$ROOT"
 update_firewall
-enable_unit "${FIREWALL_UNIT##*/}" # in a new cluster, the start of etcd reloads systemd for both units
+# In a new cluster, the start of etcd reloads systemd for both units.
+enable_unit "${FIREWALL_UNIT##*/}"
