@@ -113,7 +113,7 @@ async def _remove_failed_upload(target: DesiredMember, file: Path, size: int, up
     # Imported only after a failure, because the import of the SSH client takes long.
     from etcd_cluster.operations.preflight.uploads import Uploads  # noqa: PLC0415
 
-    script = Script("remove_upload", {"UPLOAD": uploaded}, parts=("free_space",))
+    script = Script("remove_upload", {"UPLOAD": uploaded})
     async with Uploads((target,), DesiredLimits(), patience=0) as hosts:
         space = await hosts.run(target.name, script, 20)
         for printed in (await hosts.failed([target.name])).values():

@@ -6,7 +6,6 @@ import pytest
 
 from etcd_cluster.etcd.settings import Settings
 from tests.etcd.cases import CUSTOMISED, RELEASES
-from tests.etcd.releases import release as release  # noqa: PLC0414
 from tests.etcd.tls_member import ADDRESS, metrics, running
 
 pytestmark = pytest.mark.engine

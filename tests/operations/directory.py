@@ -67,7 +67,7 @@ class Place:
         self.upload(f"settings/{digest}/etcd.yml", f"settings: {digest}\n")
         self.upload(f"settings/{digest}/etcd.service", "[Service]\n")
 
-    def run(self, name: str, *_: str, **values: str) -> subprocess.CompletedProcess[str]:
+    def run(self, name: str, **values: str) -> subprocess.CompletedProcess[str]:
         text = Script(name, self.values | values).shell_input
         done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, env=self.environment)
         done.stdout, done.stderr = done.stdout.removeprefix(BEGUN), done.stderr.removeprefix(BEGUN)

@@ -46,6 +46,6 @@ async def keep_snapshot(name: str, seen: Observation, desired: Desired, hosts: H
         "SIZE": str(seen.statuses[leader].db_size),
         "SECONDS_EACH": etcdctl_seconds(desired),
     }
-    path = await hosts.run(leader, Script("snapshot", variables, parts=("checksum",)))
+    path = await hosts.run(leader, Script("snapshot", variables))
     occasion = name.replace("-", " ")
     print_progress(f"verified snapshot from {occasion} on the host of {leader}: {path.strip()}")

@@ -64,7 +64,7 @@ async def _defragment(name: str, seen: Observation, desired: Desired, hosts: Hos
     await _wait_for_backups(name, seen, desired, hosts)
     used = max(status.db_used for status in seen.statuses.values())
     variables = {**_request_variables(name, desired), "USED": str(used)}
-    await hosts.run(name, Script("defrag", variables, parts=("defragment",)))
+    await hosts.run(name, Script("defrag", variables))
     return await wait_healthy(desired, hosts, "step")
 
 

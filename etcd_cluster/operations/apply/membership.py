@@ -97,7 +97,7 @@ def _start_learner_script(seen: Observation, desired: Desired, name: str) -> Scr
     token = next(identity.token for identity in seen.identities.values())
     initial = render_initial([*others, learner], learner, state="existing", token=token)
     variables = {"INITIAL": initial, **desired.target(name).revision.variables}
-    return Script("start_learner", variables, parts=("revision",))
+    return Script("start_learner", variables)
 
 
 def _member_of(entry: Entry) -> Member:

@@ -88,9 +88,9 @@ async def _apply_abort_step(
     variables = {"TOKEN": records[step.members[0]].token}
     match step:
         case BeginAbort():
-            script = Script("begin_abort", variables, parts=("restore",))
+            script = Script("begin_abort", variables)
         case ReturnFormerData():
-            script = Script("return_former_data", variables, parts=("revision",))
+            script = Script("return_former_data", variables)
         case FinishAbort():
             only_prepared = [name for name, record in records.items() if not record.begun]
             await run_on_hosts(hosts, only_prepared, lambda _: Script("abandon_restore"))
@@ -101,7 +101,7 @@ async def _apply_abort_step(
 def _firewall_script(name: str, desired: Desired, *, closed: bool) -> Script:
     """A script of the restore that also closes or opens the firewall for clients."""
     variables = firewall_variables(restore_firewall(desired, closed=closed))
-    return Script(name, variables, parts=("firewall", "restore"))
+    return Script(name, variables)
 
 
 def _prepare_script(step: PrepareRestore, desired: Desired, name: str) -> Script:
@@ -120,7 +120,7 @@ def _prepare_script(step: PrepareRestore, desired: Desired, name: str) -> Script
         "RECORD": json.dumps(record),
         **desired.target(name).revision.variables,
     }
-    return Script("prepare_restore", variables, parts=("checksum",))
+    return Script("prepare_restore", variables)
 
 
 def _replace_script(desired: Desired, host: ObservedHost) -> Script:
@@ -140,7 +140,7 @@ def _replace_script(desired: Desired, host: ObservedHost) -> Script:
         "IDENTITY": json.dumps(identity.model_dump()),
         **desired.target(host.name).revision.variables,
     }
-    return Script("replace_data", variables, parts=("revision",))
+    return Script("replace_data", variables)
 
 
 async def _check_and_record(names: tuple[str, ...], desired: Desired, hosts: Hosts) -> Observation:

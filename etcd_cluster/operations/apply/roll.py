@@ -96,7 +96,7 @@ async def _roll_back(
         f"{name}: not healthy with its new revision, rolling back to revision {revision}"
     )
     variables = {"REVISION": revision, "RESTARTED": "yes" if step.restarted else "no"}
-    await hosts.run(name, Script("rollback", variables, parts=("revision",)))
+    await hosts.run(name, Script("rollback", variables))
 
     report = (
         f"{name} was not healthy with its new revision:\n{failure.problem}"

@@ -26,9 +26,9 @@ def switch_script(desired: Desired, name: str, *, restarted: bool) -> Script:
     """The script that switches the member to its desired revision."""
     revision = desired.target(name).revision
     variables = {"RESTARTED": "yes" if restarted else "no", **revision.variables}
-    return Script("switch_revision", variables, parts=("revision",))
+    return Script("switch_revision", variables)
 
 
 def start_and_wait_script(desired: Desired) -> Script:
     """The script that starts a member, and waits until it answers other members."""
-    return Script("await_serving", {"METRICS": str(desired.metrics_port)}, parts=("start",))
+    return Script("await_serving", {"METRICS": str(desired.metrics_port)})

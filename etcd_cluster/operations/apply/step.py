@@ -98,7 +98,7 @@ async def _apply_converge_step(  # noqa: C901
             await _bootstrap(step, seen, desired, hosts)
         case UpdateFirewall():
             firewall = firewall_variables(desired_firewall(seen, desired))
-            update = Script("update_firewall", firewall, parts=("firewall",))
+            update = Script("update_firewall", firewall)
             await run_on_hosts(hosts, step.members, lambda _: update)
         case SwitchRevision() | RenewCertificates():
             return await _switch_members(step, seen, desired, hosts)
@@ -131,7 +131,7 @@ async def _bootstrap(step: Bootstrap, seen: Observation, desired: Desired, hosts
     def script_for(name: str) -> Script:
         initial = render_initial(desired.voters, desired.member(name), state="new", token=token)
         variables = {"INITIAL": initial, **desired.target(name).revision.variables, **firewall}
-        return Script("bootstrap", variables, parts=("firewall", "revision"))
+        return Script("bootstrap", variables)
 
     await run_on_hosts(hosts, step.members, script_for)
 

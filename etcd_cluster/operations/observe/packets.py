@@ -25,7 +25,7 @@ async def _losses_from(name: str, desired: Desired, hosts: Hosts) -> list[Packet
         for target in desired.members
         if target.name != name
     }
-    script = Script("try_packets", {"TARGETS": " ".join(peers)}, parts=("packets",))
+    script = Script("try_packets", {"TARGETS": " ".join(peers)})
     try:
         return parse_losses(name, peers, await hosts.run(name, script, SECONDS))
     except (UnreachableError, ScriptError):

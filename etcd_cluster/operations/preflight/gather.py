@@ -87,7 +87,7 @@ def _split_unreachable(
 async def _open_session(name: str, desired: Desired, hosts: Hosts) -> Session | UnreachableHost:
     ports = (desired.client_port, desired.peer_port, desired.metrics_port)
     values = {"PORTS": " ".join(map(str, ports)), "ADDRESS": desired.target(name).address}
-    script = Script("preflight", values, parts=("free_space", "packets"))
+    script = Script("preflight", values)
     try:
         return await hosts.open_session(name, script)
     except UnreachableError as error:

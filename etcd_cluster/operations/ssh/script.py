@@ -42,7 +42,6 @@ class Script:
 
     name: str
     values: dict[str, str] = field(default_factory=dict)
-    parts: tuple[str, ...] = ()  # not used: a script names the parts of the library itself
     # Its shell stays on the host, and runs it again on request. Such a script reads no input.
     is_repeated: bool = False
 

@@ -3,7 +3,7 @@
 A cause is named only if the last error of restic shows it.
 
 Hosts need the causes without this program: for the journal of their timers, and for the output
-of `install`. So they get `causes_table()` as a file, in which `cause_of` of etcd/backup/lib looks
+of `install`. So they get `causes_table()` as a file, in which `cause_of` of shell/restic.sh looks
 for the first pattern that matches.
 """
 

@@ -27,7 +27,7 @@ STATE = {
 
 def observed(place: Place) -> HostBackups | None:
     """What the program reads from a host with these files."""
-    host = parse_host(etcd("m1"), place.run("observe", "served_certificates", ENDPOINT="e", SECONDS_EACH="1").stdout)
+    host = parse_host(etcd("m1"), place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout)
     assert isinstance(host, ObservedHost)
     return host.backups
 

@@ -286,7 +286,7 @@ def test_the_copy_of_the_credentials_has_only_the_new_authority_and_no_chain(tmp
     place.bootstrap("one", "s")
     made = {"REVISION": "two", "SETTINGS": "s", "CREDENTIALS": "c-new", "RELEASE": "1", "RESTART": "r-new"}
     for _ in range(2):
-        assert place.run("drop_former", "revision", FORMER="c", **made).stderr == ""
+        assert place.run("drop_former", FORMER="c", **made).stderr == ""
     copy = place.root / "current/ssl"
     assert (copy / "peer-ca.crt").read_text() == (copy / "client-ca.crt").read_text() == new
     assert (copy / "server.crt").read_text() == leaf
@@ -295,6 +295,6 @@ def test_the_copy_of_the_credentials_has_only_the_new_authority_and_no_chain(tmp
     assert (place.root / "cfg/etcd.yml").read_text().startswith('log-level: "warn"\n')
     assert (place.root / "revisions/one/cfg/etcd.yml").read_text().startswith('log-level: "error"\n')
 
-    assert place.run("serve_chain", "revision", FORMER="c", **made).stderr == ""
+    assert place.run("serve_chain", FORMER="c", **made).stderr == ""
     assert (copy / "server.crt").read_text() == leaf + new
     assert (copy / "client-ca.crt").read_text() == new

@@ -12,6 +12,7 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.auth import failure_reason
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.shell import library
 from tests.operations.directory import CLUSTER_FILES, Place
 from tests.operations.targets import desired
 
@@ -24,12 +25,7 @@ def place(tmp_path: object) -> Place:
     made = Place(tmp_path)  # type: ignore[arg-type]
     made.settings("s")
     made.upload("settings/s/etcd.service", OURS)
-    assert (
-        made.run(
-            "bootstrap", "firewall", "revision", **REVISION, **CLUSTER_FILES | {"FIREWALL_SERVICE": OURS}
-        ).returncode
-        == 0
-    )
+    assert made.run("bootstrap", **REVISION, **CLUSTER_FILES | {"FIREWALL_SERVICE": OURS}).returncode == 0
     made.upload("data/member/wal/0.wal", "x")
     made.upload("backup/bin/check", "x")
     for unit in ("etcd-backup.service", "etcd-backup.timer"):
@@ -50,7 +46,7 @@ REVISION = {
 
 
 def test_only_archived_data_stay(place: Place) -> None:
-    done = place.run("uninstall", "free_space", DATA="keep", TOKEN_PREFIX="")
+    done = place.run("uninstall", DATA="keep", TOKEN_PREFIX="")
     assert (done.returncode, done.stderr) == (0, "")
     assert [path.name for path in place.root.iterdir()] == ["data"]
     [kept] = (place.root / "data").glob("left-*/wal/0.wal")
@@ -68,9 +64,9 @@ def test_the_metrics_for_node_exporter_are_deleted(place: Place) -> None:
     for path in (metrics, place.bin / "node.prom", place.root.parent / "etcd-metrics.timer"):
         path.write_text(OURS)
     place.upload("textfile/settings", f"DIRECTORY={place.bin}\n")
-    place.upload("textfile/write", WRITE.read_text())
+    place.upload("textfile/write", library.program_text(WRITE))
     (place.root / "textfile/write").chmod(0o755)
-    assert place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="").stderr == ""
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
     assert not place.root.exists()
     assert [path.name for path in place.bin.glob("*.prom")] == ["node.prom"]
     assert not (place.root.parent / "etcd-metrics.timer").exists()
@@ -81,14 +77,14 @@ def test_an_incomplete_upload_is_deleted(place: Place) -> None:
     home.mkdir()
     (home / ".etcd-cluster-3.6.16-0c5e1f2a.archive").write_text("x")
     (home / ".profile").write_text("theirs")
-    assert place.run("uninstall", "free_space", DATA="keep", TOKEN_PREFIX="").stderr == ""
+    assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
     assert [path.name for path in home.iterdir()] == [".profile"]
 
 
 def test_nothing_stays_if_the_data_are_deleted_too(place: Place) -> None:
     place.upload("data/left-20260101T000000Z/wal/0.wal", "x")
     place.upload("snapshots/before.db", "x")
-    assert place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="").returncode == 0
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").returncode == 0
     assert not place.root.exists()
 
 
@@ -97,40 +93,40 @@ def test_the_copies_of_a_restore_are_deleted_and_the_data_before_it_are_archived
         place.upload(name, "a copy")
     place.upload("data/before-c-1/wal/0.wal", "x")
     place.upload("snapshots/rescued.db", "x")
-    assert place.run("uninstall", "free_space", DATA="keep", TOKEN_PREFIX="").stderr == ""
+    assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
     assert sorted(path.name for path in place.root.iterdir()) == ["data", "snapshots"]
     assert sorted(path.name.partition("-")[0] for path in (place.root / "data").iterdir()) == ["before", "left"]
-    assert place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="").stderr == ""
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
     assert not place.root.exists()
 
 
 def test_archived_data_can_be_deleted_too(place: Place) -> None:
     place.run("archive_data")
-    assert place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="").returncode == 0
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").returncode == 0
     assert not place.root.exists()
 
 
 def test_a_second_run_changes_nothing(place: Place) -> None:
-    place.run("uninstall", "free_space", DATA="keep", TOKEN_PREFIX="")
-    assert place.run("uninstall", "free_space", DATA="keep", TOKEN_PREFIX="").stderr == ""
+    place.run("uninstall", DATA="keep", TOKEN_PREFIX="")
+    assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
     assert len(list((place.root / "data").iterdir())) == 1
 
 
 def test_a_host_of_another_stack_is_not_changed(place: Place) -> None:
-    done = place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="c-other")
+    done = place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-other")
     assert (done.returncode, done.stdout) == (0, "foreign\n")
     assert (place.root / "data/member/wal/0.wal").exists()
-    assert place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="c-stamp").stdout == ""
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-stamp").stdout == ""
     assert not place.root.exists()
 
 
 def test_a_host_whose_member_was_renamed_is_not_changed(place: Place) -> None:
     place.upload("revisions/one/cfg/etcd.yml", 'name: "m1"\ndata-dir: "/opt/etcd/data"\n')
-    done = place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="c-stamp", MEMBER="a")
+    done = place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-stamp", MEMBER="a")
     assert (done.returncode, done.stdout) == (0, "m1\n")
     assert (place.root / "data/member/wal/0.wal").exists()
     assert "disable" not in (place.bin / "systemctl.log").read_text()
-    assert place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="c-stamp", MEMBER="m1").stdout == ""
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-stamp", MEMBER="m1").stdout == ""
     assert not place.root.exists()
 
 
@@ -143,7 +139,7 @@ def test_files_of_other_programs_stay(tmp_path: object) -> None:
     unit, wrapper = place.root.parent / "etcd.service", place.root.parent / "etcdctl"
     for path in (unit, wrapper):
         path.write_text("theirs")
-    assert place.run("uninstall", "free_space", DATA="delete", TOKEN_PREFIX="").stderr == ""
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
     assert unit.read_text() == wrapper.read_text() == (place.root / "ssl/ca.crt").read_text() == "theirs"
     assert (place.root / "data/member/wal/0.wal").exists()
     assert (place.root / "backup/monday.db").exists()

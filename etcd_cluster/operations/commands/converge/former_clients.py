@@ -234,4 +234,4 @@ def _trial_script(name: str, revision: Revision) -> Script:
     """A script for the copy of this revision that only this phase uses."""
     names = {"credentials": f"{revision.credentials}-new", "restart": f"{revision.restart}-new"}
     values = revision.model_copy(update=names).variables
-    return Script(name, {"FORMER": revision.credentials, **values}, parts=("revision",))
+    return Script(name, {"FORMER": revision.credentials, **values})

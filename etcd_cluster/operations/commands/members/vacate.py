@@ -55,7 +55,7 @@ async def _run_uninstall(name: str, desired: Desired, hosts: Hosts) -> None:
     print_progress(f"{name}: uninstall etcd and {data_action} its data")
     await hosts.lock([name])
     values = {"DATA": data_action, "TOKEN_PREFIX": desired.token_prefix, "MEMBER": name}
-    printed = await hosts.run(name, Script("uninstall", values, parts=("free_space",)))
+    printed = await hosts.run(name, Script("uninstall", values))
     other = printed.strip()
     if other == "foreign":
         print_progress(f"{name} {FOREIGN}")

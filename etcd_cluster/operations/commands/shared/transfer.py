@@ -45,14 +45,14 @@ def _save_script(host: ObservedHost, desired: Desired) -> Script:
     seconds = str(int(desired.limits.whole))
     if not host.status:
         values = {"NAME": host.name, "SECONDS_EACH": seconds}
-        return Script("rescue_snapshot", values, parts=("sandbox",))
+        return Script("rescue_snapshot", values)
     values = {
         "ENDPOINT": desired.member(host.name).loopback_client_url,
         "NAME": "last.db",
         "SIZE": str(host.status.db_size),
         "SECONDS_EACH": seconds,
     }
-    return Script("snapshot", values, parts=("checksum",))
+    return Script("snapshot", values)
 
 
 async def send_snapshot(file: IO[bytes], sha256: str, name: str, hosts: Hosts) -> None:
