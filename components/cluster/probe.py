@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import bring_back_way
+from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
 
 SECONDS = 10  # that this check may add to a run
 
@@ -67,7 +67,8 @@ def _connection_fix(seen: Observation, desired: Desired) -> Fix:
     if has_only_vms:
         return (bring_back,)
     set_address = ByHand(task="set_ssh_address", words="set `ssh_address` or `jump`")
-    return (bring_back, way(set_address, AGAIN, when="SSH uses another address than etcd"))
+    other_address = way(set_address, AGAIN, when="SSH uses another address than etcd")
+    return (bring_back, other_address, *replace_lost_fix(desired, seen.why_unreachable))
 
 
 def print_warnings(result: ProbeResult) -> None:

@@ -18,14 +18,18 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
-from etcd_cluster.operations.state.unreachable import bring_back_way, fix_before_new_cluster
+from etcd_cluster.operations.state.unreachable import (
+    bring_back_way,
+    fix_before_new_cluster,
+    replace_lost_fix,
+)
 
 
 def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     """No reachable host has data: bootstraps a new cluster, but only if every host answers."""
     if seen.unreachable:
-        bring_back = bring_back_way(seen, desired)
-        return refusals.unreachable_before_bootstrap(seen.unreachable_text, bring_back)
+        fix = (bring_back_way(seen, desired), *replace_lost_fix(desired, seen.why_unreachable))
+        return refusals.unreachable_before_bootstrap(seen.unreachable_text, fix)
     if foreign := names_of(host for host in seen.hosts if _has_foreign_etcd(host)):
         return refusals.foreign_etcd(foreign)
     names = names_of(desired.members)

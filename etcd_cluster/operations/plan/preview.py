@@ -18,7 +18,7 @@ from etcd_cluster.operations.state.fixes import UP, Fix, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import replace_lost_fix, unreachable_fix
+from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
 
 
 class Preview(Record):
@@ -79,9 +79,7 @@ def _preview_unreachable(
     elif seen.has_member_files or desired.known_cluster:
         fix = ways_while_unreachable(seen, desired, unreachable, issues)
     else:
-        fix = unreachable_fix(seen, desired, unreachable)
-        if seen.hosts:
-            fix += replace_lost_fix(desired, unreachable)
+        fix = (bring_back_way(seen, desired, unreachable), *replace_lost_fix(desired, unreachable))
     reasons = [f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable]
     advice = problem_with_fix(_describe_fixes(issues), fix)
     return Preview(state=state, blind="; ".join(reasons), advice=advice, fix=fix)

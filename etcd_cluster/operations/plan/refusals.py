@@ -119,13 +119,13 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
     )
 
 
-def unreachable_before_bootstrap(unreachable_text: str, bring_back: Way) -> Refusal:
+def unreachable_before_bootstrap(unreachable_text: str, fix: Fix) -> Refusal:
     """An unreachable host may hold the data of a cluster."""
     return refusal(
         f"these hosts are unreachable: {unreachable_text}. "
         "A new cluster is bootstrapped only when every host answers, "
         "because an unreachable host may hold data.",
-        bring_back,
+        *fix,
     )
 
 

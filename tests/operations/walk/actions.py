@@ -121,6 +121,8 @@ def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | Non
             return [partial(_new_stack, world), UP, RESTORE] if is_gone and world.store else None
         case "correct_addresses" | "destroy_other_stack" | "import_state" | "find_data" | "finish_restore_by_hand":
             return None  # the condition of its way is never true in a walk
+        case "set_ssh_address":
+            return None  # SSH and etcd have the same address
         case "restore_by_hand" | "take_snapshot" | "choose_backup" | "read_journal":
             return None  # no walk needs an expert
         case _:

@@ -19,11 +19,15 @@ from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
+from etcd_cluster.operations.stack.export import newest_desired
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.inventory import Inventory
+from etcd_cluster.operations.state.observed import Observation
 from tests.operations.walk.edges import previews
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.hosts import Connections, Run
@@ -60,6 +64,7 @@ class Up:
         self.desired = Desired.model_validate(self.wanted | self.phase)
         self.known = self.desired.model_copy(update={"known_cluster": self.stack.cluster_id})
         self.is_checked = False  # whose hosts these are
+        self.warning: Fix = ()  # the advice of the preview, if `status` cannot read the stack yet
 
     def _phase(self) -> Rotation:
         last = self.stack.completed
@@ -85,6 +90,11 @@ class Up:
                 probe.print_preview(seen, self.stack.cluster_id, joining, installing)
         except pulumi.RunError:
             raise previews[-1] from None
+        if newest_desired(self.stack.exported()) is None:
+            self.warning = self._advice(seen.observation)
+
+    def _advice(self, seen: Observation) -> Fix:
+        return preview(seen, self.known).fix if seen.hosts else probe._connection_fix(seen, self.desired)
 
     def update(self) -> None:
         self.stack.begun = self.renewal
@@ -152,7 +162,7 @@ class Up:
             return
         self._check_ownership()
         if error := Connections(self.run, self.desired.members).obstacle(name):
-            raise error
+            raise OperationError(str(error), *self.warning)
         self.run.change()
         machine.installed, machine.has_user = machine.installed | {*made.stores}, True
         machine.backups, resources.installed = self.configuration.backup, inputs

@@ -5,7 +5,7 @@ import pytest
 from tests.operations.walk.commands import STATUS, UP, command
 from tests.operations.walk.histories import assert_leads_out, cluster
 from tests.operations.walk.scripts import back_up
-from tests.operations.walk.stack import Configuration, Declared, Stack
+from tests.operations.walk.stack import NAMES, Configuration, Declared, Stack
 from tests.operations.walk.world import Machine, World
 
 
@@ -77,3 +77,12 @@ def test_a_new_stack_on_empty_hosts_is_led_to_the_backup_of_the_lost_one() -> No
     command(world, *UP)
     [restore] = command(world, *STATUS).fix
     assert restore.loses_data  # clients may have written since the hosts last tried a backup
+
+
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("changes", range(3))
+def test_a_host_that_is_lost_after_its_preflight_is_replaced(size: int, changes: int) -> None:
+    world = World(Configuration(tuple(map(Declared, NAMES[:size]))))
+    command(world, *UP, killed_after=changes)
+    lose_host(world, "m1")
+    assert_leads_out(world)

@@ -44,8 +44,9 @@ def reinstall_and_write_key(world: World, name: str) -> None:
 
 def test_the_only_restored_member_is_kept_although_its_join_was_refused_before() -> None:
     world = cluster_with_backup(1)
-    world.machines["m1"] = Machine(key=2)
     add_m4(world)
+    command(world, *UP, killed_after=2)  # m4 has passed the preflight, which needs the host of m1
+    world.machines["m1"] = Machine(key=2)
     assert command(world, *UP).code == 3
     reinstall_and_write_key(world, "m1")
     assert command(world, *RESTORE).code == 0
