@@ -11,6 +11,7 @@ from etcd_cluster.operations.plan.members import (
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.steps import ArchiveData, Plan, Refusal, RemoveMember
+from etcd_cluster.operations.plan.unreachable import issues_blocking_quorum
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
 from etcd_cluster.operations.state.alarms import without_quota
 from etcd_cluster.operations.state.desired import Desired
@@ -94,11 +95,19 @@ def _refuse_unseen_cluster(seen: Observation, desired: Desired, name: str) -> Re
 
 def _refuse_without_quorum(seen: Observation, desired: Desired, name: str) -> Refusal:
     restore: Fix = ()
+    issues = health_issues(seen, desired)
     if seen.has_other_host_key(name):
         restore = restore_ways(seen, desired)  # `status` has only the former key, and cannot help
+        if not _can_repairs_bring_quorum(seen, desired):
+            issues = ()
     others = _other_recorded_members(seen, name)
-    issues = health_issues(seen, desired)
     return membership_refusals.leaving_without_quorum(name, others, issues, desired.stack, restore)
+
+
+def _can_repairs_bring_quorum(seen: Observation, desired: Desired) -> bool:
+    """A host that does not answer may come back with its data. One with another key has none."""
+    may_return = any(not host.has_other_host_key for host in seen.unreachable)
+    return may_return or bool(issues_blocking_quorum(seen, desired))
 
 
 def _refuse_removal(seen: Observation, desired: Desired, name: str, entry: Entry) -> Refusal | None:

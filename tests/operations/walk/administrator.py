@@ -8,6 +8,7 @@ from tests.operations.walk.actions import Work, work
 from tests.operations.walk.commands import STATUS, UP, Line, Outcome, command
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.laws import BrokenLawError, writes_in
+from tests.operations.walk.scripts import token_of
 from tests.operations.walk.states import state_of
 from tests.operations.walk.world import World
 
@@ -29,8 +30,12 @@ def lead_out(world: World, first: Line) -> None:
 
 
 def has_data_left(world: World) -> bool:
-    """Whether a member or the store has data. A cluster that no client has used yet has nothing to lose."""
-    names = {*world.configuration.names, *world.stack.members}
+    """Whether a member or the store has data. A cluster that no client has used yet has nothing to lose.
+
+    A host of another stack that is taken out of the configuration is no member: its data stay with that stack.
+    """
+    own = [name for name in world.stack.members if token_of(world.machines[name]).startswith(world.stack.prefix)]
+    names = {*world.configuration.names, *own}
     kept = [data for name in names if (data := world.machines[name].good_data) and data.writes]
     return not world.in_use or bool(world.store) or any(data.cluster == world.in_use for data in kept)
 

@@ -258,3 +258,12 @@ def test_a_member_waits_for_a_learner_whose_host_gets_its_files_in_the_same_run(
     configure(world, settings="faster")
     assert command(world, *UP, "--skip-preview").code == 0
     assert world.serving == ["m1", "m2", "m3", "m4"]
+
+
+def test_a_new_host_key_is_not_taken_back_for_a_repair_that_brings_no_quorum() -> None:
+    world = cluster()
+    configure(world, settings="faster")
+    world.machines["m1"], world.machines["m3"] = Machine(key=2), Machine()
+    world.configuration = world.configuration.with_member(Declared("m1", key=2))
+    delete_user(world, "m2")
+    assert_leads_out(world)
