@@ -14,9 +14,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from rich.console import Console
 from rich.table import Table
 
+from bench.console import CONSOLE
 from bench.keep import store_figures
 from bench.phase import Checkout, PhaseFailedError, PhaseFigures
 
@@ -63,7 +63,7 @@ def print_table(figures: list[PhaseFigures]) -> None:
         connections = str(phase.connections or "")
         memory = str(phase.peak_mib or "")
         table.add_row(phase.phase, f"{phase.median:.1f}", spread, connections, memory)
-    Console().print(table)
+    CONSOLE.print(table)
 
 
 def main() -> int:

@@ -14,11 +14,11 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from rich.console import Console
 from rich.table import Table
 
 from bench.bare import time_bare_bootstrap
 from bench.command import ROUNDS, SIZES, config_for_all, run_benchmark, spread, stack_on, time_work
+from bench.console import CONSOLE
 from tests.engine.conftest import Machines, made
 from tests.engine.stack import Stack
 
@@ -117,7 +117,7 @@ def print_table(figures: Sequence[CreateFigures]) -> None:
         time_cells = [spread(column, "{:.1f}".format) for column in zip(*times, strict=True)]
         count_cells = [str(max(column)) for column in zip(*counts, strict=True)]
         table.add_row(str(size), *time_cells, *count_cells)
-    Console().print(table, GOALS)
+    CONSOLE.print(table, GOALS)
 
 
 def measure_all() -> list[CreateFigures]:

@@ -14,11 +14,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import Any
 
-from rich.console import Console
 from rich.table import Table
 
 from bench.bare import time_bare_restarts
 from bench.command import run_benchmark, stack_on, time_work
+from bench.console import CONSOLE
 from bench.restore import write_values
 from bench.roll import time_roll
 from tests.engine.conftest import Machines, lab, made
@@ -96,7 +96,7 @@ def print_table(measured: Sequence[LargeFigures]) -> None:
     table = Table("change", "pulumi up", "the loop", "times the loop")
     for one in measured:
         table.add_row(one.what, f"{one.up:.1f} s", f"{one.loop:.1f} s", f"{one.up / one.loop:.1f}")
-    Console().print(table, GOAL)
+    CONSOLE.print(table, GOAL)
 
 
 if __name__ == "__main__":

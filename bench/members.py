@@ -13,13 +13,13 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from rich.console import Console
 from rich.table import Table
 
 from bench import compare, writes
 from bench.bare import time_bare_restarts
 from bench.command import ROUNDS, run_benchmark, stack_on, time_work
 from bench.compare import ChangeFigures
+from bench.console import CONSOLE
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, fresh, listed, named, set_members
 from tests.engine.stack import Stack
@@ -93,7 +93,7 @@ def print_table(figures: Sequence[ChangeFigures]) -> None:
             str(change.failed),
             f"{change.wait:.1f} s",
         )
-    Console().print(table)
+    CONSOLE.print(table)
 
 
 def worse_changes(figures: Sequence[ChangeFigures]) -> list[str]:

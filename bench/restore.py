@@ -18,10 +18,10 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 
-from rich.console import Console
 from rich.table import Table
 
 from bench.command import ROUNDS, run_benchmark, spread, stack_on
+from bench.console import CONSOLE
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.sftp_store import CREATE_USER, STORE
 from tests.engine.stack import PROJECT, Stack
@@ -125,9 +125,8 @@ def print_table(figures: Sequence[RestoreFigures]) -> None:
         runs = [one.seconds for one in figures if one.what == what]
         times = [seconds / beside for seconds, beside in zip(runs, scripts, strict=True)]
         table.add_row(what, spread(runs, "{:.1f}".format), spread(times, "{:.1f}".format))
-    console = Console()
-    console.print(table)
-    console.print(GOAL)
+    CONSOLE.print(table)
+    CONSOLE.print(GOAL)
 
 
 def measure_all() -> list[RestoreFigures]:

@@ -13,13 +13,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import count
 
-from rich.console import Console
 from rich.table import Table
 
 from bench import compare
 from bench.bare import time_bare_restarts
 from bench.command import ROUNDS, SIZES, config_for_all, run_benchmark, spread, stack_on, time_work
 from bench.compare import ChangeFigures
+from bench.console import CONSOLE
 from bench.hosts import time_no_op
 from bench.writes import measure_change
 from tests.engine.conftest import made
@@ -107,7 +107,7 @@ def print_table(figures: Sequence[Round]) -> None:
     for size, rounds in rounds_by_size(figures).items():
         cells = [spread(list(map(value, rounds)), form.format) for _, value, form in COLUMNS]
         table.add_row(str(size), *cells)
-    Console().print(table, GOALS)
+    CONSOLE.print(table, GOALS)
 
 
 def worse_sizes(figures: Sequence[Round]) -> list[str]:

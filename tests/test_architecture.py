@@ -1,7 +1,9 @@
 """The shape of the project, as docs/architecture.md promises it."""
 
 import ast
+import graphlib
 import subprocess
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -126,3 +128,41 @@ def test_only_one_module_builds_connections_for_uploads() -> None:
 
 def test_the_program_is_a_table_of_contents() -> None:
     assert (PROJECT / "__main__.py").read_text().count("\n") <= 40
+
+
+def package_modules() -> dict[str, ast.Module]:
+    """The modules of the package, by their import names."""
+    trees = {}
+    for path in tracked(".py"):
+        parts = path.relative_to(PROJECT).with_suffix("").parts
+        if parts[0] in {PACKAGE, *LINKED}:
+            name = ".".join(parts).removeprefix(f"{PACKAGE}.").removesuffix("__init__")
+            trees[f"{PACKAGE}.{name}".rstrip(".")] = ast.parse(path.read_text())
+    return trees
+
+
+def imported_from(tree: ast.Module) -> Iterator[str]:
+    """Each name of a `from` import can be a module too. Imports in functions count."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.ImportFrom):
+            yield node.module
+            yield from (f"{node.module}.{alias.name}" for alias in node.names)
+
+
+def test_no_modules_import_each_other_in_a_circle() -> None:
+    trees = package_modules()
+    graph = {name: trees.keys() & imported_from(tree) for name, tree in trees.items()}
+    assert len(list(graphlib.TopologicalSorter(graph).static_order())) == len(trees)
+
+
+def test_a_class_name_has_one_meaning() -> None:
+    trees = package_modules().values()
+    names = Counter(node.name for tree in trees for node in tree.body if isinstance(node, ast.ClassDef))
+    assert names["Desired"] == 1
+    assert [name for name, count in names.items() if count > 1] == []
+
+
+def test_no_file_imports_a_test_file() -> None:
+    for path in tracked(".py"):
+        tests = [name for name in imported_from(ast.parse(path.read_text())) if ".test_" in name]
+        assert not tests, f"{path.relative_to(PROJECT)} imports {tests}: move what it needs to a module without tests"

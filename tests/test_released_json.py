@@ -65,6 +65,7 @@ def keys(place: str, schema: dict[str, Any], definitions: dict[str, Any]) -> Ite
             yield from keys(f"{place}[]", inner, definitions)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("commit", RELEASED_MODELS, ids=["0.1.0", "0.2.0"])
 def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path) -> None:
     former = printed_keys(released.checkout(tmp_path, commit), RELEASED_MODELS[commit])

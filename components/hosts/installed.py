@@ -73,7 +73,7 @@ class HostInstallation:
             if self._outputs(resource).get("remotePath") != path:
                 return False  # with another path than before, Pulumi uploads it anyway
             inventory = await self._inventory_after(resource)
-            return inventory is not None and inventory.lacks(str(paths.RELEASES / store))
+            return inventory is not None and inventory.is_missing(str(paths.RELEASES / store))
 
         return self._trigger(resource, is_needed)
 

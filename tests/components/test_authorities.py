@@ -40,6 +40,7 @@ def rollout(found: Program) -> dict[str, Any]:
     return json.loads(found["c-rollout"].inputs["stdin"]["value"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("last", "phase", "generations"),
     [
@@ -60,6 +61,7 @@ def test_each_run_does_the_phase_after_the_last_completed_one(
     assert "renewal" not in json.loads(found["c-m1-membership"].inputs["stdin"]["value"])
 
 
+@pytest.mark.slow
 def test_a_chain_to_the_former_authority_exists_only_while_clients_may_need_it() -> None:
     chains = [
         [name for name in program(last={"generation": 2, "phase": phase}) if name.endswith("-chain")]
@@ -68,6 +70,7 @@ def test_a_chain_to_the_former_authority_exists_only_while_clients_may_need_it()
     assert chains == [["c-client-authority-g2-chain"], ["c-client-authority-g2-chain"], []]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("last", "ending"), [(None, "-key"), ({"generation": 2, "phase": "trust"}, "-key-g2")])
 def test_keys_are_other_resources_as_soon_as_another_generation_signs(last: dict[str, Any] | None, ending: str) -> None:
     owners = (
@@ -79,12 +82,14 @@ def test_keys_are_other_resources_as_soon_as_another_generation_signs(last: dict
     assert keys == {f"{owner}{ending}" for owner in owners}
 
 
+@pytest.mark.slow
 def test_a_new_cluster_begins_with_the_configured_generation() -> None:
     config = {"name": "c", "release": RELEASE, "members": existing("m1")}
     found = run(config | {"certificates": {"authority": {"generation": 3}}})
     assert authorities(found) == {"g3"}
 
 
+@pytest.mark.slow
 def test_a_rotation_cannot_be_cancelled_after_an_interrupted_run_has_signed_certificates() -> None:
     last, read = {"generation": 2, "phase": "trust"}, "pulumi:pulumi:readStackResourceOutputs"
     for generation in (1, 2):
@@ -98,6 +103,7 @@ def test_a_rotation_cannot_be_cancelled_after_an_interrupted_run_has_signed_cert
                 program(1, last, **state)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("begun", "phase"),
     [

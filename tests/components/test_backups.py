@@ -37,6 +37,7 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> Program:
     )
 
 
+@pytest.mark.slow
 def test_secrets_are_only_on_standard_input(installed: Program) -> None:
     inputs = installed["c-m1-install"].inputs
     stdin = inputs.pop("stdin")["value"]
@@ -48,6 +49,7 @@ def test_secrets_are_only_on_standard_input(installed: Program) -> None:
     assert "s3:https://s3.example.org:9000/backups" in inputs["create"]
 
 
+@pytest.mark.slow
 def test_a_stack_without_backups_gets_only_the_script_that_removes_them(on_hosts: Program, installed: Program) -> None:
     without, with_backup = (one["c-m1-install"].inputs for one in (on_hosts, installed))
     assert (without["logging"], with_backup["logging"]) == ("none", "stderr")

@@ -59,6 +59,7 @@ def test_copies_of_the_former_authority_count_until_members_refuse_them() -> Non
     assert up(signed, SECOND, Rotation(generation=2))[COPIES_OUTPUT]["apiserver"] == {"2": SECOND}
 
 
+@pytest.mark.slow
 def test_hosts_report_the_date_of_the_copies_and_the_confirmation_changes_only_their_installation() -> None:
     config = CONFIG | {"metrics_textfile": "/var/lib/metrics"}
     outputs = {"pulumi:pulumi:readStackOutputs": {"outputs": EARLIER_VERSION}}

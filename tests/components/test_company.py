@@ -94,6 +94,7 @@ def program(folder: Path, request: str, **known: object) -> Program:
     return run(config, {**last, REQUEST: {"cert_request_pem": request}})
 
 
+@pytest.mark.slow
 def test_members_change_only_after_both_certificates_are_signed(signed: Path, tmp_path: Path) -> None:
     request, certificate = ((signed / f"own.{ending}").read_text() for ending in ("csr", "crt"))
     (tmp_path / "peer-g2.crt").write_text(certificate)
@@ -108,6 +109,7 @@ def test_members_change_only_after_both_certificates_are_signed(signed: Path, tm
     assert "c-peer-authority-g2-certificate" not in begun
 
 
+@pytest.mark.slow
 def test_a_wrong_certificate_is_refused_with_the_name_of_its_file(signed: Path, tmp_path: Path) -> None:
     for plane in ("peer", "client"):
         (tmp_path / f"{plane}-g2.crt").write_text((signed / "other.crt").read_text())
@@ -115,6 +117,7 @@ def test_a_wrong_certificate_is_refused_with_the_name_of_its_file(signed: Path, 
         program(tmp_path, (signed / "own.csr").read_text())
 
 
+@pytest.mark.slow
 def test_a_cluster_does_not_change_to_other_authorities_if_the_certificates_of_the_company_are_lost(
     signed: Path, tmp_path: Path
 ) -> None:

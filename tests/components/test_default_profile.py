@@ -9,6 +9,8 @@ from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, existing
 from tests.program import run
 
+pytestmark = pytest.mark.slow
+
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
 FIRST = {"cluster_id": "c1"}  # outputs of the first release, which had no profiles
 EARLIER = {"etcd_cluster_version": VERSION}

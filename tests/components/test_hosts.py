@@ -2,11 +2,14 @@
 
 import json
 
+import pytest
+
 from etcd_cluster.components.hosts.libvirt.conflicts import has_same_owner
 from tests.components.stacks import FORMER, RELEASE, VIRTUAL, existing, host_key, virtual
 from tests.program import PUBLIC_KEY, Program, run
 
 
+@pytest.mark.slow
 def test_a_cluster_can_have_vms_and_existing_hosts() -> None:
     mixed = run(VIRTUAL | {"members": virtual("m1", "m2") | existing("m3")})
     assert {"c-m1-domain", "c-m2-domain", "c-m3-vacate"} <= set(mixed)
@@ -30,6 +33,7 @@ def test_a_cluster_can_have_vms_and_existing_hosts() -> None:
     assert uploads <= set(mixed)
 
 
+@pytest.mark.slow
 def test_another_host_key_means_another_machine_unless_former_host_key_is_set() -> None:
     def identities(**declared: str) -> list[object]:
         members = existing("m1", "m2", "m3")
@@ -43,6 +47,7 @@ def test_another_host_key_means_another_machine_unless_former_host_key_is_set() 
     assert identities(host_key=host_key(9), former_host_key=host_key(2)) == before
 
 
+@pytest.mark.slow
 def test_another_network_configuration_gives_a_vm_another_instance_id_and_replaces_it() -> None:
     def instance(**network: object) -> tuple[str, str]:
         hypervisors = {"hv": VIRTUAL["hypervisors"]["hv"] | network}
@@ -55,6 +60,7 @@ def test_another_network_configuration_gives_a_vm_another_instance_id_and_replac
     assert has_same_owner(before[1], after[1])
 
 
+@pytest.mark.slow
 def test_the_preflight_of_a_host_does_not_wait_for_other_machines(on_vms: Program) -> None:
     preflight = on_vms["c-m1-preflight"]
     assert not {"c-m2-domain", "c-m3-domain", "c-m1-lifecycle-guard"} & set(preflight.depends_on)
@@ -70,6 +76,7 @@ def test_a_machine_waits_for_the_guard_of_the_machine_before_it(on_vms: Program)
         assert order.index("c-m2-lifecycle-guard") < order.index(f"c-m3-{noun}")
 
 
+@pytest.mark.slow
 def test_a_vm_also_waits_for_the_guards_of_existing_hosts_before_it() -> None:
     mixed = list(run(VIRTUAL | {"members": virtual("m1") | existing("m2") | {"m3": virtual("m2", "m3")["m3"]}}))
     for guard in ("c-m1-lifecycle-guard", "c-m2-lifecycle-guard"):
@@ -85,6 +92,7 @@ def test_a_destroy_that_fails_because_of_protected_data_deletes_nothing(on_vms: 
     assert {name for name, one in on_vms.items() if one.inputs.get("delete")} <= after
 
 
+@pytest.mark.slow
 def test_the_graph_has_few_enough_paths_for_pulumi() -> None:
     """When a delete fails, Pulumi follows every path, about a million a second (`markAsDependency`, 3.250)."""
     five = run(VIRTUAL | {"members": virtual("m1", "m2", "m3", "m4", "m5")})
@@ -94,6 +102,7 @@ def test_the_graph_has_few_enough_paths_for_pulumi() -> None:
     assert ways["c-machine.protect_data"] < 100_000
 
 
+@pytest.mark.slow
 def test_another_image_is_another_volume_so_that_vms_are_still_replaced_one_at_a_time(
     on_vms: Program,
 ) -> None:
@@ -131,6 +140,7 @@ def test_etcd_is_uninstalled_from_an_existing_host_after_all_other_steps(on_host
         assert on_hosts[name].inputs["triggers"] == [host_key(1)]
 
 
+@pytest.mark.slow
 def test_time_servers_are_arguments_of_the_installation_also_when_there_are_none(on_hosts: Program) -> None:
     served = run({"name": "c", "release": RELEASE, "members": existing("m1"), "time": {"servers": ["ntp.example.org"]}})
     with_servers, without = (program["c-m1-install"].inputs["create"] for program in (served, on_hosts))
@@ -149,6 +159,7 @@ def test_every_connection_pins_the_host_key(on_vms: Program) -> None:
     assert {connection["hostKey"] for connection in connections} == {PUBLIC_KEY.strip()}
 
 
+@pytest.mark.slow
 def test_uploads_and_operations_use_the_same_jump_host() -> None:
     jump = {"address": "198.51.100.9", "port": 2222, "user": "hop", "host_key": host_key(9)}
     members = existing("m1", "m2", "m3")
@@ -170,6 +181,7 @@ def test_uploads_and_operations_use_the_same_jump_host() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_an_address_for_ssh_changes_only_the_connections(on_hosts: Program) -> None:
     members = existing("m1", "m2", "m3")
     members["m2"]["ssh_address"] = "198.51.100.22"
@@ -184,6 +196,7 @@ def test_an_address_for_ssh_changes_only_the_connections(on_hosts: Program) -> N
     assert {name: text.replace("198.51.100.22", "192.0.2.22") for name, text in inputs[0].items()} == inputs[1]
 
 
+@pytest.mark.slow
 def test_a_vm_without_a_gateway_and_a_boot_loader_needs_neither(on_vms: Program) -> None:
     former = run(VIRTUAL | {"members": virtual("m1")}, FORMER)
     assert "routes" not in former["c-m1-seed"].inputs["networkConfig"]

@@ -26,6 +26,7 @@ def before(resources: Program, name: str) -> set[str]:
     return found - {name}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("backup", "option"), [({}, ""), ({"before_destroy": "required"}, " --required")])
 def test_the_last_backup_comes_before_every_other_deletion(tmp_path: Path, backup: Any, option: str) -> None:
     resources = with_backup(tmp_path, **backup)

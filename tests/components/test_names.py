@@ -2,12 +2,15 @@
 
 import json
 
+import pytest
+
 from tests.components.stacks import RELEASE, existing
 from tests.program import run
 
 NAMES = ("DXHJZW146", "db2.example.org", "m3")
 
 
+@pytest.mark.slow
 def test_a_member_has_its_host_name_in_resources_certificates_settings_and_commands() -> None:
     program = run({"name": "c", "release": RELEASE, "members": existing(*NAMES)})
     for name in NAMES:

@@ -9,6 +9,8 @@ from tests.components.recorded import released
 from tests.components.stacks import RELEASE, existing, own_program
 from tests.program import run
 
+pytestmark = pytest.mark.slow
+
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
 
 

@@ -3,6 +3,8 @@
 import json
 from typing import Any
 
+import pytest
+
 from etcd_cluster.remote import artifacts
 from tests.components.stacks import RELEASE, existing
 from tests.program import Program, run
@@ -90,6 +92,7 @@ assert digest.call_count == 1, digest.call_count
 """
 
 
+@pytest.mark.slow
 def test_an_archive_is_checked_once_for_all_uploads(tmp_path) -> None:
     archive, main = tmp_path / "etcd.tar.gz", tmp_path / "main.py"
     archive.write_text("etcd")

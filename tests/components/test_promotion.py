@@ -19,6 +19,8 @@ from tests.components.stacks import RELEASE, existing
 from tests.config.fixtures import FakeFiles, base
 from tests.program import Program, run
 
+pytestmark = pytest.mark.slow
+
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1"), "promotion": {"from": "staging"}}
 CHANGED = CONFIG | {"release": RELEASE | {"version": "3.6.17"}}
 ROLLOUT = "urn:pulumi:test::etcd-cluster::etcd:cluster:Cluster$command:local:Command::c-rollout"

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from tests.components.stacks import RELEASE, existing
 from tests.program import Program, run
 
@@ -10,6 +12,7 @@ def recorded(program: Program) -> object:
     return json.loads(program["c-rollout"].inputs["stdin"]["value"]).get("restored_cluster")
 
 
+@pytest.mark.slow
 def test_the_rollout_gets_the_consent_only_if_it_is_configured(on_hosts: Program) -> None:
     config = {"name": "c", "release": RELEASE, "members": existing("m1")}
     assert recorded(run(config | {"restored_cluster": "4190581883240112"})) == "4190581883240112"

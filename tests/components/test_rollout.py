@@ -40,6 +40,7 @@ def test_a_member_joins_again_after_its_machine_was_replaced(on_vms: Program) ->
     assert "c-m2-domain-id" not in json.dumps(membership), "a deadlock: that machine waits for this membership"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("skipped", "title"), [("c-m1-membership", "a membership"), ("c-rollout", "the rollout")])
 def test_a_command_that_pulumi_has_skipped_ends_the_run_with_the_reason(skipped: str, title: str) -> None:
     """With --continue-on-error, a command after a failed `install` has no output."""

@@ -32,6 +32,7 @@ def test_a_new_vm_reads_an_ordinary_volume(on_vms) -> None:
     assert not [one for one in on_vms.values() if one.type == CLOUD_INIT_DISK]
 
 
+@pytest.mark.slow
 def test_a_vm_of_the_first_release_keeps_its_seed() -> None:
     program = run(VIRTUAL | {"members": virtual("m1")}, FORMER)
     assert program["c-m1-seed"].type == CLOUD_INIT_DISK
@@ -65,6 +66,7 @@ def test_the_warning_of_a_refresh_has_the_vms_and_a_safe_command(capsys) -> None
     assert "pulumi refresh --target '**libvirt:index/domain**' --target '**libvirt:index/volume**'" in output
 
 
+@pytest.mark.slow
 def test_a_refused_destroy_keeps_the_seed_of_an_earlier_release_which_the_vm_needs_at_each_boot() -> None:
     program = run(VIRTUAL | {"members": virtual("m1", "m2", "m3")}, FORMER)
     # The volume and the CloudInitDisk have the same name.

@@ -41,6 +41,7 @@ def put(raw: dict[str, Any], place: tuple[str | int, ...], value: object) -> dic
     return new
 
 
+@pytest.mark.slow
 @settings(max_examples=200, deadline=None)
 @given(some.sampled_from(places(FULL)), VALUES)
 def test_any_value_of_any_key_is_valid_or_an_error_with_its_own_text(

@@ -19,6 +19,7 @@ def host(tmp_path: Path) -> Host:
     return Host(tmp_path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("turn", "hours"), [(1, 9), (2, 10), (3, 11)])
 def test_each_member_has_its_turn_a_tenth_of_the_interval_later_and_the_leader_is_the_last_one(
     host: Host, turn: int, hours: int
@@ -31,6 +32,7 @@ def test_each_member_has_its_turn_a_tenth_of_the_interval_later_and_the_leader_i
         assert len(host.calls("backup")) == (ended == "done")
 
 
+@pytest.mark.slow
 def test_the_first_backup_is_made_at_once_and_by_one_member(host: Host) -> None:
     for turn, backups in ((3, 0), (2, 0), (1, 1)):
         host.member(turn)
@@ -38,6 +40,7 @@ def test_the_first_backup_is_made_at_once_and_by_one_member(host: Host) -> None:
         assert len(host.calls("backup")) == backups
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("other", [stored(1, -24 * HOUR), stored(1, HOUR, cluster=7)])
 def test_a_backup_from_the_future_or_of_a_former_cluster_keeps_no_member_from_its_turn(host: Host, other: dict) -> None:
     host.has(other, stored(2, INTERVAL))
@@ -45,6 +48,7 @@ def test_a_backup_from_the_future_or_of_a_former_cluster_keeps_no_member_from_it
     assert host.state()["backup"]["ended"] == "done"
 
 
+@pytest.mark.slow
 def test_a_member_without_quorum_makes_no_backup_but_reports_the_one_of_another_member(host: Host) -> None:
     (host.bin / "no-quorum").touch()
     host.has(stored(1, HOUR))
@@ -101,6 +105,7 @@ def test_a_backup_has_the_snapshot_and_a_record_to_compare_it_with(host: Host) -
     assert not (host.root / "backup/snapshot").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("damage", DAMAGES)
 def test_a_damaged_snapshot_is_not_stored(host: Host, damage: Damage) -> None:
     (host.bin / "given").write_bytes(damage(snapshot_file()))
@@ -114,6 +119,7 @@ def test_a_backup_needs_free_space(host: Host) -> None:
     assert "snapshot save" not in (host.bin / "calls").read_text()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", ["etcd.db", "record.json"])
 def test_a_backup_that_the_store_never_returns_is_an_error_and_is_taken_out_of_the_store(host: Host, file: str) -> None:
     (host.store / "loses").write_text(file)
@@ -123,6 +129,7 @@ def test_a_backup_that_the_store_never_returns_is_an_error_and_is_taken_out_of_t
     assert host.forgotten() == [9, 9]
 
 
+@pytest.mark.slow
 def test_a_backup_that_was_stored_but_not_read_back_does_not_count(host: Host) -> None:
     (host.root / "backup/snapshot").mkdir()
     (host.root / "backup/snapshot/record.json").write_text('{"sha256": "5a"}')
@@ -140,6 +147,7 @@ def test_a_snapshot_that_the_store_refuses_stays_on_the_host(host: Host) -> None
     assert (host.root / "backup/snapshot/etcd.db").read_bytes() == snapshot_file()
 
 
+@pytest.mark.slow
 def test_an_interrupted_backup_leaves_no_lock_in_the_store(host: Host) -> None:
     (host.store / "stop").touch()
     assert host.run("backup").returncode == 130
@@ -164,6 +172,7 @@ def test_a_backup_waits_while_another_host_removes_old_ones(host: Host) -> None:
     assert len(host.calls("backup")) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("last", ["0", "''"])
 def test_no_backup_is_removed_with_wrong_settings(host: Host, last: str) -> None:
     host.settings(KEEP_LAST=last, KEEP_WITHIN="1h")
@@ -173,6 +182,7 @@ def test_no_backup_is_removed_with_wrong_settings(host: Host, last: str) -> None
     assert "so no old backups are removed" in host.state()["backup"]["reason"]
 
 
+@pytest.mark.slow
 def test_a_clock_that_is_wrong_is_named(host: Host) -> None:
     host.has(stored(1, -HOUR), stored(2, INTERVAL))
     assert host.run("backup").returncode == 0
@@ -180,6 +190,7 @@ def test_a_clock_that_is_wrong_is_named(host: Host) -> None:
     assert reason == "backup 00000001 of m2 has a date in the future. Check the clock of m2 and of m1"
 
 
+@pytest.mark.slow
 def test_a_problem_with_old_backups_is_reported_until_there_is_a_newer_backup(host: Host) -> None:
     host.settings(KEEP_LAST="0")
     new = json.loads(host.run("backup", "now").stdout)
@@ -222,6 +233,7 @@ def test_no_backup_is_made_while_a_restore_can_be_given_up(host: Host) -> None:
     assert not host.calls("backup")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("arguments", [(), ("now",)])
 def test_an_empty_cluster_makes_no_backup_into_the_store_of_a_lost_one(host: Host, arguments: tuple[str, ...]) -> None:
     (host.bin / "empty").touch()
@@ -234,6 +246,7 @@ def test_an_empty_cluster_makes_no_backup_into_the_store_of_a_lost_one(host: Hos
     assert len(host.calls("backup")) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("before", [[], [stored(1, INTERVAL), stored(2, 2 * INTERVAL, cluster=7)]])
 def test_any_other_empty_cluster_makes_backups(host: Host, before: list[dict]) -> None:
     (host.bin / "empty").touch()
@@ -242,6 +255,7 @@ def test_any_other_empty_cluster_makes_backups(host: Host, before: list[dict]) -
     assert host.state()["backup"]["ended"] == "done"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("alarm", "hashes", "refusal"),
     [

@@ -51,6 +51,7 @@ def test_hosts_that_missed_a_restore_do_not_make_the_latest_backup(host: Host) -
     assert listed(host) == [3, 2, 5, 4, 1]
 
 
+@pytest.mark.slow
 def test_only_one_member_creates_the_repository(host: Host) -> None:
     (host.store / "config").unlink()
     assert host.run("check").stderr.startswith("the backup store has no repository: ")

@@ -54,6 +54,7 @@ def test_the_sandbox_has_no_network_and_of_the_member_only_its_programs(host: Dr
     ]
 
 
+@pytest.mark.slow
 def test_the_sandbox_needs_no_bus_and_gets_no_descriptor(host: Drilled) -> None:
     assert host.drill().returncode == 0
     options = (host.root / "options").read_text().splitlines()
@@ -75,6 +76,7 @@ FAILURES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("field", FAILURES)
 def test_a_backup_whose_data_differ_from_its_record_fails(host: Drilled, field: str) -> None:
     refused = "  *--rev=4*) echo 'Error: required revision has been compacted' >&2; exit 1 ;;\nesac"
@@ -101,6 +103,7 @@ def test_a_refusal_of_the_restored_etcd_ends_the_drill(host: Drilled) -> None:
     failed(host, "etcd cannot read the alarms of the restored data: etcdserver: permission denied")
 
 
+@pytest.mark.slow
 def test_nothing_is_restored_if_the_sandbox_has_a_network(host: Drilled) -> None:
     (host.bin / "readlink").unlink()
     host.program(host.bin / "etcdutl", "#!/bin/bash\ntouch restored\n")
@@ -134,6 +137,7 @@ def test_a_drill_needs_free_space(host: Drilled) -> None:
     failed(host, f"a drill needs {2 * (2 * 10**15 + (256 << 20)) >> 20} MiB in {host.root}/scratch, but only ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("age", "drills"), [(None, 1), (timedelta(days=5), 0), (timedelta(days=6.5), 1), (-timedelta(days=1), 1)]
 )
@@ -173,6 +177,7 @@ def test_the_timer_has_no_delay_that_begins_again_at_each_boot() -> None:
     assert settings == ["OnCalendar=*-*-* @DRILL_TIME@ UTC", "Persistent=yes"]
 
 
+@pytest.mark.slow
 def test_a_drill_of_another_backup_does_not_count_for_the_week(host: Drilled) -> None:
     host.has(stored(1, timedelta(hours=9)), stored(2, timedelta(hours=1), revision=60))
     assert json.loads(host.drill("00000001" * 8).stdout)["id"] == "00000001"

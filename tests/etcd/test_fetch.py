@@ -60,6 +60,7 @@ def test_a_backup_or_drill_that_hangs_does_not_block_a_restore(host: Host) -> No
         other.kill()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "cause"),
     [
@@ -99,6 +100,7 @@ def started(host: Host, **more: str) -> subprocess.Popen[str]:
     return subprocess.Popen(command, env=variables, stderr=subprocess.PIPE, text=True, start_new_session=True)
 
 
+@pytest.mark.slow
 def test_a_store_that_sends_nothing_any_more_is_given_up(host: Host) -> None:
     (host.store / "slow").touch()
     (host.store / "etcd.db").write_bytes(b"")
@@ -109,6 +111,7 @@ def test_a_store_that_sends_nothing_any_more_is_given_up(host: Host) -> None:
     assert not list((host.root / "restore").iterdir())
 
 
+@pytest.mark.slow
 def test_an_interrupted_run_prints_its_progress_and_leaves_no_file(host: Host) -> None:
     (host.store / "slow").touch()
     with started(host) as running:

@@ -30,6 +30,7 @@ def removed(host: Host, *backups: dict[str, Any]) -> list[int]:
     return host.forgotten()
 
 
+@pytest.mark.slow
 def test_backups_that_are_older_than_keep_within_are_removed(host: Host) -> None:
     assert removed(host, *regular()) == [6, 7, 8]
 
@@ -39,6 +40,7 @@ def test_the_last_ones_stay_although_they_are_older(host: Host) -> None:
     assert removed(host, *regular(5)) == [4, 5]
 
 
+@pytest.mark.slow
 def test_a_clock_that_is_far_ahead_costs_at_most_one_more_backup(host: Host) -> None:
     assert removed(host, *regular(before=YEAR)) == [5, 6, 7, 8]
 
@@ -51,6 +53,7 @@ def test_a_clock_that_stays_ahead_beside_correct_ones_does_not_make_backups_olde
     assert removed(host, *regular(3, before=YEAR), *own[:3]) == []
 
 
+@pytest.mark.slow
 def test_a_clock_that_is_behind_removes_nothing_that_is_young(host: Host) -> None:
     assert removed(host, *regular(before=-YEAR)) == []
 
@@ -61,6 +64,7 @@ def test_a_backup_from_the_future_is_removed_when_its_turn_has_come(host: Host) 
     assert removed(host, *regular(), ahead) == [6, 7, 8, 10]
 
 
+@pytest.mark.slow
 def test_the_backups_of_a_lost_cluster_stay_until_the_new_one_is_restored(host: Host) -> None:
     lost = regular(12, cluster=7)[9:]
     assert removed(host, *regular(), *lost) == [6, 7, 8]

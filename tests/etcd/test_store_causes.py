@@ -90,6 +90,7 @@ def test_every_cause_has_an_example() -> None:
     assert {name for name, _ in ANSWERS} | {"unmounted"} == set(KNOWN)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "answer"), ANSWERS, ids=[name for name, _ in ANSWERS])
 def test_a_known_cause_is_named_with_its_fix(host: Host, name: str, answer: str) -> None:
     (host.store / "error").write_text(f"{answer}\n")
@@ -120,6 +121,7 @@ def test_ssh_is_asked_if_restic_has_lost_its_error(host: Host) -> None:
     assert cause_of(host.run("list")) == "host_key"
 
 
+@pytest.mark.slow
 def test_an_unknown_error_of_an_upload_is_not_called_a_full_store(host: Host) -> None:
     (host.store / "full").write_text("Fatal: unable to save snapshot: Please wait")
     assert host.run("backup").stderr.endswith("did not take the backup: unable to save snapshot: Please wait\n")

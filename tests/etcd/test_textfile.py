@@ -172,6 +172,7 @@ def test_a_host_without_node_exporter_writes_nothing(host: Host) -> None:
     assert not host.exporter.exists()
 
 
+@pytest.mark.slow
 def test_another_directory_or_no_directory_removes_the_former_file(host: Host) -> None:
     assert host.metrics()
     other = host.path / "other"

@@ -205,6 +205,7 @@ def test_the_backups_that_somebody_else_makes_stay(host: Path) -> None:
     assert not (host / "log").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("installed", "repositories", "used"),
     [

@@ -30,7 +30,7 @@ def refresh_for_leave(desired: Desired, name: str) -> Desired:
     desired = _refresh_from_stack(desired, name, all_members=False)
     if spec is None:
         return desired
-    desired = with_configuration(_with_written_keys(desired, name, spec), name, spec)
+    desired = with_configuration(_with_configured_host_keys(desired, name, spec), name, spec)
     return desired.model_copy(update={"unconfigured": _unconfigured_members(desired, spec)})
 
 
@@ -55,7 +55,7 @@ def refresh_for_restore(desired: Desired) -> tuple[Desired, tuple[DesiredMember,
     spec = _read_spec(desired)
     unconfigured: tuple[str, ...] = ()
     if spec:
-        everyone = _with_written_keys(everyone, "", spec)
+        everyone = _with_configured_host_keys(everyone, "", spec)
         everyone = with_configuration(everyone, "", spec)
         unconfigured = _unconfigured_members(everyone, spec)
         names.update(spec.members)
@@ -88,7 +88,7 @@ def _refresh_from_stack(
     )
 
 
-def _with_written_keys(desired: Desired, leaving: str, spec: "ClusterSpec") -> Desired:
+def _with_configured_host_keys(desired: Desired, leaving: str, spec: "ClusterSpec") -> Desired:
     """The desired state with the configured host keys.
 
     The leaving member keeps its recorded key: it leaves its former machine,

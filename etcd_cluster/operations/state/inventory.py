@@ -52,10 +52,6 @@ class Inventory(Record):
         """Whether the store is deleted or incomplete, and not just on an unmounted disk."""
         return store not in self.stores and not is_installation_hidden(self.unmounted)
 
-    def lacks(self, store: str) -> bool:
-        """The former name of `is_missing`."""
-        return self.is_missing(store)
-
     def missing(self, command: str, stdin: str) -> tuple[str, ...]:
         """What is missing of all that `install` has installed with this command line and input."""
         if is_installation_hidden(self.unmounted):

@@ -37,11 +37,6 @@ class Unit(Record):
         return self.active in {"active", "activating", "reloading"}
 
     @property
-    def started(self) -> bool:
-        """The former name of `is_started`."""
-        return self.is_started
-
-    @property
     def has_failed(self) -> bool:
         """Whether etcd has ended by itself. systemd may start it again in a moment."""
         return self.sub.startswith("auto-restart") or self.active == "failed"
@@ -355,10 +350,6 @@ class Observation(Record):
             if has_other_token and not is_of_known_cluster:
                 names.append(host.name)
         return tuple(names)
-
-    def foreign(self, token_prefix: str, *known_clusters: str) -> tuple[str, ...]:
-        """The former name of `foreign_hosts`."""
-        return self.foreign_hosts(token_prefix, *known_clusters)
 
     @property
     def clock(self) -> float:

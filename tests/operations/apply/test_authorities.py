@@ -20,6 +20,8 @@ from tests.operations.machines import Machine
 from tests.operations.targets import desired, revision
 from tests.operations.world import KilledError, World, world
 
+pytestmark = pytest.mark.slow
+
 FIRST = Rotation()
 CUTS = range(28)  # more than a phase has that restarts each member once
 

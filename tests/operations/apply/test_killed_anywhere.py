@@ -29,6 +29,7 @@ def boundaries(size: int) -> list[int]:
     return list(range(2 * place.changes))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 3, 5])
 def test_a_bootstrap_killed_at_any_boundary_is_finished_by_the_next_run(size: int) -> None:
     assert len(boundaries(size)) == 6 * size
@@ -45,6 +46,7 @@ def test_one_member_of_a_new_cluster_serves_its_peers_before_the_others_start() 
     assert place.done[3:6] == [("await_serving", "m1"), ("start", "m2"), ("start", "m3")]
 
 
+@pytest.mark.slow
 def test_a_bootstrap_killed_at_any_two_boundaries_is_finished_by_the_third_run() -> None:
     for first in boundaries(2):
         for second in boundaries(2):
@@ -84,6 +86,7 @@ def test_a_roll_killed_at_any_boundary_is_finished_by_the_next_run() -> None:
 EVENTS = st.tuples(st.integers(0, 40), st.sampled_from(["none", "rebuild", "off", "on", "down"]), st.integers(0, 4))
 
 
+@pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(size=st.sampled_from([1, 2, 3, 5]), events=st.lists(EVENTS, max_size=6))
 def test_no_step_is_unsafe_after_any_events_between_killed_runs(size: int, events: list[tuple[int, str, int]]) -> None:

@@ -26,6 +26,7 @@ def test_each_member_has_one_turn_after_the_backup_and_the_leader_is_the_last(co
     assert place.ran(COMMANDS[command]) == [*place.names[1:], "m1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_command_that_is_killed_anywhere_is_finished_by_the_next_one(command):
     alarm = "NOSPACE" if command == "free-space" else ""

@@ -9,6 +9,7 @@ from tests.operations.targets import desired, revision
 from tests.operations.world import KilledError, world
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("before", "after"), [(1, 3), (3, 5), (5, 3), (3, 1)])
 def test_a_killed_change_of_the_members_is_finished_by_the_next_run(before: int, after: int) -> None:
     whole = world(before)

@@ -17,6 +17,8 @@ from etcd_cluster.operations.state.restores import Origin
 from tests.operations.apply.restorable import Restorable, ids, restorable
 from tests.operations.world import KilledError
 
+pytestmark = pytest.mark.slow
+
 
 def cluster(size: int = 3) -> Restorable:
     """A cluster that the stack knows."""

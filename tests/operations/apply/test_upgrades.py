@@ -111,6 +111,7 @@ def test_a_downgrade_that_was_killed_anywhere_is_finished_by_the_next_run() -> N
         assert_at(place, "3.6.16")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("above", "below"), [("3.7.3", "3.6.16"), ("3.6.16", "3.5.35")])
 def test_a_downgrade_that_was_killed_anywhere_is_cancelled_by_the_later_release(above: str, below: str) -> None:
     ready = at(above)
@@ -125,6 +126,7 @@ def test_a_downgrade_that_was_killed_anywhere_is_cancelled_by_the_later_release(
         assert_at(place, above)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("then", ["3.6.16", "3.7.3"])
 def test_an_upgrade_to_3_7_that_was_killed_anywhere_is_finished_or_undone_by_the_next_run(then: str) -> None:
     ready = at("3.5.35", "3.6.16")
@@ -156,6 +158,7 @@ CHANGES = st.tuples(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=200, deadline=None)
 @given(targets=st.lists(CHANGES, min_size=1, max_size=5))
 def test_no_member_runs_a_release_that_cannot_read_its_data(

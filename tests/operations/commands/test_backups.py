@@ -50,6 +50,7 @@ def test_the_list_comes_from_the_first_host_that_can_read_the_store(programs, ca
     assert old["drill"]["ended"] == "passed"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("command", "program"), [("backups", "list"), ("backup", "backup"), ("drill", "drill")])
 def test_a_cause_that_hosts_name_is_printed_once_and_has_its_fix_as_data(programs, capsys, command, program) -> None:
     [full] = [cause for cause in CAUSES if cause.name == "full"]
@@ -62,6 +63,7 @@ def test_a_cause_that_hosts_name_is_printed_once_and_has_its_fix_as_data(program
     assert command != "backups" or f"\nm2, m3, m1: {full.problem}" in printed
 
 
+@pytest.mark.slow
 def test_a_healthy_follower_makes_the_backup_and_its_progress_is_printed(programs, capsys) -> None:
     programs("backup", f"[[ $1 == now ]]; printf 'up' >&2; sleep 0.5; echo 'load' >&2; printf '%s' '{json.dumps(NEW)}'")
     assert json.loads(answered("backup", "--json").text) == NEW

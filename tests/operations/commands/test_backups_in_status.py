@@ -3,6 +3,8 @@
 import json
 from pathlib import Path
 
+import pytest
+
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table
 from etcd_cluster.operations.observe.parse import parse_host
@@ -32,6 +34,7 @@ def observed(place: Place) -> HostBackups | None:
     return host.backups
 
 
+@pytest.mark.slow
 def test_hosts_report_their_backups_and_a_broken_report_is_no_error(tmp_path: Path) -> None:
     place = Place(tmp_path)
     assert observed(place) is None

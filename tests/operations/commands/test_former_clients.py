@@ -196,6 +196,7 @@ def test_pause_after_leaves_no_member_without_the_former_authority(size: int) ->
     assert as_before(place)
 
 
+@pytest.mark.slow
 def test_the_next_run_brings_the_member_back_after_a_killed_one() -> None:
     for cut in range(1, 200, 3):
         place = cluster(Client(FORMER, UNKNOWN))

@@ -72,6 +72,7 @@ def hosts(backups: HostBackups | None = STATE, applied: int = 9, **facts: Any) -
 GONE = Observation(hosts=(), unreachable=(Unreachable(name="m1", reason="no answer"),))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("etcdctl")
 def test_the_snapshot_arrives_whole_and_only_its_owner_can_read_it(end, tmp_path: Path, capsys) -> None:
     ignored, snapshot, page = sorted(end(hosts()), key=lambda path: (path.suffix, path.suffix == ".md"))
@@ -90,6 +91,7 @@ def test_the_snapshot_arrives_whole_and_only_its_owner_can_read_it(end, tmp_path
     assert "the backup store has the last backup: 4f0c21ab" in shown
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("etcdctl")
 def test_without_quorum_the_member_with_the_newest_data_saves_the_snapshot(end, capsys) -> None:
     assert len(end(hosts(entries=None, applied=10))) == 3
@@ -133,6 +135,7 @@ def test_data_that_could_be_saved_are_not_given_up_because_of_an_error(end, etcd
         end(hosts())
 
 
+@pytest.mark.slow
 def test_one_of_both_copies_is_enough(end, etcdctl: Path, programs, capsys) -> None:
     programs("backup", "echo 'the backup store is away' >&2; exit 1")
     assert len(end(hosts(), required=True)) == 3

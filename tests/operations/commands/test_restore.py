@@ -220,6 +220,7 @@ USERS = {"m1-tools": ("root",), "admin": ("root",), "monitor": ("reader",)}
 ROLES = {"reader": (Permission(kind=READ, key="/"),)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("changed", "named"),
     [({"m1-tools": ("reader",)}, "m1-tools"), ({"admin": ()}, "admin"), ({"monitor": ("deleted",)}, "monitor")],
@@ -244,6 +245,7 @@ def test_the_alarm_corrupt_in_a_snapshot_is_named(monkeypatch: pytest.MonkeyPatc
     assert "the cluster had the alarm CORRUPT when this snapshot was saved" in question(capsys)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("error", "advice"),
     [

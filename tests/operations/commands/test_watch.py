@@ -40,6 +40,7 @@ def output(terminal: int, until: str, times: int) -> str:
     return text.decode()
 
 
+@pytest.mark.slow
 def test_the_table_is_refreshed_over_one_connection_until_ctrl_c(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

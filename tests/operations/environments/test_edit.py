@@ -87,6 +87,7 @@ def test_a_value_that_other_places_share_is_not_changed() -> None:
         edit_yaml(shared, {(*SETTINGS, "quota"): "8GiB"})
 
 
+@pytest.mark.slow
 def test_random_changes_of_random_files_change_at_most_one_line_for_a_plain_value() -> None:
     """`edited` refuses its own result if other data differ, so no refusal is a good one here."""
     draw = random.Random(20)  # noqa: S311  a seed makes a failure repeatable

@@ -70,6 +70,7 @@ def searched(case: Case) -> set[int]:
     return search.states
 
 
+@pytest.mark.slow
 def test_no_state_of_up_to_three_members_has_an_unsafe_plan_and_all_recover(
     capsys: pytest.CaptureFixture[str],
 ) -> None:

@@ -91,6 +91,7 @@ def test_one_of_two_failed_members_leaves_if_the_healthy_ones_are_a_majority() -
     assert isinstance(plan_leave(down, wanted, "m1"), Refusal)
 
 
+@pytest.mark.slow
 @settings(max_examples=500, deadline=None, suppress_health_check=[HealthCheck.filter_too_much])
 @given(st.lists(st.integers(0, 2**48), min_size=1, max_size=7))
 def test_after_any_member_leaves_the_healthy_ones_are_a_majority(numbers: list[int]) -> None:

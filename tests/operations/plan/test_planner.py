@@ -1,5 +1,6 @@
 import asyncio
 
+import pytest
 from hypothesis import event, given, settings
 from hypothesis import strategies as st
 
@@ -29,6 +30,7 @@ from tests.operations.targets import JOIN, desired, revision
 from tests.operations.world import world
 
 
+@pytest.mark.slow
 @settings(max_examples=1000, deadline=None)
 @given(st.lists(st.integers(0, 2**48), min_size=1, max_size=7), st.sampled_from(["any", "bootstrap", "bare"]))
 def test_any_observation_has_a_plan_or_a_refusal_and_no_step_of_it_is_unsafe(numbers: list[int], kind: str) -> None:

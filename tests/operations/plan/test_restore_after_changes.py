@@ -45,6 +45,7 @@ CHANGES = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.slow
 @CHANGES
 def test_every_member_keeps_the_revision_with_which_it_was_healthy(revision: str, pause: int) -> None:
     start = changed(revision, pause)
@@ -56,6 +57,7 @@ def test_every_member_keeps_the_revision_with_which_it_was_healthy(revision: str
         assert revisions(ended) == revisions(start)
 
 
+@pytest.mark.slow
 @CHANGES
 def test_until_the_ports_open_the_refusal_names_the_way_back_and_it_leads_to_the_former_hosts(
     revision: str, pause: int

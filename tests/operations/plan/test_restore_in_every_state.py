@@ -2,6 +2,8 @@
 
 import random
 
+import pytest
+
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Refusal
 from tests.operations.model.cluster import Cluster, Host
@@ -31,6 +33,7 @@ def restored(one: Cluster, number: int, start: Cluster) -> bool:
     return data is not None and data.token > start.token
 
 
+@pytest.mark.slow
 def test_a_restore_ends_with_the_snapshot_on_all_members_whatever_happens_and_nothing_else_changes_meanwhile() -> None:
     for size, faults in ((1, 3), (2, 1), (3, 1)):
         search = Search()

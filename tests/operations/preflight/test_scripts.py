@@ -89,6 +89,7 @@ def test_the_preflight_leaves_no_files_on_an_empty_host(place: Path) -> None:
     assert all(0 < seconds < 2 for seconds in facts.writes)
 
 
+@pytest.mark.slow
 def test_existing_data_units_and_listeners_are_reported(place: Path) -> None:
     (place / "opt/data/member").mkdir(parents=True)
     (place / "opt/data/left-2026").mkdir()
@@ -107,12 +108,14 @@ def test_the_login_shell_is_reported(place: Path) -> None:
     assert parse_facts(asked(place, "facts")[0]).shell == "/bin/bash"
 
 
+@pytest.mark.slow
 def test_a_masked_unit_is_not_the_unit_of_another_etcd(place: Path) -> None:
     (place / "etcd.service").symlink_to("/dev/null")
     facts = parse_facts(asked(place, "facts")[0])
     assert (facts.masked, facts.unit) == (True, "")
 
 
+@pytest.mark.slow
 def test_a_container_that_may_not_use_the_firewall_is_reported(place: Path) -> None:
     (place / "bin/nft").write_text("#!/bin/bash\necho 'Operation not permitted (you must be root)' >&2\nexit 1\n")
     (place / "bin/nft").chmod(0o755)
@@ -141,6 +144,7 @@ def test_free_ports_are_opened_and_can_be_reached_repeatedly(place: Path) -> Non
             assert set(ROUTE.findall(answer)) == {("127.0.0.1", "127.0.0.1")}
 
 
+@pytest.mark.slow
 def test_no_port_is_opened_at_an_address_of_another_host(place: Path) -> None:
     assert asked(place, f"listen {free_port()}", address="192.0.2.1") == [""]
 

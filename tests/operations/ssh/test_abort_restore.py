@@ -11,6 +11,8 @@ import pytest
 
 from tests.operations.directory import CLUSTER_FILES, Place
 
+pytestmark = pytest.mark.slow
+
 # Stands in for a program, and kills the script at the call with the number in the file `calls`. The files of the
 # firewall and of a revision are simply written again, so they do not count.
 KILLER = """#!/bin/bash

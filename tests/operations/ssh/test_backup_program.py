@@ -4,6 +4,8 @@ import subprocess
 import time
 from pathlib import Path
 
+import pytest
+
 from etcd_cluster.operations.ssh.script import BEGUN, Script
 from tests.operations.directory import Place
 
@@ -32,6 +34,7 @@ def started(tmp_path: Path, silence: int) -> tuple[Place, "subprocess.Popen[str]
     return place, shell
 
 
+@pytest.mark.slow
 def test_a_run_without_heartbeats_is_over_although_its_connection_is_open(tmp_path: Path) -> None:
     place, shell = started(tmp_path, silence=1)
     with shell:

@@ -71,6 +71,7 @@ def test_a_script_that_limits_step_ends_is_reported_with_that_key() -> None:
     with_host(use)
 
 
+@pytest.mark.slow
 def test_a_host_that_does_not_answer_is_reported_with_the_waiting_time(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connections, "ATTEMPT", 0.2)
 

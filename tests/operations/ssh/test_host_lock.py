@@ -91,6 +91,7 @@ async def elsewhere(there: DesiredMember) -> AsyncIterator[asyncio.subprocess.Pr
         await process.communicate()
 
 
+@pytest.mark.slow
 def test_a_killed_run_locks_no_host_any_more() -> None:
     async def use() -> None:
         async with host() as there, elsewhere(there) as other, run("one@here", there) as own:
@@ -103,6 +104,7 @@ def test_a_killed_run_locks_no_host_any_more() -> None:
     asyncio.run(use())
 
 
+@pytest.mark.slow
 def test_a_suspended_run_loses_its_locks_and_changes_nothing_after_another_run_had_them(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -141,6 +143,7 @@ def test_a_run_locks_a_host_again_after_a_broken_connection() -> None:
     asyncio.run(use())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["status", "plan", "observe", "logs m1 --lines 1"])
 def test_commands_that_change_nothing_do_not_wait_for_locks(command: str) -> None:
     async def use() -> None:

@@ -40,6 +40,7 @@ class Locks:
         return Lock(self.holders, name, "held" if other == run else f"busy {other}")
 
 
+@pytest.mark.slow
 def test_two_runs_that_reach_different_hosts_do_not_block_each_other_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(host_lock, "BRIEF", 0.2)
 

@@ -11,6 +11,8 @@ from etcd_cluster.operations.state.observed import ObservedHost
 from tests.operations.directory import Place
 from tests.operations.targets import etcd
 
+pytestmark = pytest.mark.slow
+
 STORES = ("releases/1", "settings/s", "credentials/c")
 
 
@@ -46,10 +48,10 @@ def delete(path: Path) -> None:
 @pytest.mark.parametrize("lost", ["releases/1", "releases/1/etcdctl", "settings/s/.sums", "credentials/c/server.crt"])
 def test_a_deleted_or_incomplete_store_is_missing_for_the_plan_and_for_pulumi(place: Place, lost: str) -> None:
     [store] = [str(place.root / store) for store in STORES if lost.startswith(store)]
-    assert not inventory(place).lacks(store)
+    assert not inventory(place).is_missing(store)
     delete(place.root / lost)
     assert observed(place).missing == (store, "the user etcd")  # the directory has no such user
-    assert inventory(place).lacks(store)
+    assert inventory(place).is_missing(store)
 
 
 @pytest.mark.parametrize("lost", ["../etcd.service", "ssl", "revisions/one", "revisions/one/cfg/etcd.yml"])

@@ -79,6 +79,7 @@ def test_a_file_with_another_checksum_is_refused(place: Place) -> None:
     assert not files(place)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end", ["closed", "silent"])
 def test_no_part_stays_if_the_connection_ends(place: Place, end: str) -> None:
     with receiving(place, silence=1) as script:

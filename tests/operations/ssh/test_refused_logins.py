@@ -81,10 +81,12 @@ def test_an_existing_host_that_refuses_the_login_is_asked_only_once() -> None:
     assert sshd.connections == 1
 
 
+@pytest.mark.slow
 def test_a_new_vm_may_refuse_the_login_until_cloud_init_has_run() -> None:
     ask(Sshd(accepts_from=2), fails(ScriptError, "exit code"), patience=5, is_vm=True)
 
 
+@pytest.mark.slow
 def test_the_first_refusal_stays_the_reason_when_the_host_closes_later_connections() -> None:
     sshd = Sshd()
     ask(sshd, fails(UnreachableError, "no access to the host: the host rejects"), patience=1.5, is_vm=True)

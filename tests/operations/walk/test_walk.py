@@ -11,6 +11,7 @@ WALKS = int(os.environ.get("WALKS", "80"))
 SEEDS = [int(os.environ["SEED"])] if os.environ.get("SEED") else range(WALKS)
 
 
+@pytest.mark.slow
 def test_no_command_breaks_a_law_and_the_advice_leads_out_of_every_state(capsys: pytest.CaptureFixture[str]) -> None:
     seen_states.clear()
     solved = set()
