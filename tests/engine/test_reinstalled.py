@@ -19,13 +19,13 @@ def save_a_snapshot(machines: Machines, file: Path) -> None:
 
 def install_etcd_as_advised(stack: Stack, machines: Machines) -> str:
     """Returns the command for the restore, which the refusal of this run prints."""
+    assert "run 'pulumi up'." in stack.attempt_operation("status").stdout
+    previewed = stack.run("up", "--yes")
+    assert previewed.code != 0, previewed.text
     advice = "If all data of the members are lost for good, run 'pulumi up --skip-preview'."
-    assert advice in stack.attempt_operation("status").stdout
-    preview = stack.run("preview")
-    assert preview.code != 0
-    assert advice in preview.text
+    assert advice in previewed.text, previewed.text
     refused = stack.failed_up()
-    assert "No new, empty cluster is bootstrapped instead" in refused
+    assert "No new, empty cluster is bootstrapped instead" in refused, refused
     for name in MEMBERS:
         machines.run(name, "! systemctl is-active etcd")
     [command] = set(RESTORE_COMMAND.findall(refused))
