@@ -99,7 +99,8 @@ def _refuse_without_quorum(seen: Observation, desired: Desired, name: str) -> Re
     if seen.has_other_host_key(name):
         restore = restore_ways(seen, desired)  # `status` has only the former key, and cannot help
         if not _can_repairs_bring_quorum(seen, desired):
-            issues = ()
+            # A run with the former key leads nowhere. Other repairs can save data for the restore.
+            issues = membership_refusals.without_plain_up(issues)
     others = _other_recorded_members(seen, name)
     return membership_refusals.leaving_without_quorum(name, others, issues, desired.stack, restore)
 

@@ -132,7 +132,7 @@ def leaving_without_quorum(
         "and without quorum it cannot remove a member."
     )
     issues = _without_journals(issues)
-    by_hand = _without_plain_up(issues)
+    by_hand = without_plain_up(issues)
     ways = restore or (_status_way(stack),)
     if by_hand != issues:
         ways = (_postpone_way(name), *ways)
@@ -220,7 +220,7 @@ def _after_repair_of_others(
     Members join and leave before the plan starts.
     So the plan repairs others only in a run without this change.
     """
-    issues = _without_plain_up(issues)
+    issues = without_plain_up(issues)
     if any(issue.fix for issue in issues):
         return after_repair(problem, issues, retryable=retryable)
     return refusal(problem, _postpone_way(name), issues=issues, retryable=retryable)
@@ -231,7 +231,7 @@ def _without_journals(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
     return tuple(dict.fromkeys(issue.without_journal() for issue in issues))
 
 
-def _without_plain_up(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
+def without_plain_up(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
     """The issues without ways that are only `pulumi up`.
 
     That run ends at this refusal, before it repairs a member.
