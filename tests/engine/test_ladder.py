@@ -170,6 +170,7 @@ def test_a_cluster_is_upgraded_twice_and_downgraded(machines: Machines, tmp_path
 def test_a_killed_downgrade_is_cancelled_if_the_later_release_is_configured_again(
     machines: Machines, tmp_path: Path
 ) -> None:
-    with cluster_with_clients(machines, tmp_path, LAST) as cluster:
+    with cluster_with_clients(machines, tmp_path, VERSION) as cluster:
+        upgrade_to_3_7_without_reading_log_entries_of_3_5(machines, cluster)
         cancel_a_killed_downgrade(machines, cluster)
         finish_a_killed_downgrade_with_the_same_member_ids(machines, cluster)
