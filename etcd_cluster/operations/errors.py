@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from etcd_cluster.operations.sentences import problem_with_fix
 
 if TYPE_CHECKING:  # slow to import
+    from etcd_cluster.operations.state.faults import Fault
     from etcd_cluster.operations.state.fixes import Way
     from etcd_cluster.operations.state.health import HealthIssue
 
@@ -94,15 +95,22 @@ class ChangedError(NotHealthyError):
 
 
 class ScriptError(OperationError):
-    """A script on a host failed; `code` is its exit code, `stderr` the end of its error output."""
+    """A script on a host failed.
 
-    def __init__(self, name: str, script: str, code: int, stderr: str) -> None:
+    `code` is its exit code, and `stderr` the end of its error output. If the script has reported a
+    `fault`, `stderr` has its sentence.
+    """
+
+    def __init__(
+        self, name: str, script: str, code: int, stderr: str, fault: "Fault | None" = None
+    ) -> None:
         super().__init__(
             f"{name}: {script} failed on the host (exit code {code}): {stderr or 'no error output'}"
         )
         self.name = name
         self.code = code
         self.stderr = stderr
+        self.fault = fault
 
     @property
     def retryable(self) -> bool:

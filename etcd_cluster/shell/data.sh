@@ -7,8 +7,7 @@ has_data() { # without a write-ahead log, the other files have no data of a memb
 
 require_no_data() {
   if has_data || [[ -e "$ROOT/identity.json" ]]; then
-    stop_with 65 "$ROOT has data or an identity, but had none a moment ago. \
-Check this host before a new member starts on it"
+    fault 65 unexpected_data path="$ROOT"
   fi
 }
 
@@ -34,9 +33,9 @@ mount_data() {
   [[ -n "$place" ]] || return 0
   # With `nofail` in /etc/fstab, mount succeeds also without the disk.
   output=$(mount "$place" 2>&1) || timeout 15 systemctl start "$place" 2>/dev/null || true
-  mountpoint -q "$place" ||
-    stop_with 66 "$place cannot be mounted${output:+ (${output%%$'\n'*})}. Attach its disk and \
-mount it, then run the command again. If the disk is lost, mount an empty file system there"
+  if mountpoint -q "$place"; then return 0; fi
+  [[ -n "$output" ]] || fault 66 not_mounted path="$place"
+  fault 66 mount_failed path="$place" output="${output%%$'\n'*}"
 }
 
 archive_data() { # etcd cannot start with these data again

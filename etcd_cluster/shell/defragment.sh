@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Shared by the timer and by the commands `defrag` and `free-space`. Needs ROOT, and a function
-# `here` that runs etcdctl for the member of this host.
+# Shared by the timer and by the commands `defrag` and `free-space`. Needs ROOT, and the functions
+# `fault` and `here`, which runs etcdctl for the member of this host.
 source "$LIBRARY/space.sh"
 
 sync_database_directory() {
@@ -9,23 +9,17 @@ sync_database_directory() {
   sync "$ROOT/data/member/snap"
 }
 
-defragment() { # BYTES_IN_USE SECONDS: prints the reason if it fails
+defragment() { # BYTES_IN_USE SECONDS
   # etcd writes a second database beside the first one. Meanwhile, its log needs room for two more
   # files.
   local needed answer
   needed=$(($(with_margin "$1") + (128 << 20)))
-  check_space "a defragmentation needs" "$needed" "$ROOT/data" || return 1
-  if answer=$(here --command-timeout="${2}s" defrag 2>&1); then
-    if answer=$(sync_database_directory 2>&1); then
-      rm -f "$ROOT/defrag/problem"
-      return 0
-    fi
-    echo "the new database may not be on the disk yet: $answer. Check the disk"
-  elif [[ "$answer" == *"deadline exceeded"* ]]; then
-    echo "the defragmentation did not end within $2 s, and etcd may still continue it. \
-Check the load of the disk"
-  else
-    echo "etcd reports: ${answer##*$'\n'}. Check the journal of the member"
+  has_space "$needed" "$ROOT/data" ||
+    fault 66 no_space_for_defrag needed="$needed" path="$ROOT/data" free="$FREE"
+  if ! answer=$(here --command-timeout="${2}s" defrag 2>&1); then
+    [[ "$answer" != *"deadline exceeded"* ]] || fault 66 defrag_too_slow seconds="$2"
+    fault 66 defrag_failed output="${answer##*$'\n'}"
   fi
-  return 1
+  answer=$(sync_database_directory 2>&1) || fault 66 defrag_not_synced output="$answer"
+  rm -f "$ROOT/defrag/problem" || true
 }

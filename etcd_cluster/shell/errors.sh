@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Shell options, and the ways in which a script ends with an error.
+# Shell options, and the errors of `install` and of installed programs: no Python words them.
 
 set -euo pipefail
 ERROR_PREFIX=""
@@ -7,9 +7,7 @@ FAILURE_CODE=1
 
 note() { echo "$1" >&2; } # TEXT
 
-stop_with() { # CODE TEXT
-  note "$2"
-  exit "$1"
+fail() { # TEXT
+  note "$ERROR_PREFIX$1"
+  exit "$FAILURE_CODE"
 }
-
-fail() { stop_with "$FAILURE_CODE" "$ERROR_PREFIX$1"; } # TEXT

@@ -11,9 +11,7 @@ put_file() { # FILE < content
 
 put_link() { # TARGET NAME
   [[ ! -L "$2" || "$(readlink "$2")" != "$1" ]] || return 0
-  [[ -L "$2" || ! -e "$2" ]] ||
-    stop_with 66 "$2 exists, but this program did not create it. Move it away, \
-then run the command again"
+  [[ -L "$2" || ! -e "$2" ]] || fault 66 foreign_file path="$2"
   ln -sfn "$1" "$2.new"
   mv -fT "$2.new" "$2"
 }
@@ -24,5 +22,5 @@ enter_new_directory() { # PATH: creates it for root alone, and makes it the work
   mkdir -m 0700 "$1"
   cd "$1" || exit
   [[ -O . && .. -ef "${1%/*}" && "$(stat -c %a .)" == *700 ]] ||
-    stop_with 66 "another program has replaced $1. Find out which one, then run the command again"
+    fault 66 directory_replaced path="$1"
 }

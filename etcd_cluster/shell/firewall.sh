@@ -4,14 +4,11 @@
 source "$LIBRARY/files.sh"
 
 update_firewall() {
-  command -v nft >/dev/null ||
-    stop_with 66 "nft is not installed: install the package nftables, then run the command again"
+  command -v nft >/dev/null || fault 66 no_nft
   replace_hosts_block "$HOSTS_BLOCK"
   put_file "$ROOT/endpoints" <<<"$ENDPOINTS"
   put_file "$ROOT/firewall.nft" <<<"$FIREWALL"
-  nft --check --file "$ROOT/firewall.nft" ||
-    stop_with 66 "nft rejects $ROOT/firewall.nft. Repair nftables on this host, \
-then run the command again"
+  nft --check --file "$ROOT/firewall.nft" || fault 66 firewall_rejected path="$ROOT/firewall.nft"
   put_unit "$FIREWALL_UNIT" "$FIREWALL_SERVICE"
   run_after_flush "-nft -f $ROOT/firewall.nft"
   systemctl enable --quiet --no-reload "${FIREWALL_UNIT##*/}"
@@ -47,8 +44,7 @@ replace_hosts_block() { # TEXT: replaces the etcd-cluster block in HOSTS; other 
   # Some hosts have no such file.
   if [[ ! -e "$HOSTS" ]]; then put_file "$HOSTS" </dev/null; fi
   [[ "$(grep -cxF "$begin" "$HOSTS" || true)" == "$(grep -cxF "$end" "$HOSTS" || true)" ]] ||
-    stop_with 66 "$HOSTS has only one of the lines '$begin' and '$end'. \
-Delete the rest of this block, then run the command again"
+    fault 66 half_a_hosts_block path="$HOSTS" begin="$begin" end="$end"
   { sed "/^$begin\$/,/^$end\$/d" "$HOSTS" && if [[ -n "$1" ]]; then printf '%s\n' "$1"; fi; } |
     put_file "$HOSTS"
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs before every script of operations/ssh/scripts/. Needs the PLACES of script.py.
-source "$LIBRARY/errors.sh"
 
+set -euo pipefail
 umask 022
 export LC_ALL=C # the scripts read what programs print
 # ROOT or one of its parents may be a symbolic link to another disk. The kernel reports paths
@@ -15,3 +15,13 @@ fi
 RUN_DIRECTORY=${LOCK%/*}
 # /tmp may be full. Bash writes long here-documents to TMPDIR, and before 5.1 also short ones.
 export -n TMPDIR="$RUN_DIRECTORY"
+
+# Prints one line, and ends the script. operations/state/faults.py has the sentence for each KIND.
+fault() { # CODE KIND [NAME=VALUE...]
+  local values=("${@:3}")
+  values=("${values[@]//'%'/%25}")
+  values=("${values[@]// /%20}")
+  values=("${values[@]//$'\n'/%0A}")
+  echo "etcd-cluster: fault $2" "${values[@]}" >&2
+  exit "$1"
+}

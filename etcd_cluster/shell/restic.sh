@@ -23,7 +23,7 @@
 # compact_revision before you compare hashkv at `revision`.
 source "$LIBRARY/for_programs.sh"
 source "$LIBRARY/json.sh"
-source "$LIBRARY/locks.sh"
+source "$LIBRARY/lock_files.sh"
 source "$LIBRARY/no_proxy.sh"
 
 umask 077

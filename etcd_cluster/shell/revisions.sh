@@ -13,8 +13,7 @@ activate_revision() { # REVISION RELEASE SETTINGS CREDENTIALS RESTART
   local made="$ROOT/revisions/$1" place
   for place in "releases/$2/etcd" "releases/$2/etcdctl" "settings/$3/etcd.yml" "settings/$3/etcd.service" \
     "credentials/$4/server.crt"; do
-    [[ -e "$ROOT/$place" ]] ||
-      stop_with 66 "$ROOT/$place does not exist. Run 'pulumi up', which uploads it"
+    [[ -e "$ROOT/$place" ]] || fault 66 not_uploaded path="$ROOT/$place"
   done
   mkdir -p "$made/cfg"
   put_link "../../releases/$2" "$made/bin"

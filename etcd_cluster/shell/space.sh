@@ -13,11 +13,18 @@ doubled_beside_data() { # BYTES DIRECTORY: twice as many, if the data of the mem
   fi
 }
 
-# SUBJECT begins the sentence, such as 'a backup needs'. restore_errors.py reads that sentence.
+has_space() { # BYTES DIRECTORY: whether the bytes fit. Sets FREE, in bytes
+  FREE=$(($(free_bytes "$2")))
+  ((FREE > $1))
+}
+
+# The sentence of installed programs. For commands, state/faults.py has the same words.
+space_problem() { # SUBJECT BYTES DIRECTORY FREE: SUBJECT is for example 'a backup needs'
+  echo "$1 $(($2 >> 20)) MiB in $3, but only $(($4 >> 20)) MiB are free. Free up space"
+}
+
 check_space() { # SUBJECT BYTES DIRECTORY: if the bytes do not fit, prints why and returns 1
-  local free
-  free=$(free_bytes "$3")
-  ((free <= $2)) || return 0
-  echo "$1 $(($2 >> 20)) MiB in $3, but only $((free >> 20)) MiB are free. Free up space"
+  if has_space "$2" "$3"; then return 0; fi
+  space_problem "$@" "$FREE"
   return 1
 }

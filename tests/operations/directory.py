@@ -4,6 +4,7 @@ import subprocess
 from pathlib import Path
 
 from etcd_cluster.operations.ssh.script import BEGUN, Script
+from etcd_cluster.operations.state.faults import with_sentences
 
 SYSTEMCTL = """#!/bin/bash
 echo "$*" >>"$0.log"
@@ -70,7 +71,8 @@ class Place:
     def run(self, name: str, **values: str) -> subprocess.CompletedProcess[str]:
         text = Script(name, self.values | values).shell_input
         done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, env=self.environment)
-        done.stdout, done.stderr = done.stdout.removeprefix(BEGUN), done.stderr.removeprefix(BEGUN)
+        done.stdout = done.stdout.removeprefix(BEGUN)
+        done.stderr = with_sentences(done.stderr.removeprefix(BEGUN))
         return done
 
     def bootstrap(self, revision: str, settings: str, release: str = "1") -> subprocess.CompletedProcess[str]:

@@ -26,6 +26,10 @@ FROM_ELSEWHERE = {
     "etcd/backup/drill-inside": {"etcdctl"},  # the program, in the PATH of the sandbox
     "etcd/check/snapshot": {"undamaged"},  # from checksum.sh of the same revision
 }
+REPLACED = {
+    "etcd/backup/backup": {"fail"},  # also records the failure
+    "etcd/defrag/run": {"fault"},  # prints a sentence
+}
 DEFINITION = re.compile(r"^(\w+)\(\) [{(]", re.MULTILINE)
 CALL = re.compile(
     r"(?:^ *|[$<]\(|[|&;!{] |\b(?:if|elif|until|while|then|else|do) |trap '?)(?=(\w+)(?:[ ;)]|$))", re.MULTILINE
@@ -78,8 +82,7 @@ def test_the_library_defines_each_function_once() -> None:
 
 @pytest.mark.parametrize("path", [*FIRST_PARTS, *PROGRAMS], ids=short_name)
 def test_a_script_defines_no_function_of_the_library(path: Path) -> None:
-    replaced = {"fail"} if short_name(path) == "etcd/backup/backup" else set()
-    assert {*definitions(path.read_text())} & {*FUNCTIONS} == replaced
+    assert {*definitions(path.read_text())} & {*FUNCTIONS} == REPLACED.get(short_name(path), set())
 
 
 @pytest.mark.parametrize("path", [*FIRST_PARTS, *PROGRAMS], ids=short_name)

@@ -24,9 +24,10 @@ from etcd_cluster.operations.ssh.auth import (
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import BEGUN, Script
-from etcd_cluster.operations.ssh.session import ERROR_LENGTH, SshSession, time_limit
+from etcd_cluster.operations.ssh.session import ERROR_LENGTH, SshSession, error_text, time_limit
 from etcd_cluster.operations.ssh.shells import Shells
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
+from etcd_cluster.operations.state.faults import reported_fault
 
 ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until the next one
 ATTEMPTS = 4  # at least so many attempts fit into limits.observe
@@ -169,7 +170,8 @@ class Connections:
             problem = NO_SHELL if access.user == "root" else NO_SUDO
             reason = f"the user {access.user} {problem} (output: {output or 'none'})"
             return UnreachableError(name, reason, refused=True)
-        return ScriptError(name, script.name, result.exit_status, stderr.strip()[-ERROR_LENGTH:])
+        fault = reported_fault(stderr)
+        return ScriptError(name, script.name, result.exit_status, error_text(stderr), fault)
 
     async def _disconnect(self, access: SshAccess) -> None:
         connection = self._open.pop(access, None)

@@ -8,9 +8,15 @@ from etcd_cluster.operations.errors import UnreachableError
 from etcd_cluster.operations.ssh.auth import failure_reason
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.faults import with_sentences
 
 ERROR_LENGTH = 1200  # characters of a script's error output that are shown
 CLOSING = 2.0  # seconds that a session may take to end
+
+
+def error_text(stderr: str) -> str:
+    """What a user sees of the error output of a script."""
+    return with_sentences(stderr).strip()[-ERROR_LENGTH:]
 
 
 @asynccontextmanager
@@ -67,8 +73,8 @@ class SshSession:
             if line == ".\n":
                 return "".join(lines)
             lines.append(line)
-        stderr = str(await self._process.stderr.read()).strip()
-        raise UnreachableError(self._name, stderr[-ERROR_LENGTH:] or "the connection was lost")
+        stderr = str(await self._process.stderr.read())
+        raise UnreachableError(self._name, error_text(stderr) or "the connection was lost")
 
     async def end(self) -> None:
         """Returns when the script has ended, or after CLOSING seconds."""

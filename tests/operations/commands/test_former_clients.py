@@ -74,10 +74,11 @@ class Trusting(World):
         chained = {one: one.error_with_chain for one in clients if name in self.chained}
         return {one: one.error if chained.get(one) is None else str(chained[one]) for one in clients}
 
-    def _connections(self, name: str, machine: Machine, _: object) -> str:
+    def _connections(self, name: str, machine: Machine, values: dict[str, str]) -> str:
         errors = self._errors(name, machine)
         lasting = [f"{one.address}:{self.clients.index(one)}" for one, error in errors.items() if not error]
-        return "\n".join([*lasting, f"192.0.2.99:{self.changes}"])  # the last one is a single command
+        sources = [*lasting, f"192.0.2.99:{self.changes}"]  # the last one is a single command
+        return "".join(f"0 0 192.0.2.1:{values['PORT']} {source}\n" for source in sources)
 
     def _rejected(self, name: str, machine: Machine, _: object) -> str:
         if self.unread and self.without and self.now > machine.since + 10:

@@ -15,6 +15,7 @@ from etcd_cluster.operations.plan.restore.participants import participants
 from etcd_cluster.operations.plan.steps import RecordNewMember, Refusal
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.fixes import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi, way
 from etcd_cluster.operations.state.observed import Observation, Unit, Unreachable
 from etcd_cluster.operations.state.restores import Origin
@@ -144,20 +145,20 @@ def test_other_members_join_without_the_reminder() -> None:
 
 
 @pytest.mark.parametrize(
-    ("script", "text", "actions"),
+    ("script", "fault", "actions"),
     [
-        ("prepare_restore", "$file does not exist. Run 'pulumi up', which uploads it", (INSTALL, AGAIN)),
+        ("prepare_restore", Fault("not_uploaded", {"path": "/file"}), (INSTALL, AGAIN)),
         (
             "prepare_restore",
-            "MiB in $3, but only $((free >> 20)) MiB are free. Free up space",
-            (FreeSpace(member="m1", path="$3"), AGAIN),
+            Fault("no_space_for_restore", {"needed": "2", "path": "/my data", "free": "1"}),
+            (FreeSpace(member="m1", path="/my data"), AGAIN),
         ),
-        ("rescue_snapshot", "the data of $NAME are damaged. Use another member or a backup", (UP,)),
+        ("rescue_snapshot", Fault("data_damaged", {"member": "m1"}), (UP,)),
     ],
 )
-def test_the_advice_of_a_script_becomes_a_fix(script: str, text: str, actions: tuple[object, ...]) -> None:
-    assert text in Script(script).text.replace("\\\n", "")
-    error = with_fix(ScriptError("m1", script, 66, text), (way(UP),))
+def test_the_advice_of_a_script_becomes_a_fix(script: str, fault: Fault, actions: tuple[object, ...]) -> None:
+    assert f"fault 66 {fault.kind} " in Script(script).text
+    error = with_fix(ScriptError("m1", script, 66, str(fault), fault), (way(UP),))
     assert [one.actions for one in error.fix] == [actions]
 
 

@@ -11,6 +11,7 @@ from typing import IO
 import pytest
 
 from etcd_cluster.operations.ssh.script import BEGUN, Script
+from etcd_cluster.operations.ssh.session import error_text
 from tests.operations.directory import Place
 
 PARTS = [bytes(range(256)) * 4096, b"the second part", b"the last one"]
@@ -74,7 +75,7 @@ def test_a_file_with_another_checksum_is_refused(place: Place) -> None:
         stream(script.stdout).readline()
         send(script, PARTS[0])
         assert send(script, b"") == ""
-        assert "etcd.db did not arrive on this host as it was sent" in stream(script.stderr).read()
+        assert "etcd.db did not arrive on this host as it was sent" in error_text(stream(script.stderr).read())
         assert script.wait() == 66
     assert not files(place)
 
@@ -95,4 +96,6 @@ def test_no_part_stays_if_the_connection_ends(place: Place, end: str) -> None:
 def test_a_file_that_is_too_large_is_refused_before_it_is_sent(place: Place) -> None:
     with receiving(place, SIZE=str(1 << 60)) as script:
         assert stream(script.stdout).read() == ""
-        assert f"a restore needs {9 << 38} MiB in {place.root}/restore, but only " in stream(script.stderr).read()
+        assert f"a restore needs {9 << 38} MiB in {place.root}/restore, but only " in error_text(
+            stream(script.stderr).read()
+        )

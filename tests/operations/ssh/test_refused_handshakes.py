@@ -7,12 +7,17 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.etcd.settings import Settings
+from etcd_cluster.operations.observe.clients import client_sources
 from etcd_cluster.operations.state.rejections import Rejection, parse_rejections
 from tests.etcd.cases import RELEASES
 from tests.etcd.tls_member import ADDRESS, SECONDS, running
 from tests.operations.directory import Place
 
 pytestmark = pytest.mark.engine
+
+
+def sources(place: Place, port: int) -> set[str]:
+    return client_sources(place.run("connections", PORT=str(port)).stdout, port)
 
 
 def logged(place: Place, number: int) -> set[Rejection]:
@@ -39,6 +44,6 @@ def test_a_member_logs_the_test_handshake_like_clients_and_lists_no_own_connecti
         member.etcdctl("get", "a", "--command-timeout=1s", identified=False)
         assert sum(one.is_anonymous for one in logged(place, 2)) == 1
 
-        assert place.run("connections", PORT=str(port)).stdout == ""
+        assert sources(place, port) == set()
         with socket.create_connection((ADDRESS, port)) as client:
-            assert place.run("connections", PORT=str(port)).stdout == "{}:{}\n".format(*client.getsockname())
+            assert sources(place, port) == {"{}:{}".format(*client.getsockname())}

@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.script import CHANGED, Script
 from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.targets import etcd
 from tests.operations.walk.etcd import cluster_with, initial_of, names_in, settle
@@ -34,14 +35,7 @@ READING = {
     "try_packets",
 }
 FAILED = 66
-# The product derives a fix from these errors of its scripts.
-NOT_MOUNTED = (
-    "/opt/etcd/data cannot be mounted. Attach its disk and mount it, then run the command again. If the disk is lost, "
-    "mount an empty file system there"
-)
-NO_COPY = "etcd did not start with a copy of the data. Use another member or a backup"
-NOT_INSTALLED = "does not exist. Run 'pulumi up', which uploads it"
-NO_SPACE = "the restored data need 128 MiB in /opt/etcd/data, but only 0 MiB are free. Free up space"
+DATA = "/opt/etcd/data"
 
 
 def save_snapshot(world: World, data: Data) -> bytes:
@@ -88,19 +82,25 @@ class Shell:
         if not condition:
             raise ScriptError(self.name, self.script.name, code, words)
 
+    def check(self, condition: object, kind: str, code: int = FAILED, **values: str) -> None:
+        """Like `require`, for a fault that the script itself reports."""
+        if not condition:
+            fault = Fault(kind, values)
+            raise ScriptError(self.name, self.script.name, code, str(fault), fault)
+
     # functions that scripts share
 
     def mount_data(self) -> None:
-        self.require(self.machine.disk in {"mounted", "unmounted"}, NOT_MOUNTED)
+        self.check(self.machine.disk in {"mounted", "unmounted"}, "not_mounted", path=DATA)
         self.machine.disk = "mounted"
 
     def require_no_data(self) -> None:
-        self.require(not (self.machine.data or self.machine.identity), "it has data or an identity", CHANGED)
+        self.check(not (self.machine.data or self.machine.identity), "unexpected_data", CHANGED, path="/opt/etcd")
 
     def require_revision(self) -> Revision:
         revision = Revision(**{part: self[part.upper()] for part in Revision.model_fields})
         missing = {*revision.stores} - self.machine.installed
-        self.require(not missing, f"/opt/etcd/{min(missing, default='')} {NOT_INSTALLED}")
+        self.check(not missing, "not_uploaded", path=f"/opt/etcd/{min(missing, default='')}")
         return revision
 
     def write_firewall(self, *, closed: bool = False) -> None:
@@ -187,7 +187,7 @@ class Shell:
 
     def _rollback(self) -> None:
         former = self.machine.last_good
-        self.require(former and former.id == self["REVISION"], "the revision does not exist any more")
+        self.check(former and former.id == self["REVISION"], "revision_deleted", revision=self["REVISION"])
         self.machine.current = former
         if self["RESTARTED"] == "yes":
             self.machine.start()
@@ -272,7 +272,9 @@ class Shell:
         return f"/opt/etcd/snapshots/{self['NAME']}"
 
     def _rescue_snapshot(self) -> str:
-        self.require(self.machine.disk == "mounted" and self.machine.good_data, NO_COPY)
+        self.check(
+            self.machine.disk == "mounted" and self.machine.good_data, "copy_failed", member=self.name, output=""
+        )
         return "/opt/etcd/snapshots/last.db"
 
     def _compact(self) -> None:
@@ -284,11 +286,11 @@ class Shell:
 
     def _prepare_restore(self) -> None:
         restore, token = self.machine.restore, self["TOKEN"]
-        self.require(not restore.begun or json.loads(restore.begun)["token"] == token, "another restore", CHANGED)
+        self.check(not restore.begun or json.loads(restore.begun)["token"] == token, "other_restore", CHANGED)
         self.mount_data()
         self.require_revision()
-        self.require(restore.snapshot == self["SHA256"], "etcd.db is not the snapshot of this restore")
-        self.require(not self.machine.full, NO_SPACE)
+        self.check(restore.snapshot == self["SHA256"], "other_snapshot", path="/opt/etcd/restore/etcd.db")
+        self.check(not self.machine.full, "no_space_for_restore", needed=str(128 << 20), path=DATA, free="0")
         snapshot = self.world.snapshots[restore.snapshot]
         cluster = cluster_with(self.world, token, names_in(self["MEMBERS"]), snapshot.minor)
         entry = cluster.entries[self.name]
@@ -303,7 +305,7 @@ class Shell:
 
     def _begin_restore(self) -> None:
         restore = self.machine.restore
-        self.require(restore.prepared or restore.begun, "the restore is not prepared on this host any more", CHANGED)
+        self.check(restore.prepared or restore.begun, "restore_not_prepared", CHANGED)
         if not restore.begun:
             restore.saved, restore.undo = self.machine.copy(), "possible"
         restore.begun, restore.prepared = restore.prepared or restore.begun, ""
@@ -312,9 +314,15 @@ class Shell:
 
     def _replace_data(self) -> None:
         machine, restore = self.machine, self.machine.restore
-        self.require(restore.begun and not machine.opened, "no restore has begun, or etcd was started", CHANGED)
-        self.require(restore.beside and machine.disk == "mounted", "the restored data do not exist", CHANGED)
-        self.require(not (machine.data and restore.former), "data/before-TOKEN exists already")
+        self.check(restore.begun, "restore_not_begun", CHANGED)
+        self.check(not machine.opened, "started_during_restore", CHANGED)
+        self.check(
+            restore.beside and machine.disk == "mounted",
+            "restored_data_deleted",
+            CHANGED,
+            path=f"{DATA}/restored-TOKEN",
+        )
+        self.check(not (machine.data and restore.former), "former_data_exist", path=f"{DATA}/before-TOKEN")
         restore.former = machine.data or restore.former
         machine.data, restore.beside = restore.beside, None
         machine.initial, machine.identity = self["INITIAL"], self["IDENTITY"]
@@ -322,7 +330,7 @@ class Shell:
 
     def _commit_restore(self) -> None:
         restore = self.machine.restore
-        self.require(restore.undo not in {"begun", "returned"}, "the restore is being given up", CHANGED)
+        self.check(restore.undo not in {"begun", "returned"}, "abort_begun", CHANGED)
         restore.undo = restore.undo and "impossible"
 
     def _finish_restore(self) -> None:
@@ -332,7 +340,7 @@ class Shell:
 
     def _begin_abort(self) -> None:
         restore = self.machine.restore
-        self.require(restore.undo not in {"", "impossible"}, "the restore cannot be given up any more", CHANGED)
+        self.check(restore.undo not in {"", "impossible"}, "abort_impossible", CHANGED)
         if restore.undo == "possible":
             self.mount_data()
             if restore.saved.data and has_lost_former_data(self.machine):
@@ -342,7 +350,7 @@ class Shell:
 
     def _return_former_data(self) -> None:
         machine, restore = self.machine, self.machine.restore
-        self.require(restore.undo in {"begun", "returned"}, "the restore is not being given up", CHANGED)
+        self.check(restore.undo in {"begun", "returned"}, "abort_not_begun", CHANGED)
         self.mount_data()
         if restore.undo == "begun" and (restore.former or not restore.saved.data):
             machine.data, restore.former = restore.former, None
@@ -352,7 +360,7 @@ class Shell:
 
     def _finish_abort(self) -> None:
         machine, saved = self.machine, self.machine.restore.saved
-        self.require(machine.restore.undo == "returned", "the former data are not back on this host", CHANGED)
+        self.check(machine.restore.undo == "returned", "former_data_not_back", CHANGED)
         self.write_firewall()
         machine.files, machine.enabled, machine.restore = saved.files or machine.files, saved.enabled, Restore()
         if saved.started:

@@ -1,30 +1,48 @@
 """Finds the clients that are connected to the members."""
 
 import asyncio
+import re
 
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.sockets import parse_sockets
+
+LOOPBACK = "127.0.0.1"
+PROGRAM = re.compile(r"^program (.*)$", re.MULTILINE)
+NO_CLIENTS = {"etcdctl", "grep"}  # a single command, and the search of clients.sh
 
 
 async def connected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
     """The addresses of connected clients; RefusalError if a restore cannot keep one of them out."""
     script = Script("clients", {"PORT": str(desired.client_port)})
     outputs = await asyncio.gather(*(hosts.run(name, script) for name in desired.names))
-    addresses = set()
+    addresses: set[str] = set()
     local_programs = set()
     for name, printed in zip(desired.names, outputs, strict=True):
-        for line in printed.splitlines():
-            kind, _, client = line.partition(" ")
-            if kind == "program":
-                local_programs.add((client, name))
-            else:
-                addresses.add(client)
+        addresses |= client_addresses(printed, desired.client_port)
+        for program in loopback_programs(printed, desired.client_port):
+            local_programs.add((program, name))
     if local_programs:
         raise _local_programs_refusal(local_programs)
     return tuple(sorted(addresses))
+
+
+def client_addresses(printed: str, port: int) -> set[str]:
+    """The addresses of the clients in the output of clients.sh, except 127.0.0.1."""
+    addresses = {socket.peer_address for socket in parse_sockets(printed) if socket.is_at(port)}
+    return addresses - {LOOPBACK}
+
+
+def loopback_programs(printed: str, port: int) -> set[str]:
+    """The programs in the output of clients.sh that use 127.0.0.1: no firewall keeps them out."""
+    programs = set(PROGRAM.findall(printed))
+    for socket in parse_sockets(printed):
+        if socket.program and socket.leads_to(port) and socket.peer_address == LOOPBACK:
+            programs.add(socket.program)
+    return programs - NO_CLIENTS
 
 
 def _local_programs_refusal(programs: set[tuple[str, str]]) -> RefusalError:

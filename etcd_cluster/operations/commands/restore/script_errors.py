@@ -1,11 +1,9 @@
-"""Gives the errors of the scripts that prepare a restore their fix. Pure."""
-
-import re
+"""Gives the faults of the scripts of a restore their fix. Pure."""
 
 from etcd_cluster.operations.errors import OperationError, ScriptError
+from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
-    Action,
     ByHand,
     Fix,
     FreeSpace,
@@ -16,43 +14,54 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 
-SPACE = re.compile(r"MiB in (\S+), but only")
-MOUNT = re.compile(r"(\S+) cannot be mounted")
-HANGS = re.compile(r"If it hangs, run '(.+?)'")
-OTHER_SOURCE = re.compile(r"\. (Use|Choose) another ")
-ADVICE = re.compile(
-    r"\. (Use another|Choose another|Run |Free up|Attach |If it hangs|Wait |Correct this).*",
-    re.DOTALL,
-)
-
 
 def with_fix(error: ScriptError, other_sources: Fix) -> OperationError:
-    """The same error with typed advice in the place of the script's own, if that is known."""
-    problem = ADVICE.sub("", error.stderr)
-    if problem == error.stderr:
+    """The same error with a typed fix in the place of its advice, if its fault has one."""
+    if error.fault is None:
         return error
-    fix = _typed_fix(error.name, error.stderr, other_sources)
+    fix = _typed_fix(error.name, error.fault, other_sources)
+    problem, advice, _ = error.stderr.rpartition(f". {error.fault.advice}")
+    if fix is None or not advice:
+        return error
     return OperationError(f"{error.name}: {problem}", *fix)
 
 
-def _typed_fix(name: str, text: str, other_sources: Fix) -> Fix:
-    if match := SPACE.search(text):
-        note = "Archived data are in /opt/etcd/data/left-* and before-*."
-        return (way(FreeSpace(member=name, path=match[1]), AGAIN, note=note),)
-    if match := MOUNT.search(text):
-        mount = Mount(member=name, path=match[1])
-        mount_empty = Mount(member=name, path=match[1], empty=True)
-        return way(mount, AGAIN), way(mount_empty, AGAIN, when="the disk is lost")
-    if match := HANGS.search(text):
-        return (way(OnHost(members=(name,), command=match[1]), AGAIN, when="etcd hangs"),)
-    if OTHER_SOURCE.search(text):
-        return other_sources
-    if "'pulumi up'" in text:
-        note = "Without quorum, Pulumi uploads the files and then refuses to go on."
-        return (way(Pulumi(arguments=("up", "--skip-preview")), AGAIN, note=note),)
-    actions: list[Action] = []
-    if ". Wait " in text:
-        actions.append(Wait(until="that run ends"))
-    if ". Correct this" in text:
-        actions.append(ByHand(task="correct", words="correct this"))
-    return (way(*actions, AGAIN),)
+def _typed_fix(name: str, fault: Fault, other_sources: Fix) -> Fix | None:
+    fix: Fix | None = None
+    match fault.kind:
+        case (
+            "no_space_for_copy"
+            | "no_space_for_defrag"
+            | "no_space_for_restore"
+            | "no_space_for_snapshot"
+            | "no_space_for_upload"
+        ):
+            note = "Archived data are in /opt/etcd/data/left-* and before-*."
+            fix = (way(FreeSpace(member=name, path=fault.values["path"]), AGAIN, note=note),)
+        case "mount_failed" | "not_mounted":
+            mount = Mount(member=name, path=fault.values["path"])
+            mount_empty = Mount(member=name, path=fault.values["path"], empty=True)
+            fix = way(mount, AGAIN), way(mount_empty, AGAIN, when="the disk is lost")
+        case "etcd_may_serve":
+            stop = OnHost(members=(name,), command="systemctl stop etcd")
+            fix = (way(stop, AGAIN, when="etcd hangs"),)
+        case (
+            "copy_failed"
+            | "copy_out_of_memory"
+            | "copy_too_slow"
+            | "data_damaged"
+            | "no_data"
+            | "no_namespaces"
+            | "snapshot_damaged"
+        ):
+            fix = other_sources
+        case "not_installed" | "not_uploaded":
+            note = "Without quorum, Pulumi uploads the files and then refuses to go on."
+            fix = (way(Pulumi(arguments=("up", "--skip-preview")), AGAIN, note=note),)
+        case "directory_locked" | "host_locked":
+            fix = (way(Wait(until="that run ends"), AGAIN),)
+        case "etcdutl_failed":
+            fix = (way(ByHand(task="correct", words="correct this"), AGAIN),)
+        case "lock_lost" | "other_restore" | "other_snapshot" | "upload_damaged":
+            fix = (way(AGAIN),)
+    return fix

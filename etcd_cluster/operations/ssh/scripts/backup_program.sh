@@ -4,7 +4,7 @@
 # output. Interrupts the program when this run or its connection ends, or after SILENCE seconds
 # without a line. Takes no lock: the cluster can be changed meanwhile.
 file="$ROOT/backup/bin/$PROGRAM"
-[[ -x "$file" ]] || stop_with 65 "$file does not exist. Run 'pulumi up', which installs it"
+[[ -x "$file" ]] || fault 65 not_installed path="$file"
 scratch=$(mktemp -d "$TMPDIR/etcd-backup.XXXXXX")
 work="" partial="" arguments=()
 [[ -z "$ARGUMENTS" ]] || mapfile -t arguments <<<"$ARGUMENTS"

@@ -7,8 +7,7 @@ source "$LIBRARY/service.sh"
 
 undo="$ROOT/restore/undo"
 lock
-grep -qsxE 'possible|begun|returned' "$undo/state" ||
-  stop_with 65 "the restore cannot be given up on this host any more"
+grep -qsxE 'possible|begun|returned' "$undo/state" || fault 65 abort_impossible
 if [[ "$(<"$undo/state")" == possible ]]; then
   mount_data
   # Somebody has deleted the former data. The restored ones must not start with the former identity.

@@ -30,7 +30,6 @@ if [[ -e "$ROOT/restore/prepared.json" ]]; then
   mv -fT "$ROOT/restore/prepared.json" "$ROOT/restore/begun.json"
   sync "$ROOT/restore"
 fi
-[[ -e "$ROOT/restore/begun.json" ]] ||
-  stop_with 65 "the restore is not prepared on this host any more"
+[[ -e "$ROOT/restore/begun.json" ]] || fault 65 restore_not_prepared
 update_firewall
 halt_etcd

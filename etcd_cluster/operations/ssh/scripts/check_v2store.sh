@@ -7,7 +7,7 @@ source "$LIBRARY/locks.sh"
 
 lock
 checker="/proc/$(systemctl show -p MainPID --value etcd.service)/cwd/bin/etcdutl"
-[[ -x "$checker" ]] || stop_with 65 "etcd does not run on this host any more"
+[[ -x "$checker" ]] || fault 65 etcd_stopped
 
 # etcdutl deletes and renames files, for example those of a defragmentation. So it gets links to the
 # files that it reads. The log comes first: otherwise etcd may delete the part that belongs to the
@@ -33,10 +33,7 @@ output=$(
 last=${output##*$'\n'}
 case "$code $last" in
   0\ *) ;;
-  137\ *) stop_with 66 "the check for v2 data was killed, because it needed more than $memory MiB \
-of memory, three quarters of what is available. Restore the former release, \
-set settings.snapshot_count to 10000 and run 'pulumi up': then the check needs less memory. \
-After that, upgrade again" ;;
-  *"detected custom"*) stop_with 67 "$last" ;;
-  *) stop_with 66 "the check for v2 data failed: $last" ;;
+  137\ *) fault 66 v2_check_killed limit="$((memory << 20))" ;;
+  *"detected custom"*) fault 67 etcd_error output="$last" ;;
+  *) fault 66 v2_check_failed output="$last" ;;
 esac

@@ -7,6 +7,6 @@ source "$LIBRARY/locks.sh"
 lock
 undo="$ROOT/restore/undo"
 [[ -e "$undo/state" ]] || exit 0
-grep -qxE 'possible|impossible' "$undo/state" || stop_with 65 "the restore is being given up"
+grep -qxE 'possible|impossible' "$undo/state" || fault 65 abort_begun
 put_file "$undo/state" <<<impossible
 sync "$undo"

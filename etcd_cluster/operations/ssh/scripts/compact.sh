@@ -7,4 +7,5 @@ source "$LIBRARY/locks.sh"
 
 lock
 answer=$(here --command-timeout="${SECONDS_EACH}s" compaction --physical "$REVISION" 2>&1) ||
-  [[ "$answer" == *"required revision has been compacted"* ]] || stop_with 66 "${answer##*$'\n'}"
+  [[ "$answer" == *"required revision has been compacted"* ]] ||
+  fault 66 etcd_error output="${answer##*$'\n'}"

@@ -6,4 +6,4 @@ source "$LIBRARY/locks.sh"
 
 lock
 lock_maintenance
-why=$(defragment "$USED" "$SECONDS_EACH") || stop_with 66 "$why, then run the command again"
+defragment "$USED" "$SECONDS_EACH"

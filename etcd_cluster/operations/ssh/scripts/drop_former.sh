@@ -7,7 +7,7 @@ source "$LIBRARY/service.sh"
 
 lock
 from="$ROOT/credentials/$FORMER" made="$ROOT/credentials/$CREDENTIALS"
-[[ -d "$from" ]] || stop_with 66 "$from does not exist. Run 'pulumi up', which uploads it"
+[[ -d "$from" ]] || fault 66 not_uploaded path="$from"
 rm -rf "$made"
 cp -a "$from" "$made"
 for file in peer-ca.crt client-ca.crt; do # the new authority is the last one

@@ -8,7 +8,7 @@ source "$LIBRARY/units.sh"
 
 undo="$ROOT/restore/undo"
 lock
-grep -qsx returned "$undo/state" || stop_with 65 "the former data are not back on this host"
+grep -qsx returned "$undo/state" || fault 65 former_data_not_back
 # shellcheck disable=SC2034  # used by update_firewall
 if [[ -e "$undo/firewall.nft" && -e "$undo/endpoints" ]]; then
   FIREWALL=$(<"$undo/firewall.nft")

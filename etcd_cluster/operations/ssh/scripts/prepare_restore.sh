@@ -23,7 +23,7 @@ is_prepared() {
 require_revision() {
   local file
   for file in "$etcdutl" "$ROOT/settings/$SETTINGS/etcd.yml" "$ROOT/credentials/$CREDENTIALS/server.crt"; do
-    [[ -e "$file" ]] || stop_with 66 "$file does not exist. Run 'pulumi up', which uploads it"
+    [[ -e "$file" ]] || fault 66 not_uploaded path="$file"
   done
 }
 
@@ -35,25 +35,22 @@ switch_authentication() { # 0 or 1
 
 require_snapshot() {
   switch_authentication 1 # a run that was killed may have left it off
-  has_checksum "$snapshot" "$SHA256" ||
-    stop_with 66 "$snapshot is not the snapshot of this restore. Run the command again"
+  has_checksum "$snapshot" "$SHA256" || fault 66 other_snapshot path="$snapshot"
 }
 
 require_space() { # the member needs room too: each file of its log has 64 MiB
-  local size needed why
+  local size needed
   size=$(stat -c %s "$snapshot")
   needed=$(($(with_margin "$size") + (128 << 20)))
-  why=$(check_space "the restored data need" "$needed" "$ROOT/data") ||
-    stop_with 66 "$why, for example delete archived data ($ROOT/data/left-*), \
-then run the command again"
+  has_space "$needed" "$ROOT/data" ||
+    fault 66 no_space_for_restore needed="$needed" path="$ROOT/data" free="$FREE"
 }
 
 restore() { # sets LOG
-  local options=() why damaged="the snapshot is damaged: its own checksum is wrong. \
-Choose another backup"
+  local options=() why
   ((BUMP == 0)) || options=(--bump-revision "$BUMP" --mark-compacted)
   if ((AUTH_SWITCH)); then
-    undamaged "$snapshot" || stop_with 66 "$damaged"
+    undamaged "$snapshot" || fault 66 snapshot_damaged
     switch_authentication 0
     options+=(--skip-hash-check)
   fi
@@ -61,9 +58,8 @@ Choose another backup"
     --initial-advertise-peer-urls "$PEER_URL" --initial-cluster-token "$TOKEN" "${options[@]}" 2>&1) && return
   why=$(sed -n 's/^Error: //p' <<<"$LOG" | tail -n 1)
   # The file is the one that was stored or sent, but it was damaged before that.
-  [[ "$why" != *"expected sha256"* && "$why" != *"missing hash"* ]] || stop_with 66 "$damaged"
-  stop_with 66 "etcdutl cannot restore the snapshot: ${why:-$(tail -n 1 <<<"$LOG")}. Correct this, \
-then run the command again"
+  [[ "$why" != *"expected sha256"* && "$why" != *"missing hash"* ]] || fault 66 snapshot_damaged
+  fault 66 etcdutl_failed output="${why:-$(tail -n 1 <<<"$LOG")}"
 }
 
 new_id() { # FIELD: prints it from the line about this member in the log of the restore
@@ -73,7 +69,7 @@ new_id() { # FIELD: prints it from the line about this member in the log of the 
 record_ids() { # writes prepared.json
   local cluster member revision file="$ROOT/restore/prepared.json"
   cluster=$(new_id cluster-id) && member=$(new_id added-peer-id) && [[ "$cluster" && "$member" ]] ||
-    stop_with 66 "etcdutl did not print the IDs of the restored member: $(tail -n 1 <<<"$LOG")"
+    fault 66 no_restored_ids output="$(tail -n 1 <<<"$LOG")"
   revision=$(json_field latest-revision <<<"$LOG" | head -n 1)
   echo "${RECORD%\}}, \"revision\": ${revision:-0}, \"cluster_id\": \"$cluster\", \"member_id\": \"$member\"}" >"$file.new"
   sync "$file.new"
@@ -84,9 +80,7 @@ record_ids() { # writes prepared.json
 
 lock
 begun=$(restore_token begun.json)
-[[ "${begun:-$TOKEN}" == "$TOKEN" ]] ||
-  stop_with 65 "another restore has begun on this host. Run the command of that restore again: \
-it continues"
+[[ "${begun:-$TOKEN}" == "$TOKEN" ]] || fault 65 other_restore
 if is_prepared; then exit 0; fi
 mount_data
 umask 077

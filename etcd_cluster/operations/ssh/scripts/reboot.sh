@@ -11,4 +11,4 @@ systemctl stop etcd.service
 # The shutdown can end systemctl with a signal.
 if answer=$(systemctl reboot 2>&1) || (($? > 128)); then exit 0; fi
 systemctl start --no-block etcd.service
-stop_with 66 "the host does not reboot, so etcd was started again. systemctl reports: $answer"
+fault 66 no_reboot output="$answer"

@@ -11,10 +11,10 @@ directory=${FILE%/*}
 mkdir -p "$directory"
 
 require_space() { # the restored data need room too
-  local needed why
+  local needed
   needed=$(doubled_beside_data "$(with_margin "$SIZE")" "$directory")
-  why=$(check_space "a restore needs" "$needed" "$directory") ||
-    stop_with 66 "$why, then run the command again"
+  has_space "$needed" "$directory" ||
+    fault 66 no_space_for_upload needed="$needed" path="$directory" free="$FREE"
 }
 
 receive() {
@@ -33,7 +33,7 @@ receive() {
 
 # A run that was killed may still write to the same file.
 exec 4<"$directory"
-flock -w 20 4 || stop_with 75 "another run writes to $directory. Wait until it ends, then try again"
+flock -w 20 4 || fault 75 directory_locked path="$directory"
 if has_checksum "$FILE" "$SHA256"; then
   echo there
   exit 0
@@ -42,9 +42,7 @@ rm -f "$FILE"
 require_space
 trap 'rm -f "$FILE.part"' EXIT
 receive
-has_checksum "$FILE.part" "$SHA256" ||
-  stop_with 66 "$FILE did not arrive on this host as it was sent: its checksum is wrong. \
-Run the command again"
+has_checksum "$FILE.part" "$SHA256" || fault 66 upload_damaged path="$FILE"
 sync "$FILE.part"
 mv -fT "$FILE.part" "$FILE"
 printf 'done\n.\n'

@@ -9,13 +9,12 @@ source "$LIBRARY/revisions.sh"
 
 lock
 restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
-[[ -e "$ROOT/restore/begun.json" ]] || stop_with 65 "no restore has begun on this host"
-! systemctl is-active --quiet etcd.service || stop_with 65 "etcd was started during the restore"
-[[ -e "$restored" ]] || stop_with 65 "$restored does not exist any more"
+[[ -e "$ROOT/restore/begun.json" ]] || fault 65 restore_not_begun
+! systemctl is-active --quiet etcd.service || fault 65 started_during_restore
+[[ -e "$restored" ]] || fault 65 restored_data_deleted path="$restored"
 if [[ -e "$restored/member" ]]; then
   if [[ -e "$ROOT/data/member" ]]; then
-    [[ ! -e "$former" ]] ||
-      stop_with 66 "$former exists already. Move it away, then run the command again"
+    [[ ! -e "$former" ]] || fault 66 former_data_exist path="$former"
     mv -T "$ROOT/data/member" "$former"
   fi
   mv -T "$restored/member" "$ROOT/data/member"

@@ -22,9 +22,8 @@ clean() {
 }
 
 require_space() { # DIRECTORY BYTES
-  local why
-  why=$(check_space "a copy of the data of $NAME needs" "$2" "$1") ||
-    stop_with 66 "$why, then run the command again"
+  has_space "$2" "$1" ||
+    fault 66 no_space_for_copy member="$NAME" needed="$2" path="$1" free="$FREE"
 }
 
 copy_data() {
@@ -65,10 +64,9 @@ run_copy() {
   why=$(run_sandbox "$sandbox" "$SECONDS_EACH" "$(declare -f start_copy); start_copy \"\$@\"" User=etcd \
     "ReadWritePaths=$copy" "InaccessiblePaths=$REAL/data/member" -- "$REAL/current/bin" "$NAME" "$copy") || code=$?
   ((code)) || return 0
-  ((code != SANDBOX_TIMEOUT)) || why="it did not end within $SECONDS_EACH s"
-  ((code != SANDBOX_OUT_OF_MEMORY)) || why="this host has too little memory"
-  stop_with 66 "etcd did not start with a copy of the data of $NAME: $why. \
-Use another member or a backup"
+  ((code != SANDBOX_TIMEOUT)) || fault 66 copy_too_slow member="$NAME" seconds="$SECONDS_EACH"
+  ((code != SANDBOX_OUT_OF_MEMORY)) || fault 66 copy_out_of_memory member="$NAME"
+  fault 66 copy_failed member="$NAME" output="$why"
 }
 
 save() {
@@ -79,7 +77,7 @@ save() {
   # The user etcd could have left a link, and root would change the file that it leads to.
   if [[ -L "$file.new" ]] ||
     ! "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null 2>&1; then
-    stop_with 66 "the data of $NAME are damaged. Use another member or a backup"
+    fault 66 data_damaged member="$NAME"
   fi
   sum=$(sha256_of "$file.new")
   # shellcheck disable=SC2001  # two characters at a time
@@ -92,13 +90,9 @@ save() {
 
 lock
 state=$(systemctl show -p ActiveState --value etcd.service)
-[[ "$state" != active ]] ||
-  stop_with 65 "etcd on $NAME runs and may still serve clients, so it is not stopped. If it hangs, \
-run 'systemctl stop etcd' on this host, then run the command again"
-has_data || stop_with 65 "$ROOT/data has no data of a member. Use another member or a backup"
-unshare --net true 2>/dev/null ||
-  stop_with 66 "this host cannot create network namespaces, so a copy of $NAME could reach the \
-other members. Use another member or a backup"
+[[ "$state" != active ]] || fault 65 etcd_may_serve member="$NAME"
+has_data || fault 65 no_data path="$ROOT/data"
+unshare --net true 2>/dev/null || fault 66 no_namespaces member="$NAME"
 trap clean EXIT
 clean # after a run that was killed
 umask 077

@@ -47,11 +47,9 @@ return_files() {
 }
 
 lock
-grep -qsxE 'begun|returned' "$undo/state" ||
-  stop_with 65 "the restore is not being given up on this host"
+grep -qsxE 'begun|returned' "$undo/state" || fault 65 abort_not_begun
 [[ "$(<"$undo/state")" != returned ]] || exit 0
-! systemctl is-active --quiet etcd.service ||
-  stop_with 65 "etcd was started while the restore is given up"
+! systemctl is-active --quiet etcd.service || fault 65 started_during_abort
 mount_data
 return_data
 return_files

@@ -7,8 +7,6 @@ source "$LIBRARY/service.sh"
 
 lock
 former="$ROOT/revisions/$REVISION"
-[[ -d "$former" ]] ||
-  stop_with 66 "revision $REVISION does not exist any more. Restore the former configuration, \
-then run 'pulumi up'"
+[[ -d "$former" ]] || fault 66 revision_deleted revision="$REVISION"
 activate_existing "$REVISION"
 [[ "$RESTARTED" != yes ]] || restart_etcd

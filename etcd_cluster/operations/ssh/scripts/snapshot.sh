@@ -12,12 +12,11 @@ mkdir -p "$ROOT/snapshots"
 rm -f "$ROOT"/snapshots/*.new{,.part} # from a run that was killed
 file="$ROOT/snapshots/$NAME"
 trap 'rm -f "$file".new{,.part}' EXIT
-why=$(check_space "a snapshot needs" "$(with_margin "$SIZE")" "$ROOT/snapshots") ||
-  stop_with 66 "$why, for example delete old snapshots, then run the command again"
+needed=$(with_margin "$SIZE")
+has_space "$needed" "$ROOT/snapshots" ||
+  fault 66 no_space_for_snapshot needed="$needed" path="$ROOT/snapshots" free="$FREE"
 here --command-timeout="${SECONDS_EACH}s" snapshot save "$file.new" >/dev/null
-undamaged "$file.new" ||
-  stop_with 66 "the checksum of the new snapshot is wrong. Check the disk and the memory of this \
-host, then run the command again"
+undamaged "$file.new" || fault 66 new_snapshot_damaged
 "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null
 mv -fT "$file.new" "$file"
 sync "$file"

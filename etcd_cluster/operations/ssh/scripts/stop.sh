@@ -6,7 +6,7 @@ source "$LIBRARY/service.sh"
 
 lock
 [[ -z "${PEER_URL:-}" ]] || grep -qsF "initial-advertise-peer-urls: \"$PEER_URL\"" "$ROOT/initial.yml" ||
-  stop_with 65 "the member on this host does not have the peer URL $PEER_URL"
+  fault 65 other_peer_url url="$PEER_URL"
 if is_loaded; then systemctl stop etcd.service; fi
 # A VM that is deleted next loses its power without a clean shutdown, but its disks are kept.
 sync

@@ -6,12 +6,12 @@ source "$LIBRARY/etcdctl.sh"
 ask() {
   local answer
   answer=$(here --command-timeout=20s "$@" 2>&1) ||
-    stop_with 66 "$(tail -n 1 <<<"$answer" | sed 's/^Error: //')"
+    fault 66 etcd_error output="$(tail -n 1 <<<"$answer" | sed 's/^Error: //')"
   echo "$answer"
 }
 
 value=written-$RANDOM$RANDOM
 ask put "$KEY" "$value" >/dev/null
 read=$(ask get "$KEY" --print-value-only)
-[[ "$read" == *"$value"* ]] || stop_with 66 "a read does not return what was just written"
+[[ "$read" == *"$value"* ]] || fault 66 wrong_read
 ask del "$KEY" >/dev/null

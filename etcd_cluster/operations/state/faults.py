@@ -1,0 +1,200 @@
+"""The sentences for the faults that scripts on hosts report. Pure.
+
+A script calls `fault CODE KIND NAME=VALUE...` of shell/for_commands.sh, which prints one line.
+"""
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from string import Formatter
+from typing import NamedTuple
+from urllib.parse import unquote
+
+
+class Sentence(NamedTuple):
+    """The text of a kind of fault. `{name}` is a value, and `{name:MiB}` a number of bytes."""
+
+    problem: str
+    advice: str = ""
+
+
+_AGAIN = "then run the command again"
+_SPACE = "{needed:MiB} in {path}, but only {free:MiB} are free"
+_NO_COPY = "etcd did not start with a copy of the data of {member}"
+_OTHER_SOURCE = "Use another member or a backup"
+_ATTACH = (
+    f"Attach its disk and mount it, {_AGAIN}. If the disk is lost, mount an empty file system there"
+)
+
+SENTENCES = {
+    # Locks
+    "host_locked": Sentence("another run changes this host", f"Wait until that run ends, {_AGAIN}"),
+    "lock_lost": Sentence("this run has lost its lock to {run}", "Run the command again"),
+    "directory_locked": Sentence(
+        "another run writes to {path}", "Wait until it ends, then try again"
+    ),
+    "maintenance_begun": Sentence("a backup or a drill has begun on this host"),
+    # Files
+    "not_uploaded": Sentence("{path} does not exist", "Run 'pulumi up', which uploads it"),
+    "not_installed": Sentence("{path} does not exist", "Run 'pulumi up', which installs it"),
+    "revision_deleted": Sentence(
+        "revision {revision} does not exist any more",
+        "Restore the former configuration, then run 'pulumi up'",
+    ),
+    "foreign_file": Sentence(
+        "{path} exists, but this program did not create it", f"Move it away, {_AGAIN}"
+    ),
+    "directory_replaced": Sentence(
+        "another program has replaced {path}", f"Find out which one, {_AGAIN}"
+    ),
+    "not_mounted": Sentence("{path} cannot be mounted", _ATTACH),
+    "mount_failed": Sentence("{path} cannot be mounted ({output})", _ATTACH),
+    # The firewall
+    "no_nft": Sentence(f"nft is not installed: install the package nftables, {_AGAIN}"),
+    "firewall_rejected": Sentence("nft rejects {path}", f"Repair nftables on this host, {_AGAIN}"),
+    "half_a_hosts_block": Sentence(
+        "{path} has only one of the lines '{begin}' and '{end}'",
+        f"Delete the rest of this block, {_AGAIN}",
+    ),
+    # The member
+    "etcd_error": Sentence("{output}"),
+    "unexpected_data": Sentence(
+        "{path} has data or an identity, but had none a moment ago",
+        "Check this host before a new member starts on it",
+    ),
+    "other_peer_url": Sentence("the member on this host does not have the peer URL {url}"),
+    "etcd_stopped": Sentence("etcd does not run on this host any more"),
+    "wrong_read": Sentence("a read does not return what was just written"),
+    "no_reboot": Sentence(
+        "the host does not reboot, so etcd was started again. systemctl reports: {output}"
+    ),
+    "v2_check_failed": Sentence("the check for v2 data failed: {output}"),
+    "v2_check_killed": Sentence(
+        "the check for v2 data was killed, because it needed more than {limit:MiB} of memory, "
+        "three quarters of what is available",
+        "Restore the former release, set settings.snapshot_count to 10000 and run 'pulumi up': "
+        "then the check needs less memory. After that, upgrade again",
+    ),
+    # A defragmentation. The timer, etcd/defrag/run, has the same words.
+    "no_space_for_defrag": Sentence(
+        f"a defragmentation needs {_SPACE}", f"Free up space, {_AGAIN}"
+    ),
+    "defrag_too_slow": Sentence(
+        "the defragmentation did not end within {seconds} s, and etcd may still continue it",
+        f"Check the load of the disk, {_AGAIN}",
+    ),
+    "defrag_failed": Sentence(
+        "etcd reports: {output}", f"Check the journal of the member, {_AGAIN}"
+    ),
+    "defrag_not_synced": Sentence(
+        "the new database may not be on the disk yet: {output}", f"Check the disk, {_AGAIN}"
+    ),
+    # A snapshot of a member
+    "no_space_for_snapshot": Sentence(
+        f"a snapshot needs {_SPACE}", f"Free up space, for example delete old snapshots, {_AGAIN}"
+    ),
+    "new_snapshot_damaged": Sentence(
+        "the checksum of the new snapshot is wrong",
+        f"Check the disk and the memory of this host, {_AGAIN}",
+    ),
+    # A snapshot of a copy of its data
+    "etcd_may_serve": Sentence(
+        "etcd on {member} runs and may still serve clients, so it is not stopped",
+        f"If it hangs, run 'systemctl stop etcd' on this host, {_AGAIN}",
+    ),
+    "no_data": Sentence("{path} has no data of a member", _OTHER_SOURCE),
+    "no_namespaces": Sentence(
+        "this host cannot create network namespaces, "
+        "so a copy of {member} could reach the other members",
+        _OTHER_SOURCE,
+    ),
+    "no_space_for_copy": Sentence(
+        f"a copy of the data of {{member}} needs {_SPACE}", f"Free up space, {_AGAIN}"
+    ),
+    "copy_failed": Sentence(f"{_NO_COPY}: {{output}}", _OTHER_SOURCE),
+    "copy_too_slow": Sentence(f"{_NO_COPY}: it did not end within {{seconds}} s", _OTHER_SOURCE),
+    "copy_out_of_memory": Sentence(f"{_NO_COPY}: this host has too little memory", _OTHER_SOURCE),
+    "data_damaged": Sentence("the data of {member} are damaged", _OTHER_SOURCE),
+    # The preparation of a restore
+    "no_space_for_upload": Sentence(f"a restore needs {_SPACE}", f"Free up space, {_AGAIN}"),
+    "upload_damaged": Sentence(
+        "{path} did not arrive on this host as it was sent: its checksum is wrong",
+        "Run the command again",
+    ),
+    "other_restore": Sentence(
+        "another restore has begun on this host",
+        "Run the command of that restore again: it continues",
+    ),
+    "other_snapshot": Sentence(
+        "{path} is not the snapshot of this restore", "Run the command again"
+    ),
+    "no_space_for_restore": Sentence(
+        f"the restored data need {_SPACE}",
+        f"Free up space, for example delete archived data ({{path}}/left-*), {_AGAIN}",
+    ),
+    "snapshot_damaged": Sentence(
+        "the snapshot is damaged: its own checksum is wrong", "Choose another backup"
+    ),
+    "etcdutl_failed": Sentence(
+        "etcdutl cannot restore the snapshot: {output}", f"Correct this, {_AGAIN}"
+    ),
+    "no_restored_ids": Sentence("etcdutl did not print the IDs of the restored member: {output}"),
+    # A restore that begins or has begun
+    "restore_not_prepared": Sentence("the restore is not prepared on this host any more"),
+    "restore_not_begun": Sentence("no restore has begun on this host"),
+    "started_during_restore": Sentence("etcd was started during the restore"),
+    "restored_data_deleted": Sentence("{path} does not exist any more"),
+    "former_data_exist": Sentence("{path} exists already", f"Move it away, {_AGAIN}"),
+    # A restore that is given up
+    "abort_begun": Sentence("the restore is being given up"),
+    "abort_impossible": Sentence("the restore cannot be given up on this host any more"),
+    "abort_not_begun": Sentence("the restore is not being given up on this host"),
+    "started_during_abort": Sentence("etcd was started while the restore is given up"),
+    "former_data_not_back": Sentence("the former data are not back on this host"),
+}
+
+# In a value, blanks, line breaks and % are escaped as in a URL. An unknown kind does not match.
+_KINDS = "|".join(SENTENCES)
+_FAULT = re.compile(rf"etcd-cluster: fault ({_KINDS})((?: \w+=[^ \n]*)*)$", re.MULTILINE)
+
+
+class _ValueFormatter(Formatter):
+    def format_field(self, value: str, format_spec: str) -> str:
+        return f"{int(value) >> 20} MiB" if format_spec == "MiB" else value
+
+
+@dataclass(frozen=True)
+class Fault:
+    """Why a script has ended: a key of SENTENCES, and the values for its sentence."""
+
+    kind: str
+    values: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def advice(self) -> str:
+        """What the user can do; empty if the sentence has no advice."""
+        return self._with_values(SENTENCES[self.kind].advice)
+
+    def __str__(self) -> str:
+        """The problem, then the advice."""
+        problem = self._with_values(SENTENCES[self.kind].problem)
+        return f"{problem}. {self.advice}" if self.advice else problem
+
+    def _with_values(self, text: str) -> str:
+        return _ValueFormatter().format(text, **self.values)
+
+
+def reported_fault(stderr: str) -> Fault | None:
+    """The fault in the error output of a script."""
+    line = _FAULT.search(stderr)
+    return _parse_fault(line) if line else None
+
+
+def with_sentences(stderr: str) -> str:
+    """The error output of a script, with the sentence in the place of each fault."""
+    return _FAULT.sub(lambda line: str(_parse_fault(line)), stderr)
+
+
+def _parse_fault(line: re.Match[str]) -> Fault:
+    pairs = [pair.split("=", 1) for pair in line[2].split(" ")[1:]]
+    return Fault(line[1], {name: unquote(value) for name, value in pairs})

@@ -1,0 +1,33 @@
+"""The TCP connections of a host, from the output of `ss -Htnp state established`. Pure."""
+
+import re
+from dataclasses import dataclass
+
+_LINE = re.compile(r'^\d+ +\d+ +(\S+) +(\S+)(?:.*users:\(\("([^"]+)")?', re.MULTILINE)
+
+
+@dataclass(frozen=True)
+class Socket:
+    """One end of a connection. `local` and `peer` are ADDRESS:PORT."""
+
+    local: str
+    peer: str
+    program: str  # empty if the host does not know it
+
+    @property
+    def peer_address(self) -> str:
+        """The address without port and brackets; an IPv4 address also if the socket is IPv6."""
+        return self.peer.rpartition(":")[0].strip("[]").removeprefix("::ffff:")
+
+    def is_at(self, port: int) -> bool:
+        """Whether a client has connected to this port of the host."""
+        return self.local.endswith(f":{port}")
+
+    def leads_to(self, port: int) -> bool:
+        """Whether a program of the host has connected to this port, of any host."""
+        return self.peer.endswith(f":{port}")
+
+
+def parse_sockets(printed: str) -> list[Socket]:
+    """The sockets in the output of a script; other lines are skipped."""
+    return [Socket(*fields) for fields in _LINE.findall(printed)]

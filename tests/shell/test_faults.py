@@ -1,0 +1,100 @@
+"""Scripts of commands report faults, and Python has a sentence for each."""
+
+import re
+import subprocess
+from pathlib import Path
+from string import Formatter
+
+import pytest
+
+from etcd_cluster.operations.commands.restore import script_errors
+from etcd_cluster.operations.errors import ScriptError
+from etcd_cluster.operations.ssh.script import FOLDER
+from etcd_cluster.operations.ssh.session import ERROR_LENGTH, error_text
+from etcd_cluster.operations.state.faults import SENTENCES, Fault, reported_fault
+from etcd_cluster.shell import library
+from tests.operations.directory import Place
+
+SCRIPTS = "".join(library.script_text("for_commands", path) for path in sorted(FOLDER.glob("*.sh")))
+CALL = re.compile(r"\bfault \d+ (\w+)(.*)")
+
+
+def value_names(kind: str) -> frozenset[str]:
+    return frozenset(name for _, name, _, _ in Formatter().parse("".join(SENTENCES[kind])) if name)
+
+
+def example(kind: str) -> Fault:
+    return Fault(kind, {name: str(3 << 20 + index) for index, name in enumerate(sorted(value_names(kind)))})
+
+
+def call(functions: str, fault: Fault) -> subprocess.CompletedProcess[str]:
+    values = [f"{name}={value}" for name, value in fault.values.items()]
+    argv = ["bash", "-c", f'{functions}\nfault "$@"', "test", "66", fault.kind, *values]
+    return subprocess.run(argv, env={"ROOT": "/", "LOCK": "/lock"}, capture_output=True, text=True)
+
+
+def test_each_fault_has_a_sentence_with_its_values_and_each_sentence_is_used() -> None:
+    calls = CALL.findall(SCRIPTS)
+    assert len(calls) == len(re.findall(r"(?<!: )\bfault ", SCRIPTS)), "write the code and the kind as they are"
+    reported = {(kind, frozenset(re.findall(r' (\w+)="', values))) for kind, values in calls}
+    assert reported == {(kind, value_names(kind)) for kind in SENTENCES}
+
+
+def test_no_script_of_a_command_prints_an_error_of_its_own() -> None:
+    [line] = set(re.findall(".*>&2.*", SCRIPTS))
+    assert "etcd-cluster: fault" in line
+
+
+@pytest.mark.parametrize(
+    "value",
+    ["", " a  b ", "a\nb\n", "%20 %0A 100%", "a=b c=d", "{path} \\n * & 東\t", "etcd-cluster: fault no_nft\n"],
+)
+def test_a_value_arrives_as_it_is(value: str) -> None:
+    fault = Fault("mount_failed", {"path": value, "output": value})
+    done = call(library.script_text("for_commands"), fault)
+    assert (done.returncode, done.stdout, reported_fault(done.stderr)) == (66, "", fault)
+
+
+def test_other_output_stays_around_the_sentence() -> None:
+    stderr = "no line end: etcd-cluster: fault restored_data_deleted path=/a%20b\nrm: busy\n"
+    assert error_text(stderr) == "no line end: /a b does not exist any more\nrm: busy"
+
+
+def test_a_long_value_is_cut_after_the_fault_is_read() -> None:
+    assert error_text(f"etcd-cluster: fault etcd_error output={'%20a' * ERROR_LENGTH}\n") == " a" * (ERROR_LENGTH // 2)
+
+
+@pytest.mark.parametrize("stderr", ["etcd-cluster: fault no_nft_here path=/a", "it failed. Run 'pulumi up'"])
+def test_an_unknown_kind_and_other_output_are_quoted_and_get_no_fix(stderr: str) -> None:
+    assert (error_text(stderr), reported_fault(stderr)) == (stderr, None)
+    error = ScriptError("m1", "stop", 1, stderr)
+    assert script_errors.with_fix(error, ()) is error
+
+
+def test_a_typed_fix_replaces_the_advice_of_a_kind_that_exists() -> None:
+    kinds = re.findall(r'(?:case |\| |^ +)"(\w+)"', Path(script_errors.__file__).read_text(), re.MULTILINE)
+    assert kinds
+    for fault in map(example, kinds):
+        error = script_errors.with_fix(ScriptError("m1", "stop", 66, f"before\n{fault}", fault), ())
+        assert f"{error.problem}. {fault.advice}" == f"m1: before\n{fault}"
+
+
+@pytest.mark.parametrize("kind", [kind for kind, _ in CALL.findall((library.FOLDER / "defragment.sh").read_text())])
+def test_the_timer_has_the_words_of_the_command(kind: str) -> None:
+    timer = (library.FOLDER.parent / "etcd/defrag/run").read_text()
+    [function] = re.findall(r"^fault\(\) .*?^}", timer, re.MULTILINE | re.DOTALL)
+    done = call(library.script_text("errors") + library.script_text("space") + function, example(kind))
+    assert (done.returncode, done.stderr) == (1, "")
+    assert f"{done.stdout.rstrip()}, then run the command again" == str(example(kind))
+
+
+@pytest.mark.parametrize(("mount", "detail"), [("true", ""), ("printf 'no disk\\nmore\\n'; false", " (no disk)")])
+def test_a_failed_mount_has_the_first_line_of_its_output(tmp_path: Path, mount: str, detail: str) -> None:
+    place = Place(tmp_path)
+    for name, text in {"findmnt": "true", "mountpoint": "false", "mount": mount}.items():
+        (place.bin / name).write_text(f"#!/bin/bash\n{text}\n")
+        (place.bin / name).chmod(0o755)
+    place.upload("restore/undo/state", "possible\n")
+    done = place.run("begin_abort", TOKEN="t")
+    assert done.returncode == 66
+    assert done.stderr.startswith(f"{place.root}/data cannot be mounted{detail}. Attach its disk and mount it, then")
