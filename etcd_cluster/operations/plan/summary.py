@@ -31,6 +31,8 @@ def health_summary(seen: Observation, desired: Desired) -> str:
     if not seen.has_member_files:
         if seen.unreachable:
             return "no cluster was found, but not every host was read"
+        if desired.known_cluster:
+            return "no host has data of the cluster"
         return "no cluster yet"
     size = len(_voters(seen, desired))
     healthy = size - len(_voter_problems(seen, desired))

@@ -167,3 +167,11 @@ def test_a_new_member_joins_after_other_machines_were_recreated() -> None:
     seen, _ = confirmed()
     told = preview(unreachable(seen, "m3"), desired(4), recreated={"m3", "m4"}, joining={"m3", "m4"})
     assert told.steps == "m3 is replaced when its machine is created, then m4 joins when its machine is created"
+
+
+def test_reinstalled_hosts_of_a_cluster_that_existed_are_not_called_new() -> None:
+    seen, wanted = confirmed()
+    for name in ("m1", "m2", "m3"):
+        seen = changed(seen, name, **BARE)
+    told = preview(seen, wanted.model_copy(update={"known_cluster": "c1"}))
+    assert told.state == "c: no host has data of the cluster"
