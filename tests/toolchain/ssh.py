@@ -4,13 +4,14 @@
 
 import asyncio
 import socket
-import subprocess
 import threading
 from pathlib import Path
 from types import TracebackType
 from typing import Any
 
 import asyncssh
+
+from tests.ssh_shell import serve
 
 USER = "operator"
 PASSWORD = "let me in"
@@ -89,18 +90,7 @@ class SshServer:
 
     async def _process(self, process: "asyncssh.SSHServerProcess[bytes]") -> None:
         self.environment = {str(name): str(value) for name, value in process.env.items()}
-        child = await asyncio.create_subprocess_exec(
-            "/bin/sh",
-            "-c",
-            process.command or "",
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
-        )
-        stdout, stderr = await child.communicate(await process.stdin.read())
-        process.stdout.write(stdout)
-        process.stderr.write(stderr)
-        process.exit(child.returncode or 0)
+        await serve(process)
 
 
 class Session(asyncssh.SSHServer):

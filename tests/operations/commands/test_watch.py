@@ -21,7 +21,7 @@ PROJECT = Path(__file__).parents[3]
 COMMAND = [sys.executable, "-m", "operations", "status", "--watch"]
 NOON = datetime(2026, 12, 24, 12)
 # Every script fails on this host, but its connection works.
-SUDO = f"#!/bin/sh\ncat >/dev/null\nprintf '{BEGUN}'\nprintf '{BEGUN}no etcd' >&2\nexit 1\n"
+SUDO = f"#!/bin/sh\nread -r line\nprintf '{BEGUN}'\nprintf '{BEGUN}no etcd' >&2\nexit 1\n"
 
 
 def wanted(server: SshServer) -> str:

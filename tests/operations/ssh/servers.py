@@ -1,14 +1,14 @@
 """Real SSH servers on loopback, with real shells, and the logins to them."""
 
-import asyncio
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 
 import asyncssh
 from pydantic import SecretStr
 
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
+from tests.ssh_shell import serve
 
 HOST, OTHER, USER = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(3))
 
@@ -21,38 +21,6 @@ def private(key: asyncssh.SSHKey) -> SecretStr:
 
 def public(key: asyncssh.SSHKey) -> str:
     return key.export_public_key().decode().strip()
-
-
-async def serve(process: "asyncssh.SSHServerProcess[str]") -> None:
-    """A shell as sshd starts it: input and output are forwarded while it runs. Its input ends with the connection."""
-    pipe = asyncio.subprocess.PIPE
-    shell = await asyncio.create_subprocess_shell(process.command or "", stdin=pipe, stdout=pipe, stderr=pipe)
-    assert shell.stdin
-    assert shell.stdout
-    assert shell.stderr
-
-    async def forward_input(to: asyncio.StreamWriter) -> None:
-        with suppress(OSError, asyncssh.Error):
-            while text := await process.stdin.read(4096):
-                to.write(text.encode())
-                await to.drain()
-        to.close()
-
-    async def forward_output(source: asyncio.StreamReader, to: "asyncssh.SSHWriter[str]") -> None:
-        with suppress(OSError, asyncssh.Error):
-            while text := await source.read(4096):
-                to.write(text.decode())
-
-    forwarding = asyncio.create_task(forward_input(shell.stdin))
-    try:
-        await asyncio.gather(forward_output(shell.stdout, process.stdout), forward_output(shell.stderr, process.stderr))
-        code = await shell.wait()
-    finally:
-        forwarding.cancel()
-        # If the test ends before the shell, a later garbage collection would warn in another test.
-        shell._transport.close()
-    with suppress(OSError, asyncssh.Error):
-        process.exit(code)
 
 
 class Forwarding(asyncssh.SSHServer):
@@ -72,6 +40,7 @@ async def server(key: asyncssh.SSHKey) -> AsyncIterator[int]:
         authorized_client_keys=asyncssh.import_authorized_keys(public(USER)),
         server_factory=Forwarding,
         process_factory=serve,
+        encoding=None,
     )
     try:
         yield listening.get_port()
@@ -89,7 +58,7 @@ async def host() -> AsyncIterator[DesiredMember]:
     """A member with a reachable host."""
     authorized = asyncssh.import_authorized_keys(public(USER))
     server = await asyncssh.listen(
-        LOOPBACK, 0, server_host_keys=[HOST], authorized_client_keys=authorized, process_factory=serve
+        LOOPBACK, 0, server_host_keys=[HOST], authorized_client_keys=authorized, process_factory=serve, encoding=None
     )
     try:
         yield target("m1", server.get_port())

@@ -12,14 +12,15 @@ from etcd_cluster.operations.ssh import connections
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
-from tests.operations.ssh.servers import HOST, LOOPBACK, OTHER, USER, private, public, serve
+from tests.operations.ssh.servers import HOST, LOOPBACK, OTHER, USER, private, public
+from tests.ssh_shell import serve
 
 
 @asynccontextmanager
 async def host(pinned: asyncssh.SSHKey = HOST, key: asyncssh.SSHKey = USER) -> AsyncIterator[Connections]:
     authorized = asyncssh.import_authorized_keys(public(USER))
     server = await asyncssh.listen(
-        LOOPBACK, 0, server_host_keys=[HOST], authorized_client_keys=authorized, process_factory=serve
+        LOOPBACK, 0, server_host_keys=[HOST], authorized_client_keys=authorized, process_factory=serve, encoding=None
     )
     access = SshAccess(
         address=LOOPBACK,

@@ -13,8 +13,9 @@ from etcd_cluster.operations.ssh.attempts import Attempts
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
-from tests.operations.ssh.servers import HOST, LOOPBACK, USER, private, public, serve
+from tests.operations.ssh.servers import HOST, LOOPBACK, USER, private, public
 from tests.operations.targets import desired
+from tests.ssh_shell import serve
 
 SCRIPT = Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"})  # fails after the login
 PENALTY, ACTIVE = 5, 15  # seconds, of sshd: for each refused login, and the sum from which it closes connections
@@ -50,7 +51,7 @@ class Sshd:
 def ask(sshd: Sshd, use: Callable[[Connections], object], *, patience: float = 0, is_vm: bool = False) -> None:
     async def run() -> None:
         async with await asyncssh.listen(
-            LOOPBACK, 0, server_host_keys=[HOST], server_factory=sshd.server, process_factory=serve
+            LOOPBACK, 0, server_host_keys=[HOST], server_factory=sshd.server, process_factory=serve, encoding=None
         ) as listening:
             access = SshAccess(
                 address=LOOPBACK,
