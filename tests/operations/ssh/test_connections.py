@@ -2,6 +2,7 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator, Callable, Coroutine
 from contextlib import asynccontextmanager
+from pathlib import Path
 from typing import Any
 
 import asyncssh
@@ -12,6 +13,7 @@ from etcd_cluster.operations.ssh import connections
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
+from etcd_cluster.operations.state.faults import Fault
 from tests.operations.ssh.servers import HOST, LOOPBACK, OTHER, USER, private, public
 from tests.ssh_shell import serve
 
@@ -139,5 +141,33 @@ def test_a_session_answers_questions_until_it_ends() -> None:
             await session.end()
         with pytest.raises(UnreachableError, match="m1: the host is unreachable"):
             await session.ask("clock", 20)
+
+    with_host(use)
+
+
+@pytest.mark.parametrize("start", [Connections.run, Connections.open_session])
+def test_the_error_of_a_script_has_its_fault_and_the_sentence(start: Callable[..., Coroutine[Any, Any, Any]]) -> None:
+    async def use(hosts: Connections) -> None:
+        with pytest.raises(ScriptError) as failed:
+            await start(hosts, "m1", Script("backup_program", {"ROOT": "/no where", "PROGRAM": "drill"}))
+        path = "/no where/backup/bin/drill"
+        assert (failed.value.code, failed.value.fault) == (65, Fault("not_installed", {"path": path}))
+        assert failed.value.stderr == f"{path} does not exist. Run 'pulumi up', which installs it"
+
+    with_host(use)
+
+
+def test_a_session_that_ends_with_a_fault_has_the_sentence_as_its_reason(tmp_path: Path) -> None:
+    file = tmp_path / "etcd.db"
+    values = {"ROOT": str(tmp_path), "FILE": str(file), "SIZE": "1", "SHA256": "0", "SILENCE": "20"}
+    (tmp_path / "data").mkdir()
+
+    async def use(hosts: Connections) -> None:
+        session = await hosts.open_session("m1", Script("receive_file", values))
+        with pytest.raises(UnreachableError) as failed:
+            await session.ask("", 20)
+        assert failed.value.reason == (
+            f"{file} did not arrive on this host as it was sent: its checksum is wrong. Run the command again"
+        )
 
     with_host(use)
