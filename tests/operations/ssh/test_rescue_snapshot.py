@@ -23,6 +23,7 @@ SYSTEMD_RUN = f"""#!/bin/bash
 while [[ "$1" != bash ]]; do shift; done
 exec {NEW_NETWORK} "$@"
 """
+UNSHARE = "#!/bin/bash\n"  # for tests that start no sandbox: the real one needs root
 
 
 def program(place: Place, name: str, text: str) -> None:
@@ -101,6 +102,7 @@ def test_damaged_data_are_refused_with_the_reason_of_etcd(place: Place) -> None:
 def test_a_member_that_ran_starts_again_if_its_data_cannot_be_copied(place: Place) -> None:
     for file in ("member/wal/0.wal", "member/snap/db"):
         place.upload(f"data/{file}", "x")
+    program(place, "unshare", UNSHARE)
     program(place, "cp", "#!/bin/bash\necho 'cp: no space left on device' >&2\nexit 1\n")
     done = rescue(place, state="activating")
     assert "no space left on device" in done.stderr
@@ -116,6 +118,7 @@ def test_a_member_that_ran_starts_again_if_its_data_cannot_be_copied(place: Plac
     ],
 )
 def test_a_host_that_cannot_start_a_copy_is_not_changed(place: Place, name: str, does: str, cause: str) -> None:
+    program(place, "unshare", UNSHARE)
     program(place, name, f"#!/bin/bash\n{does}\n")
     assert "has no data of a member" in rescue(place, state="activating").stderr
     for file in ("member/wal/0.wal", "member/snap/db"):
