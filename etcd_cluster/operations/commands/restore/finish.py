@@ -118,7 +118,7 @@ async def _finish_restore(
 
 def _is_outdated(prepared: PreparedRestore, seen: Observation) -> bool:
     """Whether another run restored or changed the cluster after the user was asked."""
-    begun = {host.restore.token for host in seen.hosts if host.restore and host.restore.begun}
+    begun = {host.restore_token for host in seen.hosts if host.restore_token}
     finished = {identity.token for identity in seen.identities.values()}
     if prepared.proposal.snapshot.token in begun | finished:
         return False
