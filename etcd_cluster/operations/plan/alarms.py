@@ -1,7 +1,6 @@
 """Refuses changes while an alarm of etcd has a cause, and disarms it afterwards. Pure."""
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.plan.steps import DisarmAlarms, Plan, Refusal
 from etcd_cluster.operations.state.alarms import ended_alarms, lasting_alarms
 from etcd_cluster.operations.state.desired import Desired
@@ -24,4 +23,4 @@ def plan_disarm(seen: Observation, desired: Desired) -> Plan:
     if not alarms:
         return ()
     reason = f"the causes have ended: {'; '.join(alarms)}"
-    return (DisarmAlarms(members=names_of(desired.members), reason=reason),)
+    return (DisarmAlarms(members=desired.names, reason=reason),)

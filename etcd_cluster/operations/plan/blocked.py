@@ -11,7 +11,7 @@ from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.down_members import plan_owner_repair
 from etcd_cluster.operations.plan.join import refuse_renamed, refuse_weak_join
 from etcd_cluster.operations.plan.leave import plan_leave
-from etcd_cluster.operations.plan.members import is_checked, names_of, unlisted_members
+from etcd_cluster.operations.plan.members import is_checked, unlisted_members
 from etcd_cluster.operations.plan.membership import plan_joins
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.plan.stop import healthy_client_urls, refuse_stop
@@ -120,7 +120,7 @@ def _refuse_first_leave(
 
     The others leave after it is back.
     """
-    newcomers = unlisted_members(seen, desired, names_of(desired.members))
+    newcomers = unlisted_members(seen, desired, desired.names)
     rejoining = sorted(set(joining) - newcomers)
     if not rejoining:
         return None

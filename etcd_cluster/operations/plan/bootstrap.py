@@ -32,7 +32,7 @@ def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
         return refusals.unreachable_before_bootstrap(seen.unreachable_text, fix)
     if foreign := names_of(host for host in seen.hosts if _has_foreign_etcd(host)):
         return refusals.foreign_etcd(foreign)
-    names = names_of(desired.members)
+    names = desired.names
     if _has_bootstrap_settings(seen, desired):
         return _start_and_record(seen, names)
     return (
@@ -49,7 +49,7 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     """
     if refusal := _refuse_broken_bootstrap(seen, desired) or refuse_alarms(seen, desired):
         return refusal
-    names = names_of(desired.members)
+    names = desired.names
     if not health_issues(seen, desired):
         return (RecordMembers(members=names),)
     if refusal := refuse_minor_during_bootstrap(seen, desired):

@@ -5,7 +5,6 @@ All members need data of the same version.
 
 from collections.abc import Collection
 
-from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.plan.steps import CancelDowngrade, Downgrade, FinishVersionChange, Plan
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, minor_version
@@ -23,7 +22,7 @@ def downgrade_target(seen: Observation) -> str:
 
 def steps_before_restarts(seen: Observation, desired: Desired, unhealthy: Collection[str]) -> Plan:
     """The step before any member switches to another release; at most one."""
-    names = names_of(desired.members)
+    names = desired.names
     wanted = _desired_minor(desired)
     running = _running_minors(seen)
     if not running or not wanted:
@@ -50,7 +49,7 @@ def steps_after_restarts(seen: Observation, desired: Desired) -> Plan:
     wanted = _desired_minor(desired)
     if wanted in WITHOUT_DATA_VERSION or _running_minors(seen) <= {wanted}:
         return ()
-    return (FinishVersionChange(members=names_of(desired.members), minor=wanted),)
+    return (FinishVersionChange(members=desired.names, minor=wanted),)
 
 
 def _are_data_migrated(seen: Observation, wanted: str) -> bool:

@@ -3,7 +3,6 @@
 from etcd_cluster.operations.plan import membership_refusals
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import (
-    names_of,
     quorum_of,
     unlisted_members,
     voting_entries,
@@ -138,7 +137,7 @@ def _refuse_weak_leave(seen: Observation, desired: Desired, name: str) -> Refusa
     if not is_answering and len(healthy) >= quorum_of(size - 1):
         return None
     # `desired` may be older than some members: the stack recorded it when this member was created.
-    configured = names_of(desired.members)
+    configured = desired.names
     unlisted = unlisted_members(seen, desired, configured)
     issues = _issues_before_leave(seen, without_members(seen, desired, unlisted), name)
     missing = unlisted if size < len(configured) else ()

@@ -1,7 +1,7 @@
 """The ways out if a majority of the members is lost for good: all lead to a restore. Pure."""
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.members import members_with_data, names_of, quorum_of
+from etcd_cluster.operations.plan.members import members_with_data, quorum_of
 from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS, RECOVERY_PAGE, comma_list
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
@@ -69,7 +69,7 @@ def _majority_text(desired: Desired) -> str:
     size = len(desired.members)
     if size > 1:
         return f"a majority of the members ({quorum_of(size)} of {size})"
-    return f"the data of {comma_list(names_of(desired.members))}"
+    return f"the data of {comma_list(desired.names)}"
 
 
 def restore_from_damaged(seen: Observation, desired: Desired) -> Fix:

@@ -100,7 +100,7 @@ def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
         return None
     learners = [host.name for host in seen.hosts if _may_be_learner(host)]
     voters = members_in_firewalls(seen).difference(learners)
-    removed = voters.difference(names_of(desired.members))
+    removed = voters.difference(desired.names)
     if not removed or 2 * len(removed) < len(voters):
         return None
     return membership_refusals.only_a_minority_configured(removed, restore_ways(seen, desired))

@@ -41,7 +41,7 @@ def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, .
     members = {name for host in theirs.hosts for name in host.peers}
     if len(members) <= len(theirs.hosts):
         return ()  # all its hosts were found, so only names differ
-    return tuple(sorted(members.difference(names_of(desired.members))))
+    return tuple(sorted(members.difference(desired.names)))
 
 
 def _refuse_former_data(seen: Observation) -> Refusal | None:

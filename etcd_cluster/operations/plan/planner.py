@@ -5,7 +5,7 @@ from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootst
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members import is_checked, members_with_data, names_of
+from etcd_cluster.operations.plan.members import is_checked, members_with_data
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.rollout import plan_rollout
@@ -24,7 +24,7 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def _plan_members(seen: Observation, desired: Desired) -> Plan | Refusal:
-    names = names_of(desired.members)
+    names = desired.names
     unchecked = [name for name in names if not is_checked(seen, name)]
     if not names or unchecked:
         return refusals.nothing_to_plan_from(unchecked)

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Sequence
 
 from etcd_cluster.operations.plan.blocked import refuse_replacements
-from etcd_cluster.operations.plan.members import names_of, with_only
+from etcd_cluster.operations.plan.members import with_only
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.refusals import comma_list
@@ -45,7 +45,7 @@ def preview(
     The `joining` members join. If they are members already, they leave first.
     """
     state = describe_cluster(seen, desired)
-    if unreachable := sorted(set(names_of(desired.members)) - {*seen.reached, *recreated}):
+    if unreachable := sorted(set(desired.names) - {*seen.reached, *recreated}):
         return _preview_unreachable(seen, desired, state, unreachable)
     if recreated and not seen.has_member_files:
         if desired.known_cluster:

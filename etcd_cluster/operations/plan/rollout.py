@@ -127,15 +127,13 @@ def _refuse_damaged(seen: Observation, desired: Desired) -> Refusal | None:
 def _plan_new_ids(seen: Observation, desired: Desired) -> Plan:
     """Records the IDs of members that were restored from a snapshot, before any member changes."""
     if any(map(has_new_cluster_id, seen.hosts)):
-        return (
-            RecordMembers(members=names_of(desired.members), reason="restored from a snapshot"),
-        )
+        return (RecordMembers(members=desired.names, reason="restored from a snapshot"),)
     return ()
 
 
 def _plan_revisions(seen: Observation, desired: Desired) -> Plan:
     """The steps until all started members are healthy and recorded with the desired revision."""
-    all_members = names_of(desired.members)
+    all_members = desired.names
     reached = names_of(reached_members(seen, desired))
     unhealthy = unhealthy_members(seen, desired)
     outdated = set(outdated_members(seen, desired))

@@ -99,7 +99,7 @@ def _issues_of_others(name: str, seen: Observation, desired: Desired) -> list[He
 def _refuse_stop_unseen(name: str, seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if no host reports a quorum. None if too many members are down for a quorum."""
     size = len(desired.members)
-    may_vote = [other for other in names_of(desired.members) if not _is_seen_down(seen, other)]
+    may_vote = [other for other in desired.names if not _is_seen_down(seen, other)]
     if size <= SMALL_CLUSTER or len(may_vote) < quorum_of(size):
         return None
     issues = _issues_of_others(name, seen, desired)

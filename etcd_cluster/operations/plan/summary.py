@@ -64,7 +64,7 @@ def _listed_members(seen: Observation, desired: Desired, *, learner: bool) -> fr
 def _voters(seen: Observation, desired: Desired) -> frozenset[str]:
     """The configured members that have a vote now. Without a member list, these are all."""
     if not seen.has_quorum:
-        return frozenset(names_of(desired.members))
+        return frozenset(desired.names)
     return _listed_members(seen, desired, learner=False)
 
 

@@ -4,7 +4,7 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members import members_in_firewalls, names_of, quorum_of
+from etcd_cluster.operations.plan.members import members_in_firewalls, quorum_of
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
@@ -45,7 +45,7 @@ def issues_blocking_quorum(seen: Observation, desired: Desired) -> list[HealthIs
         return []
     voters = {host.name for host in seen.hosts if _can_vote_after_repair(host, seen)}
     # Members that are not configured any more vote until they are removed.
-    leaving = members_in_firewalls(seen).difference(names_of(desired.members))
+    leaving = members_in_firewalls(seen).difference(desired.names)
     if len(voters) + len(leaving) < quorum_of(len(desired.members) + len(leaving)):
         return []
     issues = health_issues(seen, desired)

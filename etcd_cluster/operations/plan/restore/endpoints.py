@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.operations.plan.members import names_of, voting_entries
+from etcd_cluster.operations.plan.members import voting_entries
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import RecordNewMember, Step
 from etcd_cluster.operations.state.desired import Desired
@@ -13,7 +13,7 @@ def endpoint_reminders(done: Iterable[Step], seen: Observation, desired: Desired
     """The reminder, if these steps have added the last missing member in place of a lost one."""
     joined = {name for step in done if isinstance(step, RecordNewMember) for name in step.members}
     voters = {entry.name for entry in voting_entries(seen.member_list)}
-    if not joined or not voters.issuperset(names_of(desired.members)):
+    if not joined or not voters.issuperset(desired.names):
         return []
     lost = {name for origin in seen.origins for name in origin.lost}
     has_returned = bool(joined & lost)

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.lost_quorum import install_before_restore, restore_ways
-from etcd_cluster.operations.plan.members import names_of, with_only
+from etcd_cluster.operations.plan.members import with_only
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
@@ -52,7 +52,7 @@ def _participants_of_new(
     there. Such a host has no data that could become a second cluster: it is left out, and joins
     after the restore.
     """
-    configured = set(names_of(desired.members))
+    configured = set(desired.names)
     peers = {name for host in seen.hosts for name in host.peers}
     if unconfigured := peers - configured - set(lost):
         return _refuse_former_members(unconfigured.union(seen.why_unreachable), lost)
@@ -88,7 +88,7 @@ def refuse_former_with_data(seen: Observation, desired: Desired) -> Refusal | No
 
     `seen` also has the hosts of members that have left the configuration, but not the stack.
     """
-    members = set(names_of(desired.members))
+    members = set(desired.names)
     if any(host.name in members for host in seen.hosts_with_quorum):
         return None  # the cluster itself knows whether they are still members
     foreign = seen.foreign_hosts(desired.token_prefix, desired.known_cluster)
@@ -173,7 +173,7 @@ def _refuse_no_host(seen: Observation, desired: Desired, lost: Collection[str]) 
             install_before_restore(seen),
         )
     return refusal(
-        f"a restore needs one of the hosts ({comma_list(names_of(desired.members))}) at least.",
+        f"a restore needs one of the hosts ({comma_list(desired.names)}) at least.",
         way(BringBack(members=tuple(sorted(lost))), Again(remove=("--lost",))),
         *restore_ways(seen, desired),
     )

@@ -9,7 +9,6 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.plan.firewall import restore_firewall
 from etcd_cluster.operations.plan.lost_quorum import newest_member
-from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.plan.restore.participants import (
     refuse_unreachable_hosts,
 )
@@ -121,7 +120,7 @@ def _replace_steps(
 
 def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str]) -> Plan:
     """The steps until clients can connect. The `replaced` members have the restored data now."""
-    names = names_of(desired.members)
+    names = desired.names
     outdated = []
     stopped = []
     for name in names:
