@@ -13,8 +13,8 @@ from etcd_cluster.components import operation, private_files
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.private_files import WriteGate
 from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.stack.folders import Folders
 
-ROOT = Path(".clients")
 CA, CERTIFICATE, KEY = FILES = ("ca.crt", "client.crt", "client.key")
 PEM = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 
@@ -29,30 +29,28 @@ def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
                 directory.rmdir()
 
 
-def remove_with_stack(cluster: str, stack: str, *, after: pulumi.Resource) -> pulumi.Resource:
-    """Makes `pulumi destroy` remove the files of all clients, but only if `after` was created.
+def remove_with_stack(
+    cluster: str, folders: Folders, opts: pulumi.ResourceOptions
+) -> pulumi.Resource:
+    """Makes `pulumi destroy` remove the files of all clients. `opts` lets it wait for the rollout.
 
     A stack that was refused has written no files, and those with its name belong to another stack.
     """
-    folder = shlex.quote(str(ROOT / stack))
+    folder = shlex.quote(str(folders.clients))
     names = " -o ".join(f"-name {name}" for name in FILES)
-    delete_files = f"find {folder} -type f \\( {names} \\) -delete"
+    # The files of other clusters of this stack are deeper.
+    delete_files = f"find {folder} -maxdepth 2 -type f \\( {names} \\) -delete"
     delete_directories = f"find {folder} -type d -empty -delete"
     return operation.local_command(
         f"{cluster}-client-files",
         stdin="",
         delete=f"[ ! -d {folder} ] || {{ {delete_files} && {delete_directories}; }}",
-        opts=pulumi.ResourceOptions(depends_on=[after]),
+        opts=opts,
     )
 
 
-def client_directory(stack: str, client: str) -> Path:
-    """The directory with the files of this client."""
-    return ROOT / stack / client
-
-
 def write_after_gate(
-    stack: str,
+    folders: Folders,
     ca_certificate: pulumi.Output[str],
     clients: Mapping[str, KeyPair],
     gate: WriteGate,
@@ -67,9 +65,9 @@ def write_after_gate(
 
     def replace_files(files: Mapping[str, Mapping[str, str]]) -> None:
         own_authorities = files["admin"][CA] + former_ca
-        foreign = foreign_directories(ROOT / stack, own_authorities)
+        foreign = foreign_directories(folders.clients, own_authorities)
         gate.run(
-            partial(_write_clients, stack, files, foreign), replaces_other_secrets=bool(foreign)
+            partial(_write_clients, folders, files, foreign), replaces_other_secrets=bool(foreign)
         )
 
     if not pulumi.runtime.is_dry_run():
@@ -78,7 +76,7 @@ def write_after_gate(
             for name, pair in clients.items()
         }
         pulumi.Output.all(**texts).apply(replace_files)
-    return {name: client_directory(stack, name) for name in clients}
+    return {name: folders.clients / name for name in clients}
 
 
 def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
@@ -93,16 +91,17 @@ def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
 
 
 def _write_clients(
-    stack: str, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]
+    folders: Folders, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]
 ) -> None:
     if foreign:  # with a lost state, they are the only copy
-        archive = recovery_files.dated_path(stack, "clients")
+        archive = recovery_files.dated_path(folders.recovery, "clients")
         recovery_files.create_private_folder(archive)
         for client in foreign:
             shutil.move(client, archive)
         pulumi.log.warn(
-            f"{ROOT / stack} had keys for another certificate authority. They are now in {archive}"
+            f"{folders.clients} had keys for another certificate authority. "
+            f"They are now in {archive}"
         )
-    remove_other_clients(ROOT / stack, files)
+    remove_other_clients(folders.clients, files)
     for name, texts in files.items():
-        private_files.write_files(client_directory(stack, name), texts)
+        private_files.write_files(folders.clients / name, texts)

@@ -1,92 +1,124 @@
-"""The attributes of `EtcdCluster`, and the outputs of the stack that they become."""
+"""What users and other resources get from a cluster."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import pulumi
 
 from etcd_cluster.components import outputs
-from etcd_cluster.components.cluster.cluster import Cluster
+from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.hosts.hosts import ClusterHosts
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.monitoring import prometheus_outputs
-from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.environments import history
+
+
+@dataclass(frozen=True)
+class ClusterParts:
+    """The parts of a cluster. Its methods need a ClusterSpec with all addresses."""
+
+    hosts: ClusterHosts
+    pki: Pki
+    members: Mapping[str, MemberFiles]
+    running: RunningCluster
+    password: pulumi.Output[str]  # of the backups
+    client_directories: Mapping[str, Path]
+
+    @property
+    def expiries(self) -> dict[str, pulumi.Output[str]]:
+        """When each certificate expires. While the authorities are rotated, it also has `phase`."""
+        expiries = dict(self.pki.not_after)
+        for files in self.members.values():
+            expiries.update(files.not_after)
+        return expiries
+
+    def kubeadm_external_etcd(self, spec: ClusterSpec) -> str:
+        """The lines for a ClusterConfiguration of kubeadm."""
+        files = self.client_directories[spec.kubernetes_client]
+        return outputs.kubeadm_external_etcd(spec.etcd_members, files)
+
+    def control_plane(self, spec: ClusterSpec) -> pulumi.Output[dict[str, str]]:
+        """What control plane nodes have from this cluster, by place."""
+        return self.pki.control_plane(spec, self.client_directories[spec.kubernetes_client])
+
+    def etcdctl(self, spec: ClusterSpec) -> str:
+        """A command line for the whole cluster."""
+        files = self.client_directories[ADMIN]
+        return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, files)
+
+    def with_memory(self, memory: Memory) -> dict[str, pulumi.Input[Any]]:
+        """The outputs of the component in the state, which are `Memory.last` of the next run."""
+        return {
+            "name": memory.cluster,
+            "cluster_id": self.running.cluster_id,
+            "ca_certificate": self.pki.issuers.client.trusted,
+            **memory.outputs,
+        }
 
 
 class ClusterOutputs:
-    """What users and other resources get from a cluster."""
+    """The attributes of `Cluster`. Each one waits until the cluster is healthy.
+
+    The preview of a change knows those whose values the change does not touch.
+    """
 
     cluster_id: pulumi.Output[str]
-    waiting: pulumi.Output[list[str]]  # members that wait for `pause_after`
-    endpoints: list[str]  # client URLs
-    members: dict[str, dict[str, str]]  # name to `address`, `peer_url` and `client_url`
-    ca_certificate: pulumi.Output[str]  # of the authority for the client port
-    clients: dict[str, KeyPair]  # by name; there always is `admin`
-    operator_key: pulumi.Output[str]  # opens the VMs of the cluster; in OpenSSH's form
-    kubeadm_external_etcd: str
-    # What control plane nodes have from this cluster, by place.
+    """The ID that etcd has given to the cluster."""
+    endpoints: pulumi.Output[list[str]]
+    """The client URLs of all members."""
+    members: pulumi.Output[dict[str, dict[str, str]]]
+    """The `address`, `peer_url` and `client_url` of each member, by its name."""
+    ca_certificate: pulumi.Output[str]
+    """The certificate authority (CA) that clients trust, in PEM format."""
+    clients: pulumi.Output[dict[str, dict[str, str]]]
+    """The `certificate` and the `key` of each client, by its name. A secret."""
+    certificates: pulumi.Output[dict[str, str]]
+    """When each certificate expires."""
+    kubeadm_external_etcd: pulumi.Output[str]
+    """The lines for a ClusterConfiguration of kubeadm."""
     control_plane: pulumi.Output[dict[str, str]]
-    etcdctl: str
-    # When each certificate expires. While the authorities are rotated, it also has `phase`.
-    certificates: dict[str, pulumi.Output[str]]
-    # Outputs for Prometheus, by name; empty unless members serve metrics on their addresses.
-    monitoring: dict[str, Any]
-    backup_password: pulumi.Output[str] | None  # of the restic repository; None without `backup`
+    """The files and settings on control plane nodes that belong to this cluster."""
+    etcdctl: pulumi.Output[str]
+    """A command line for the whole cluster."""
+    monitoring: pulumi.Output[dict[str, Any]]
+    """The settings for Prometheus; empty unless `settings.metrics_listen` is `member`."""
+    operator_key: pulumi.Output[str]
+    """The SSH key for the VMs that the cluster has created. A secret."""
+    backup_password: pulumi.Output[str]
+    """The password of the backups. A secret."""
+    waiting: pulumi.Output[list[str]]
+    """The members that a change with `pause_after` has not reached yet."""
+    healthy_since: pulumi.Output[dict[str, dict[str, str]]]
+    """The releases and settings that the cluster runs and ran, each with its first health check."""
 
-    def __init__(
-        self,
-        spec: ClusterSpec,
-        hosts: ClusterHosts,
-        pki: Pki,
-        member_files: Mapping[str, MemberFiles],
-        cluster: Cluster,
-        password: pulumi.Output[str],
-        client_directories: Mapping[str, Path],
-    ) -> None:
-        members = spec.etcd_members
-        kubernetes_files = client_directories[spec.kubernetes_client]
-        admin_files = client_directories[ADMIN]
-        self.cluster_id = cluster.cluster_id
-        self.waiting = cluster.waiting
-        self.endpoints = [member.client_url for member in members]
-        self.members = outputs.member_outputs(members)
-        self.ca_certificate = pki.issuers.client.trusted
-        self.clients = dict(pki.clients)
-        self.operator_key = hosts.operator.private_key_openssh
-        self.kubeadm_external_etcd = outputs.kubeadm_external_etcd(members, kubernetes_files)
-        self.control_plane = pki.control_plane(spec, kubernetes_files)
-        self.etcdctl = outputs.etcdctl_command(spec.release.etcdctl, members, admin_files)
-        self.backup_password = password if spec.backup else None
-        self.monitoring = prometheus_outputs(spec)
-        self.certificates = dict(pki.not_after)
-        for files in member_files.values():
-            self.certificates.update(files.not_after)
+    def _set_outputs(self, late: LateSpec, parts: ClusterParts, memory: Memory) -> None:
+        def when_healthy(value: pulumi.Input[Any]) -> pulumi.Output[Any]:
+            return pulumi.Output.all(value, self.cluster_id).apply(lambda both: both[0])
 
-    def export(self) -> None:
-        """Makes all of this the outputs of the stack, under the names of the attributes."""
-        admin = self.clients[ADMIN]
-        clients = {
-            name: {"certificate": pair.certificate, "key": pair.key}
-            for name, pair in self.clients.items()
-        }
-        pulumi.export("cluster_id", self.cluster_id)
-        pulumi.export("waiting", self.waiting)
-        pulumi.export("endpoints", self.endpoints)
-        pulumi.export("members", self.members)
-        pulumi.export("ca_certificate", self.ca_certificate)
-        pulumi.export("admin_certificate", admin.certificate)
-        pulumi.export("admin_key", admin.key)
-        pulumi.export("operator_key", self.operator_key)
-        pulumi.export("clients", clients)
-        pulumi.export("kubeadm_external_etcd", self.kubeadm_external_etcd)
-        pulumi.export("control_plane", self.control_plane)
-        pulumi.export("etcdctl", self.etcdctl)
-        pulumi.export("certificates", self.certificates)
-        if self.backup_password is not None:
-            pulumi.export("backup_password", self.backup_password)
-        for name, value in self.monitoring.items():
-            pulumi.export(name, value)
+        def addresses_when_healthy(read: Callable[[ClusterSpec], object]) -> pulumi.Output[Any]:
+            return when_healthy(late.with_addresses(read))
+
+        self.cluster_id = parts.running.known_cluster
+        self.endpoints = addresses_when_healthy(lambda spec: outputs.endpoints(spec.etcd_members))
+        self.members = addresses_when_healthy(
+            lambda spec: outputs.member_outputs(spec.etcd_members)
+        )
+        self.ca_certificate = when_healthy(parts.pki.issuers.client.trusted)
+        self.clients = when_healthy({name: pair.files for name, pair in parts.pki.clients.items()})
+        self.certificates = when_healthy(parts.expiries)
+        self.kubeadm_external_etcd = addresses_when_healthy(parts.kubeadm_external_etcd)
+        with_addresses = late.with_addresses(lambda spec: spec)
+        self.control_plane = when_healthy(with_addresses.apply(parts.control_plane))
+        self.etcdctl = addresses_when_healthy(parts.etcdctl)
+        self.monitoring = addresses_when_healthy(prometheus_outputs)
+        self.operator_key = when_healthy(parts.hosts.operator.private_key_openssh)
+        self.backup_password = when_healthy(parts.password)
+        self.waiting = parts.running.waiting
+        self.healthy_since = pulumi.Output.from_input(memory.outputs[history.OUTPUT])

@@ -1,6 +1,7 @@
 """The base of all components."""
 
 import asyncio
+import traceback
 from collections.abc import Coroutine, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar
@@ -35,6 +36,15 @@ def in_turn(value: pulumi.Output[str], after: Sequence[pulumi.Resource]) -> pulu
 
     turn: pulumi.Output[str] = pulumi.Output.from_input(wait_for_urns())
     return pulumi.Output.all(value, turn).apply(lambda both: both[0])
+
+
+def is_inside_apply() -> bool:
+    """Whether a callback of `Output.apply` calls this."""
+    for frame, _ in traceback.walk_stack(None):
+        is_in_sdk = frame.f_globals.get("__name__") == pulumi.Output.__module__
+        if is_in_sdk and "apply" in frame.f_code.co_qualname.split("."):
+            return True
+    return False
 
 
 def run_in_thread(work: Coroutine[Any, Any, Result]) -> Result:

@@ -1,25 +1,19 @@
 """The profile of a cluster whose configuration names none.
 
-It never changes for a stack, because another one restarts the members.
+It never changes for a cluster, because another one restarts the members.
 """
 
-from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 
-import pulumi
-
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack.default_profile import OUTPUT, default_profile
 
 
-def with_default_profile(spec: ClusterSpec, last: Mapping[str, Any]) -> ClusterSpec:
-    """The cluster with the default profile of this stack, which a new stack records.
-
-    `last` has the outputs of the last run.
-    """
-    default = default_profile(last)
+def with_default_profile(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
+    """The cluster with its default profile, which a new cluster records."""
+    default = default_profile(memory.last)
     if default is None:
         return spec  # an earlier version created this cluster
-    pulumi.export(OUTPUT, default)
+    memory.outputs[OUTPUT] = default
     return replace(spec, profile=spec.profile or default)

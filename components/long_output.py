@@ -4,21 +4,24 @@ Pulumi gives a command the output of its former run in the environment, and Linu
 command with a variable of 128 KiB. Releases before 0.2.0 did not limit what their commands print.
 """
 
+from collections.abc import Mapping
+from typing import Any
+
 import pulumi
 
 from etcd_cluster.components import stack_state
+from etcd_cluster.operations.stack.export import LOCAL_COMMAND
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 
-COMMAND = "command:local:Command"
 LIMIT = 120_000  # bytes
 
 
-def omit_long_outputs() -> None:
-    """Gives such a command only its former standard output. Then it records a short output."""
-    environments = _short_environments()
+def transforms(resources: Mapping[str, Any]) -> list[pulumi.ResourceTransform]:
+    """They give such a command only its former standard output. Then it records a short output."""
+    environments = _short_environments(resources)
 
     def shorten(resource: pulumi.ResourceTransformArgs) -> pulumi.ResourceTransformResult | None:
-        if resource.type_ != COMMAND or resource.name not in environments:
+        if resource.type_ != LOCAL_COMMAND or resource.name not in environments:
             return None
         if not resource.props.get("addPreviousOutputInEnv"):
             return None
@@ -27,15 +30,14 @@ def omit_long_outputs() -> None:
         inputs["environment"] = environments[resource.name]
         return pulumi.ResourceTransformResult(inputs, resource.opts)
 
-    if environments:
-        pulumi.runtime.register_resource_transform(shorten)
+    return [shorten] if environments else []
 
 
-def _short_environments() -> dict[str, dict[str, str]]:
+def _short_environments(resources: Mapping[str, Any]) -> dict[str, dict[str, str]]:
     """The environment for each command whose standard error is too long, by its name."""
     environments = {}
-    for urn, resource in stack_state.recorded_resources().items():
-        if resource["type"] != COMMAND:
+    for urn, resource in resources.items():
+        if resource["type"] != LOCAL_COMMAND:
             continue
         outputs = resource["outputs"]
         stderr = outputs.get("stderr") or ""

@@ -13,8 +13,9 @@ from typing import Any, Literal
 import pulumi
 
 from etcd_cluster.components.stack_state import own_name
+from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.preflight import Check
-from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
@@ -50,7 +51,7 @@ def _json_value(value: object) -> object:
 class AccessInput(InputRecord):
     """Becomes an `SshAccess`."""
 
-    address: str
+    address: pulumi.Input[str]
     port: int
     user: str
     host_key: pulumi.Input[str]
@@ -63,7 +64,7 @@ class RevisionInput(InputRecord):
     """Becomes a `Revision`."""
 
     release: str
-    settings: str
+    settings: pulumi.Input[str]
     credentials: pulumi.Input[str]
     restart: pulumi.Input[str]
 
@@ -73,7 +74,7 @@ class MemberInput(InputRecord):
     """Becomes a `DesiredMember`."""
 
     name: str
-    address: str
+    address: pulumi.Input[str]
     host: AccessInput
     host_identity: pulumi.Input[str]
     data_volume: bool
@@ -119,6 +120,7 @@ class DesiredInput(InputRecord):
     metrics_port: int
     limits: LimitsInput
     members: Sequence[MemberInput] = ()
+    by_name: bool | None = None
     founder: pulumi.Input[str] | None = None  # becomes `token_prefix`
     on_leave: Literal["keep_data", "delete_data"] | None = None
     preflight: PreflightInput | None = None
@@ -147,6 +149,7 @@ def common_input(spec: ClusterSpec) -> DesiredInput:
     return DesiredInput(
         cluster=spec.name,
         stack=own_name(),
+        by_name=spec.by_name or None,
         client_port=spec.ports.client,
         peer_port=spec.ports.peer,
         metrics_port=spec.ports.metrics,
@@ -162,7 +165,7 @@ def common_input(spec: ClusterSpec) -> DesiredInput:
 
 def preflight_input(spec: ClusterSpec) -> PreflightInput:
     """What the preflight requires of hosts."""
-    existing = [name for name, member in spec.members.items() if isinstance(member, SshMember)]
+    existing = [name for name, member in spec.members.items() if not is_new_machine(member)]
     preflight = PreflightInput(
         quota=spec.settings.quota,
         max_wals=spec.settings.max_wals,
@@ -183,7 +186,7 @@ def member_input(host: SshTarget) -> MemberInput:
         access = replace(access, jump=_access_input(host.jump, host.private_key))
     return MemberInput(
         name=host.name,
-        address=host.member_address or host.address,
+        address=host.address if host.member_address is None else host.member_address,
         host=access,
         host_identity=host.identity,
         data_volume=bool(host.data_device),

@@ -17,6 +17,11 @@ EDIT_CONFIG_MAP = f"kubectl --namespace kube-system edit configmap {CONFIG_MAP}"
 ROTATION_PAGE = manual_page("certificates")
 
 
+def endpoints(members: Sequence[Member]) -> list[str]:
+    """The client URLs."""
+    return [member.client_url for member in members]
+
+
 def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
     """Name to address, peer URL and client URL."""
     return {
@@ -31,7 +36,7 @@ def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
 
 def kubeadm_external_etcd(members: Sequence[Member], credentials: Path) -> str:
     """The part of a kubeadm ClusterConfiguration (v1beta4) for this cluster, with its files."""
-    endpoints = "".join(f"      - {member.client_url}\n" for member in members)
+    entries = "".join(f"      - {url}\n" for url in endpoints(members))
     return (
         "# On every control plane node, before 'kubeadm init' or 'join', "
         "copied from where 'pulumi up' ran:\n"
@@ -49,7 +54,7 @@ def kubeadm_external_etcd(members: Sequence[Member], credentials: Path) -> str:
         "kind: ClusterConfiguration\n"
         "etcd:\n"
         "  external:\n"
-        f"    endpoints:\n{endpoints}"
+        f"    endpoints:\n{entries}"
         f"    caFile: {CA_FILE}\n"
         f"    certFile: {CERT_FILE}\n"
         f"    keyFile: {KEY_FILE}\n"
@@ -57,7 +62,7 @@ def kubeadm_external_etcd(members: Sequence[Member], credentials: Path) -> str:
 
 
 def _servers_flag(members: Sequence[Member]) -> str:
-    return f"--etcd-servers={','.join(member.client_url for member in members)}"
+    return f"--etcd-servers={','.join(endpoints(members))}"
 
 
 def control_plane(
@@ -77,7 +82,7 @@ def control_plane(
         CERT_FILE: f"copy of {credentials / 'client.crt'}, valid until {not_after[:10]}",
         KEY_FILE: f"copy of {credentials / 'client.key'}, mode 0600",
         MANIFEST: _servers_flag(members),
-        EDIT_CONFIG_MAP: f"endpoints: {', '.join(member.client_url for member in members)}",
+        EDIT_CONFIG_MAP: f"endpoints: {', '.join(endpoints(members))}",
     }
 
 
@@ -115,9 +120,9 @@ def etcdctl_command(binary: str, members: Sequence[Member], credentials: Path) -
 
     etcdctl would connect to the members through a proxy that is set in the environment.
     """
-    endpoints = ",".join(member.client_url for member in members)
+    urls = ",".join(endpoints(members))
     return (
-        f"env -u https_proxy -u HTTPS_PROXY {binary} --endpoints={endpoints}"
+        f"env -u https_proxy -u HTTPS_PROXY {binary} --endpoints={urls}"
         f" --cacert={credentials / 'ca.crt'}"
         f" --cert={credentials / 'client.crt'} --key={credentials / 'client.key'}"
     )

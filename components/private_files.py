@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.recovery_files import create_private_folder
 
 
@@ -37,6 +39,11 @@ class WriteGate:
             write_or_explain(None)
         else:
             self.cluster_id.apply(write_or_explain)
+
+
+def cluster_folders(spec: ClusterSpec) -> Folders:
+    """The folders of this cluster of the current stack."""
+    return Folders.of(pulumi.get_stack(), spec.name, by_name=spec.by_name)
 
 
 @contextmanager

@@ -1,91 +1,169 @@
-"""The cluster of a stack, from its hosts to its outputs: one stage a statement."""
+"""A cluster, from its hosts to its outputs: one stage a statement."""
 
-from typing import Any
+from dataclasses import replace
+from typing import Any, Unpack
 
 import pulumi
 
-from etcd_cluster.components import client_files, promotion, protection, recovery_sheet
-from etcd_cluster.components.cluster.cluster import Cluster
-from etcd_cluster.components.cluster_outputs import ClusterOutputs
+from etcd_cluster.components import (
+    client_files,
+    long_output,
+    neighbours,
+    promotion,
+    protection,
+    recovery_sheet,
+)
+from etcd_cluster.components.arguments import ClusterArgs
+from etcd_cluster.components.cluster.cluster import RunningCluster
+from etcd_cluster.components.cluster_outputs import ClusterOutputs, ClusterParts
+from etcd_cluster.components.component import Component, is_inside_apply
 from etcd_cluster.components.default_profile import with_default_profile
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.installed import installations
 from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
+from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
 from etcd_cluster.components.last_backup import back_up_on_destroy
+from etcd_cluster.components.late_spec import LateSpec, read_arguments
 from etcd_cluster.components.members.backup import backup_password
-from etcd_cluster.components.members.member import member_files
-from etcd_cluster.components.members.release import warn_of_known_faults
+from etcd_cluster.components.members.member import SharedInputs, member_files
+from etcd_cluster.components.members.release import files_to_upload, warn_of_known_faults
+from etcd_cluster.components.memory import Memory, read_memory
 from etcd_cluster.components.pki.copies import record_copies
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.pki.rotation import record_phase, rotation_phases
-from etcd_cluster.components.private_files import WriteGate
-from etcd_cluster.components.stack_state import last_outputs
-from etcd_cluster.components.tracebacks import end_without_traceback, short_stack_traces
-from etcd_cluster.config.load import load_spec
+from etcd_cluster.components.private_files import WriteGate, cluster_folders
+from etcd_cluster.components.tracebacks import short_stack_traces
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.stack import export
+
+OUTPUTS_AS_ARGUMENTS = (
+    "Create the cluster outside of apply, and pass the Outputs to Cluster as they are: "
+    f"addresses, host keys and logins can be Outputs ({manual_page('component')})"
+)
 
 
-class EtcdCluster(ClusterOutputs):
-    """Creates and operates the etcd cluster of the current stack.
+class Cluster(Component, ClusterOutputs):
+    """A TLS-secured etcd cluster on VMs or existing hosts.
 
-    Without arguments the cluster is the one that the stack's configuration describes
-    (`etcd-cluster:name` and so on). Arguments replace this configuration. They have the same keys
-    and values:
+    The arguments are the keys of the configuration, and `name` is the name of the resource unless
+    it is set. Addresses, host keys and logins can be Outputs:
 
-        EtcdCluster(
-            name="production",
+        Cluster(
+            "main",
             release={"version": "3.6.18", "url": ..., "sha256": ...},
-            members={"m1": {"kind": "ssh", ...}},
+            members={"m1": {"kind": "ssh", "address": vm.address, "host_key": ...}},
+            ssh={"private_key": key.private_key_openssh},
         )
     """
 
-    @short_stack_traces()
-    def __init__(self, **arguments: Any) -> None:  # noqa: ANN401  what a configuration can have
-        protection.refuse_second_cluster()
-        end_without_traceback()
+    def __init__(
+        self,
+        resource_name: str,
+        opts: pulumi.ResourceOptions | None = None,
+        **arguments: Unpack[ClusterArgs],
+    ) -> None:
+        title = f"Cluster({resource_name!r})"
+        if is_inside_apply():
+            raise pulumi.RunError(
+                f"{title} is created inside apply. A preview that does not run this apply "
+                f"would delete the cluster. {OUTPUTS_AS_ARGUMENTS}"
+            )
+        late = read_arguments(title, {"name": resource_name, **arguments})
+        memory = read_memory(resource_name, late.spec.name, wants_stack=False)
+        self._create(resource_name, late, memory, opts or pulumi.ResourceOptions())
 
+    @short_stack_traces()
+    def _create(
+        self, resource_name: str, late: LateSpec, memory: Memory, opts: pulumi.ResourceOptions
+    ) -> ClusterParts:
         # The configuration, and whether this stack may apply it
-        stack = pulumi.get_stack()
-        last = last_outputs(stack)
-        protection.record_version(last)
-        spec = with_default_profile(load_spec(arguments or None), last)
+        protection.record_version(memory)
+        spec = with_default_profile(late.spec, memory)
+        late.spec = spec = replace(spec, by_name=not memory.is_stack_cluster)
         warn_of_known_faults(spec.version)
-        promotion.check_changes(spec, last)
-        sentinel = protection.create_sentinel(spec)
-        name = protection.checked_name(spec, sentinel)
+        promotion.check_changes(spec, memory)
+        phases = rotation_phases(spec, memory)
+        uploads = files_to_upload(spec)
+        super().__init__(export.COMPONENT, resource_name, _after_checks(opts, late, memory))
+        self._is_stack_cluster = memory.is_stack_cluster
+        sentinel = protection.create_sentinel(resource_name, memory, self._part())
 
         # Hosts
-        hosts = ClusterHosts(spec, sentinel=sentinel)
-        installed = installations(spec, hosts.hosts)
-        checked_hosts = Preflight(spec, hosts.hosts, installed).hosts
+        hosts = ClusterHosts(late, sentinel=sentinel, opts=self._part())
+        installed = installations(spec, hosts.hosts, memory)
+        checked_hosts = Preflight(spec, hosts.hosts, installed, opts=self._part()).hosts
         own_hosts = Ownership(spec, hosts.common_input, checked_hosts).hosts
 
         # Certificates, and the files of members
-        pki = Pki(spec, rotation_phases(spec, last))
-        password = backup_password(spec, hosts.operator.private_key_pem)
-        client_expiry = record_copies(spec, last, pki)
-        members = member_files(spec, own_hosts, pki.issuers, password, client_expiry, installed)
+        pki = Pki(spec, phases, memory, opts=self._part())
+        password = backup_password(late, hosts.operator.private_key_pem)
+        client_expiry = record_copies(spec, memory, pki)
+        shared = SharedInputs(
+            issuers=pki.issuers, password=password, client_expiry=client_expiry, uploads=uploads
+        )
+        members = member_files(late, own_hosts, shared, installed, self._part())
 
         # The running cluster
-        cluster = Cluster(spec, hosts, members, pki.rotation, sentinel=sentinel)
-        cluster.print_preview(name)
-        promotion.record_history(spec, last, cluster)
-        record_phase(last, pki.rotation, cluster)
+        running = RunningCluster(
+            late, hosts, members, pki.rotation, memory, sentinel=sentinel, opts=self._part()
+        )
+        running.print_preview()
+        promotion.record_history(spec, memory, running)
+        record_phase(memory, pki.rotation, running)
 
         # What `pulumi destroy` does, from last to first
-        removal = client_files.remove_with_stack(spec.name, stack, after=cluster)
+        folders = cluster_folders(spec)
+        removal = client_files.remove_with_stack(spec.name, folders, self._part(running))
         everything: protection.Resources = [sentinel, hosts, hosts.complete, pki]
-        everything += [*members.values(), cluster, removal]
-        everything += back_up_on_destroy(spec, hosts, password, *everything)
-        protection.protect_data(spec, *everything)
+        everything += [*members.values(), running, removal]
+        last_backup = back_up_on_destroy(late, hosts, password, self._part(*everything))
+        first_deleted = [last_backup] if last_backup else everything
+        protection.protect_data(spec, self._part(*first_deleted), is_wanted=bool(self._protect))
 
         # Files on this machine
-        gate = WriteGate(has_cluster="cluster_id" in last, cluster_id=cluster.cluster_id)
-        former_ca = last.get("ca_certificate", "")
+        gate = WriteGate(has_cluster="cluster_id" in memory.last, cluster_id=running.cluster_id)
+        former_ca = memory.last.get("ca_certificate", "")
         directories = client_files.write_after_gate(
-            stack, pki.issuers.client.trusted, pki.clients, gate, former_ca=former_ca
+            folders, pki.issuers.client.trusted, pki.clients, gate, former_ca=former_ca
         )
-        recovery_sheet.write_after_gate(spec, password, gate)
+        recovery_sheet.write_after_gate(late, password, gate)
 
         # Outputs
-        super().__init__(spec, hosts, pki, members, cluster, password, directories)
+        parts = ClusterParts(hosts, pki, members, running, password, directories)
+        self._set_outputs(late, parts, memory)
+        self.register_outputs(parts.with_memory(memory))
+        return parts
+
+    def _part(self, *after: pulumi.Input[pulumi.Resource]) -> pulumi.ResourceOptions:
+        """The options of a resource directly below this component.
+
+        Pulumi would hand `protect` down to every certificate and command, and then refuse each
+        renewal and each change of members.
+        """
+        aliases: list[Any] | None = None
+        if self._is_stack_cluster:
+            aliases = [pulumi.Alias(parent=pulumi.ROOT_STACK_RESOURCE)]
+        return self.child(protect=False, aliases=aliases, depends_on=list(after))
+
+
+def _after_checks(
+    opts: pulumi.ResourceOptions, late: LateSpec, memory: Memory
+) -> pulumi.ResourceOptions:
+    """The options of the component, which then waits for the checks that need Outputs.
+
+    Every resource waits for its parent, so nothing is changed if a check fails. The state records
+    no dependency for this.
+    """
+    earlier = neighbours.add_cluster(late)
+
+    async def check() -> list[pulumi.Resource]:
+        await neighbours.refuse_shared_hosts(late, earlier, memory)
+        await refuse_blocked_replacements(late, memory)
+        return []
+
+    own_options = pulumi.ResourceOptions(
+        depends_on=pulumi.Output.from_input(check()),
+        transforms=long_output.transforms(memory.resources),
+    )
+    return pulumi.ResourceOptions.merge(opts, own_options)

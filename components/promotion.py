@@ -3,20 +3,19 @@
 It also records what this stack runs, for stacks that follow it.
 """
 
-import json
 from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.cluster.cluster import Cluster
+from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.component import run_in_thread
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.stack_state import (
     UnreadableStackError,
     last_outputs,
     own_name,
-    recorded_resources,
 )
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.spec import ClusterSpec
@@ -34,7 +33,7 @@ from etcd_cluster.operations.environments.history_gaps import completed_history
 from etcd_cluster.operations.environments.profiles import effective_history
 from etcd_cluster.operations.environments.values import PROFILE, PROFILE_KEYS, comparable_values
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack.export import COMMAND
+from etcd_cluster.operations.stack.export import ROLLOUT
 from etcd_cluster.operations.stack.outputs import read_outputs_file
 from etcd_cluster.operations.stack.project import promotion_circle
 
@@ -42,9 +41,10 @@ from etcd_cluster.operations.stack.project import promotion_circle
 OVERRIDES = "promotion_overrides"
 
 
-def record_history(spec: ClusterSpec, last: Mapping[str, Any], cluster: Cluster) -> None:
-    """Exports since when the cluster runs each value. `last` has the outputs of the last run."""
-    former = _own_history(last)
+def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -> None:
+    """Records since when the cluster runs each value."""
+    last = memory.last
+    former = _own_history(memory)
     overrides: Mapping[str, str] = last.get(OVERRIDES) or {}
     reason = spec.promotion.reason if spec.promotion else ""
 
@@ -61,9 +61,9 @@ def record_history(spec: ClusterSpec, last: Mapping[str, Any], cluster: Cluster)
 
     rollout = pulumi.Output.all(cluster.cluster_id, cluster.waiting, cluster.applied)
     outputs = rollout.apply(outputs_after)
-    pulumi.export(OUTPUT, outputs[0])
+    memory.outputs[OUTPUT] = outputs[0]
     if overrides or reason:
-        pulumi.export(OVERRIDES, outputs[1])
+        memory.outputs[OVERRIDES] = outputs[1]
 
 
 def _is_unused(reason: str, last: Mapping[str, Any]) -> bool:
@@ -72,25 +72,22 @@ def _is_unused(reason: str, last: Mapping[str, Any]) -> bool:
     return bool(reason) and reason not in overrides.values()
 
 
-def _own_history(last: Mapping[str, Any]) -> History:
-    history: History = last.get(OUTPUT) or {}
+def _own_history(memory: Memory) -> History:
+    history: History = memory.last.get(OUTPUT) or {}
     try:
         return whole_history(_backend_name(pulumi.get_stack()), history)
     except OperationError:
         # pulumi may not be on PATH. The engine has the state too, but without its times.
-        return completed_history(history, list(recorded_resources().values()), datetime.now(UTC))
+        return completed_history(history, list(memory.resources.values()), datetime.now(UTC))
 
 
-def check_changes(spec: ClusterSpec, last: Mapping[str, Any]) -> None:
-    """RunError if a change of this run has to wait for another stack.
-
-    `last` has the outputs of the last run.
-    """
+def check_changes(spec: ClusterSpec, memory: Memory) -> None:
+    """RunError if a change of this run has to wait for another stack."""
     promotion = spec.promotion
     if promotion is None:
         return
-    changes = _gated_changes(spec, promotion, last)
-    has_override = _is_unused(promotion.reason, last)
+    changes = _gated_changes(spec, promotion, memory)
+    has_override = _is_unused(promotion.reason, memory.last)
     source = gate.describe_source(promotion.source)
     if changes and has_override:
         lines = "".join(f"\n  {change}" for change in changes)
@@ -116,12 +113,10 @@ def check_changes(spec: ClusterSpec, last: Mapping[str, Any]) -> None:
         )
 
 
-def _gated_changes(
-    spec: ClusterSpec, promotion: Promotion, last: Mapping[str, Any]
-) -> list[gate.Change]:
+def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> list[gate.Change]:
     """The changes of this run that have to wait; none in a new or a restored cluster."""
-    cluster_id = last.get("cluster_id")  # the own program of a user need not export it
-    history = _own_history(last)
+    cluster_id = memory.last.get("cluster_id")  # the own program of a user need not export it
+    history = _own_history(memory)
     if not history:
         if cluster_id:
             pulumi.log.warn(
@@ -131,7 +126,7 @@ def _gated_changes(
             )
         return []
     changes = gate.gated_changes(history, comparable_values(spec), promotion.exceptions)
-    if changes and cluster_id and _accepts_restored_cluster(spec, cluster_id):
+    if changes and cluster_id and _accepts_restored_cluster(spec, cluster_id, memory):
         pulumi.log.warn(
             "promotion is not checked in this run, "
             f"because restored_cluster is {spec.restored_cluster}, "
@@ -142,12 +137,13 @@ def _gated_changes(
     return changes
 
 
-def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str) -> bool:
+def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memory) -> bool:
     """Whether this is the one run that accepts the cluster in `restored_cluster`.
 
     The key may stay in the configuration. After a later `restore` it names a cluster that is gone.
     """
-    if spec.restored_cluster in {None, last_cluster, _last_restored_cluster(spec)}:
+    last_restored = memory.recorded_input(ROLLOUT).get("restored_cluster")
+    if spec.restored_cluster in {None, last_cluster, last_restored}:
         return False
     if not spec.probe:
         return True
@@ -156,15 +152,6 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str) -> bool:
     on_hosts = run_in_thread(cluster_ids(_backend_name(pulumi.get_stack())))
     # Without any ID, the cluster may have been restored onto new hosts.
     return not on_hosts or spec.restored_cluster in on_hosts
-
-
-def _last_restored_cluster(spec: ClusterSpec) -> str | None:
-    """The value that `restored_cluster` had in the last rollout that succeeded."""
-    for urn, resource in recorded_resources().items():
-        if urn.endswith(f"{COMMAND}{spec.name}-rollout"):
-            value: str | None = json.loads(resource["outputs"]["stdin"]).get("restored_cluster")
-            return value
-    return None
 
 
 def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change]) -> list[str]:

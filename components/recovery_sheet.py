@@ -3,10 +3,12 @@
 import shlex
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import pulumi
 
 from etcd_cluster.components import private_files
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.backup import former_repository, repository
 from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
@@ -21,39 +23,49 @@ SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
 
 
 def write_after_gate(
-    spec: ClusterSpec, password: pulumi.Output[str], gate: private_files.WriteGate
+    late: LateSpec, password: pulumi.Output[str], gate: private_files.WriteGate
 ) -> None:
     """Every `pulumi up` writes the page. `pulumi destroy` keeps it, because the backups stay."""
-    backup = spec.backup
-    if backup is None or pulumi.runtime.is_dry_run():
+    if late.spec.backup is None or pulumi.runtime.is_dry_run():
         return
-    stack = typed_name(own_name())
+    folder = private_files.cluster_folders(late.spec).recovery
 
-    def replace_page(plain_password: str) -> None:
-        text = page_text(spec, backup, stack, plain_password)
+    def replace_page(values: list[str]) -> None:
+        text, plain_password = values
         gate.run(
-            partial(write_page, stack, text, plain_password),
-            replaces_other_secrets=_has_another_password(stack, plain_password),
+            partial(write_page, folder, text, plain_password),
+            replaces_other_secrets=_has_another_password(folder, plain_password),
         )
 
-    password.apply(replace_page)
+    pulumi.Output.all(current_page(late, password), password).apply(replace_page)
 
 
-def write_page(stack: str, text: str, password: str) -> None:
+def current_page(late: LateSpec, password: pulumi.Output[str]) -> pulumi.Output[str]:
+    """The text of the page for this run, which has `backup`."""
+    stack = typed_name(own_name())
+
+    def text(values: list[Any]) -> str:
+        spec, plain_password = values
+        return page_text(spec, spec.backup, stack, plain_password)
+
+    known = late.value(lambda spec: spec, ("backup",), *late.address_places)
+    return pulumi.Output.all(known, password).apply(text)
+
+
+def write_page(folder: Path, text: str, password: str) -> None:
     """Writes the page.
 
     A page with another password gets a dated name: it may be the only copy of that password.
     """
-    folder = recovery_files.recovery_folder(stack)
     page = folder / PAGE
-    if _has_another_password(stack, password):
-        archive = page.rename(recovery_files.dated_path(stack, PAGE))
+    if _has_another_password(folder, password):
+        archive = page.rename(recovery_files.dated_path(folder, PAGE))
         pulumi.log.warn(f"{page} had another password for backups. That page is now {archive}")
     private_files.write_files(folder, {PAGE: text})
 
 
-def _has_another_password(stack: str, password: str) -> bool:
-    former = private_files.read_file(recovery_files.recovery_folder(stack) / PAGE)
+def _has_another_password(folder: Path, password: str) -> bool:
+    former = private_files.read_file(folder / PAGE)
     # The pages of 0.2.0 have the password between backticks.
     return bool(former) and f"`{password}`" not in former and f"\n{password}\n" not in former
 

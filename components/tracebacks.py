@@ -20,7 +20,9 @@ def short_stack_traces() -> Iterator[None]:
     try:
         yield
     finally:
-        vars(sys)["tracebacklimit"] = former_limit
+        del sys.tracebacklimit
+        if former_limit is not None:
+            sys.tracebacklimit = former_limit
 
 
 def end_without_traceback() -> None:

@@ -24,15 +24,14 @@ class Violation:
 
 
 class InvalidConfigError(Exception):
-    """A configuration that is not valid, with all its errors."""
+    """A configuration that is not valid, with all its errors. `source` is a file or a call."""
 
-    def __init__(self, stack: str, violations: Sequence[Violation]) -> None:
-        self.stack = stack
+    def __init__(self, source: str, violations: Sequence[Violation]) -> None:
         self.violations = tuple(sorted(set(violations), key=lambda one: (one.key, str(one))))
         count = len(self.violations)
         errors = "1 error" if count == 1 else f"{count} errors"
         lines = [f"  {violation}" for violation in self.violations]
-        super().__init__("\n".join([f"Pulumi.{stack}.yaml has {errors}:", *lines]))
+        super().__init__("\n".join([f"{source} has {errors}:", *lines]))
 
 
 def format_value(value: object) -> str | None:

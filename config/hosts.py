@@ -211,6 +211,13 @@ class SshMember(Strict):
         "another `host_key` means another machine, and the member joins again there without data.",
         examples=[EXAMPLE_KEY],
     )
+    machine_id: Text | None = Field(
+        default=None,
+        description="The ID of the machine, for example of a VM that another resource creates "
+        "([component.md](component.md)). If it is set, another ID means another machine, "
+        "and another `host_key` does not. To add or remove this key rebuilds the member.",
+        examples=["vm-104"],
+    )
     jump: Jump | None = Field(
         default=None,
         description="The jump host of this member. "
@@ -224,8 +231,8 @@ class SshMember(Strict):
 
     @property
     def machine(self) -> str:
-        """The host key that identifies the machine."""
-        return self.former_host_key or self.host_key
+        """The ID or the host key that identifies the machine."""
+        return self.machine_id or self.former_host_key or self.host_key
 
 
 DeclaredMember = Annotated[LibvirtMember | SshMember, Field(discriminator="kind")]

@@ -1,6 +1,5 @@
 """The only reader of Pulumi's configuration."""
 
-import json
 from collections.abc import Mapping
 
 import pulumi
@@ -8,23 +7,29 @@ from pulumi.runtime import config as source
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import decode_config, parse
-from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.schema import NAMESPACE, Configuration
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.spelling import normalize_mapping
+
+READ_PLAIN = "read it with pulumi.Config().require(KEY), also if it is a secret"
 
 
-def load_spec(arguments: Mapping[str, object] | None = None) -> ClusterSpec:
-    """The cluster of the arguments, or of the stack's configuration; RunError with all errors."""
-    if arguments is None:
-        raw, secrets = _read_stack_config()
-    else:
-        _require_plain_values(arguments)
-        raw = arguments
-        secrets = ["ssh", "backup"]
+def load_spec() -> ClusterSpec:
+    """The cluster of the stack's configuration; RunError with all errors."""
+    raw, secrets = _read_stack_config()
     try:
         return parse(raw, stack=pulumi.get_stack(), secrets=secrets)
     except InvalidConfigError as error:
         # Of a RunError, only the message reaches the user, without a traceback.
         raise pulumi.RunError(str(error)) from error
+
+
+def hidden_keys(arguments: Mapping[str, object]) -> list[str]:
+    """The keys of the stack's configuration whose values these arguments do not have."""
+    raw, _ = _read_stack_config()
+    configured = normalize_mapping(raw, Configuration)
+    passed = normalize_mapping(arguments, Configuration)
+    return sorted(key for key, value in configured.items() if passed.get(key) != value)
 
 
 def _read_stack_config() -> tuple[Mapping[str, object], list[str]]:
@@ -37,15 +42,3 @@ def _read_stack_config() -> tuple[Mapping[str, object], list[str]]:
     }
     secrets = [key for key in texts if source.is_config_secret(prefix + key)]
     return decode_config(texts), secrets
-
-
-def _require_plain_values(arguments: Mapping[str, object]) -> None:
-    for key, value in arguments.items():
-        try:
-            json.dumps(value)
-        except (TypeError, ValueError):
-            raise pulumi.RunError(
-                f"the argument {key} of EtcdCluster has a value "
-                "that is no text, number, list or dict. If it is an Output, "
-                "read the value with pulumi.Config().require(KEY), also if it is a secret"
-            ) from None

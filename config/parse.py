@@ -49,12 +49,14 @@ def parse(
     raw: Mapping[str, object],
     *,
     stack: str = "dev",
+    arguments_of: str = "",
     secrets: Iterable[str] = (),
     files: Files | None = None,
 ) -> ClusterSpec:
     """The configured cluster; InvalidConfigError with all errors if the configuration has any.
 
     `raw` has the keys without their namespace.
+    `arguments_of` names the call, if the keys are its arguments and not in the stack's file.
     `secrets` has the names of the keys that the stack's file encrypts.
     """
     raw = normalize_mapping(raw, Configuration)
@@ -62,19 +64,21 @@ def parse(
     secrets = frozenset(secrets)
     violations = list(length_violations(raw))
     if violations:
-        raise _config_error(stack, violations)
+        raise _config_error(stack, arguments_of, violations)
     configuration, violations = _validate_values(raw, hidden_keys={*ALWAYS_HIDDEN, *secrets})
     draft = parse_draft(raw, files=files, secrets=secrets)
     for rule in RULES:
         violations += apply_rule(rule, draft)
     if configuration is None or violations:
-        raise _config_error(stack, violations)
+        raise _config_error(stack, arguments_of, violations)
     return _cluster_spec(configuration, files)
 
 
-def _config_error(stack: str, violations: Iterable[Violation]) -> InvalidConfigError:
+def _config_error(stack: str, call: str, violations: list[Violation]) -> InvalidConfigError:
+    if call:
+        return InvalidConfigError(call, violations)
     with_namespace = [replace(one, key=f"{NAMESPACE}:{one.key}") for one in violations]
-    return InvalidConfigError(stack, with_namespace)
+    return InvalidConfigError(f"Pulumi.{stack}.yaml", with_namespace)
 
 
 def decode_config(texts: Mapping[str, str]) -> dict[str, object]:

@@ -17,7 +17,7 @@ from etcd_cluster.config.profile import Profile, with_profile
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.schema import Ssh
 from etcd_cluster.etcd.firewall import Networks
-from etcd_cluster.etcd.members import Member, Ports
+from etcd_cluster.etcd.members import LOOPBACK, Member, Ports
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import Version
 
@@ -178,6 +178,7 @@ class ClusterSpec:
     metrics_textfile: str | None = None  # a directory on the hosts
     defrag: bool = True
     profile: Profile | None = None
+    by_name: bool = False  # its stack can have several clusters, so files and commands name it
 
     @property
     def version(self) -> Version:
@@ -192,11 +193,15 @@ class ClusterSpec:
     @property
     def etcd_members(self) -> tuple[Member, ...]:
         """The members of etcd, sorted by name."""
-        members = [
-            Member(name=name, address=str(declared.address), ports=self.ports)
-            for name, declared in self.members.items()
-        ]
-        return tuple(sorted(members))
+        return tuple(map(self.etcd_member, sorted(self.members)))
+
+    def member_on_its_host(self, name: str) -> Member:
+        """The member as the programs on its own host reach it."""
+        return Member(name=name, address=LOOPBACK, ports=self.ports)
+
+    def etcd_member(self, name: str) -> Member:
+        """The member of etcd with this name."""
+        return Member(name=name, address=str(self.members[name].address), ports=self.ports)
 
     @property
     def used_hypervisors(self) -> tuple[str, ...]:

@@ -3,6 +3,7 @@
 import asyncio
 import gc
 import json
+import logging
 import runpy
 import subprocess
 import sys
@@ -14,6 +15,8 @@ from unittest.mock import patch
 
 import pulumi
 from pulumi.runtime import mocks
+
+from etcd_cluster.operations.stack.export import COMPONENT
 
 SLOWLY = 1.0  # seconds: a resource that does not wait for a slow one is registered before it
 PROJECT = Path(__file__).parents[1]
@@ -46,6 +49,9 @@ class Registered:
     protect: bool
     deleted_with: str
     parent: str
+    former_parent: str  # by an alias; without one, the same
+    trigger_dependencies: list[str]  # if one of them is replaced, Pulumi deletes this resource first
+    outputs: dict[str, Any]  # that a component has registered
 
 
 Program = dict[str, Registered]
@@ -79,16 +85,30 @@ class Monitor(mocks.MockMonitor):
     def RegisterResource(self, request: Any) -> Any:  # noqa: N802
         """Registers the resource and records it."""
         if request.type != "pulumi:pulumi:Stack":
-            self.program[request.name] = Registered(
+            parent = request.parent.split("::")[-1]
+            was_below_stack = any(alias.spec.noParent and not alias.spec.name for alias in request.aliases)
+            name = f"{request.name} component" if request.type == COMPONENT else request.name
+            self.program[name] = Registered(
                 request.type,
                 pulumi.runtime.rpc.deserialize_properties(request.object),
                 sorted(urn.split("::")[-1] for urn in request.dependencies),
                 request.deleteBeforeReplace,
                 request.protect,
                 request.deletedWith,
-                request.parent.split("::")[-1],
+                parent,
+                "etcd-cluster-test" if was_below_stack else parent,
+                sorted(urn.split("::")[-1] for urn in request.propertyDependencies["triggers"].urns),
+                {},
             )
         return super().RegisterResource(request)  # type: ignore[no-untyped-call]
+
+    def RegisterResourceOutputs(self, request: Any) -> Any:  # noqa: N802
+        """Records the outputs of a cluster's component."""
+        *_, kind, name = request.urn.split("::")
+        if kind.endswith(COMPONENT):
+            outputs = pulumi.runtime.rpc.deserialize_properties(request.outputs)
+            self.program[f"{name} component"].outputs.update(outputs)
+        return super().RegisterResourceOutputs(request)
 
 
 def run(
@@ -103,12 +123,19 @@ def run(
     The program runs in a new process, because the SDK has global state. It connects to no host. `outputs` has the
     outputs of a provider by type or name of resource, if they differ from the usual ones.
     """
+    return run_with_messages(config, outputs, program, preview=preview)[0]
+
+
+def run_with_messages(
+    config: dict[str, Any], outputs: dict[str, Any] | None, program: Path, *, preview: bool = True
+) -> tuple[Program, str]:
+    """The same, and the warnings and other messages that the program prints."""
     arguments = json.dumps([{"probe": False, **config}, outputs or {}, str(program), preview])
     done = subprocess.run(
         [sys.executable, "-m", "tests.program"], input=arguments, capture_output=True, text=True, cwd=PROJECT
     )
     assert done.returncode == 0, done.stderr
-    return {name: Registered(**fields) for name, fields in json.loads(done.stdout).items()}
+    return {name: Registered(**fields) for name, fields in json.loads(done.stdout).items()}, done.stderr
 
 
 async def _run(monitor: Monitor, config: dict[str, Any], program: str, preview: bool) -> None:
@@ -126,6 +153,7 @@ async def _run(monitor: Monitor, config: dict[str, Any], program: str, preview: 
 
 
 if __name__ == "__main__":
+    logging.basicConfig(level=logging.INFO)
     gc.disable()  # this process ends after one run
     config, outputs, path, preview = json.load(sys.stdin)
     monitor = Monitor(outputs)

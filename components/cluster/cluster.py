@@ -11,7 +11,10 @@ import pulumi_command as command
 from etcd_cluster.components.cluster.preview import ClusterCheck, new_mark
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.hosts import ClusterHosts
+from etcd_cluster.components.hosts.replacements import recorded_hosts
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import DesiredInput, preflight_input
 from etcd_cluster.config.spec import ClusterSpec
@@ -19,7 +22,7 @@ from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.remote.host import SshTarget
 
 
-class Cluster(Component):
+class RunningCluster(Component):
     """One `membership` for each member, and after all of them one `rollout`.
 
     Memberships need no order, because a join or leave that changes the cluster locks the stack. In
@@ -27,6 +30,7 @@ class Cluster(Component):
     """
 
     cluster_id: pulumi.Output[str]
+    known_cluster: pulumi.Output[str]  # the same, but the preview of a change knows it too
     waiting: pulumi.Output[list[str]]  # members that wait for `pause_after`
     # Clients of the former authority, and clients that connected without it. Both are None if this
     # run did not look for them.
@@ -36,20 +40,22 @@ class Cluster(Component):
 
     def __init__(
         self,
-        spec: ClusterSpec,
+        late: LateSpec,
         hosts: ClusterHosts,
         members: Mapping[str, MemberFiles],
         rotation: Rotation,
+        memory: Memory,
         *,
         sentinel: pulumi.Resource,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
+        spec = late.spec
         super().__init__("etcd:cluster:Cluster", spec.name, opts)
         self._cluster_name = spec.name
         self._members = members
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
         desired = _rollout_input(spec, hosts.common_input, members, rotation)
-        self._check = ClusterCheck(desired, probe=spec.probe)
+        self._check = ClusterCheck(desired, recorded_hosts(late, memory), probe=spec.probe)
 
         stdin = _membership_input(desired).as_stdin()
         self._memberships = []
@@ -58,11 +64,11 @@ class Cluster(Component):
             membership = self._create_membership(hosts.hosts[member], stdin, after, sentinel)
             self._memberships.append(membership)
         self._create_rollout(desired)
-        self._known_cluster = self._record_cluster_id()
+        self.known_cluster = self._record_cluster_id()
         self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
 
-    def print_preview(self, name: pulumi.Output[str]) -> None:
-        """In a preview, prints the state and the plan, if the name of the cluster is right."""
+    def print_preview(self) -> None:
+        """In a preview, prints the state and the plan."""
 
         def members_with_lost_files(_: object) -> list[str]:
             return [name for name, files in self._members.items() if files.installed.is_repeated]
@@ -71,7 +77,7 @@ class Cluster(Component):
         registered = pulumi.Output.all(*(membership.urn for membership in self._memberships))
         joining = registered.apply(lambda _: sorted(self._joining))
         installing = registered.apply(members_with_lost_files)
-        self._check.print_preview(self._known_cluster, joining, installing, name)
+        self._check.print_preview(self.known_cluster, joining, installing)
 
     def _create_membership(
         self,

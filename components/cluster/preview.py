@@ -6,7 +6,7 @@ It is slow to import, so it is imported only if there is a host to check.
 
 import asyncio
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import pulumi
@@ -22,12 +22,15 @@ UNKNOWN = "(known when it is made)"
 # An input of the rollout that no program reads: another value runs the rollout.
 MARK = "environment"
 
+Recorded = Mapping[str, Mapping[str, Any]]  # members on existing hosts, as the last run had them
+
 
 class ClusterCheck:
     """One check of all hosts, when it is first needed; none with `probe: false`."""
 
-    def __init__(self, desired: DesiredInput, *, probe: bool) -> None:
+    def __init__(self, desired: DesiredInput, recorded: Recorded, *, probe: bool) -> None:
         self._desired = desired
+        self._recorded = recorded
         self._probe = probe
         self._result: asyncio.Future[ProbeResult | None] | None = None
         self.has_changed_membership = False  # then this run also changes the input of the rollout
@@ -36,7 +39,8 @@ class ClusterCheck:
     async def result(self) -> "ProbeResult | None":
         """What the hosts report; None if no host exists yet, or after a warning."""
         if self._result is None:
-            self._result = asyncio.ensure_future(_probe_existing_hosts(self._desired))
+            check = _probe_existing_hosts(self._desired, self._recorded)
+            self._result = asyncio.ensure_future(check)
         return await self._result
 
     def print_preview(
@@ -44,18 +48,13 @@ class ClusterCheck:
         known_cluster: pulumi.Output[str],
         joining: pulumi.Output[list[str]],
         installing: pulumi.Output[list[str]],
-        name: pulumi.Output[str],
     ) -> None:
-        """In a preview, prints the state and the plan; RunError if the change is refused.
-
-        If `name` fails, nothing else is printed: the hosts would be reported as those of another
-        cluster.
-        """
+        """In a preview, prints the state and the plan; RunError if the change is refused."""
         if not self._probe or not pulumi.runtime.is_dry_run():
             return
 
         async def print_result(values: Sequence[Any]) -> None:
-            cluster_id, joining_members, installing_members, _ = values
+            cluster_id, joining_members, installing_members = values
             if cluster_id == UNKNOWN:
                 cluster_id = ""
             if result := await self.result():
@@ -63,9 +62,7 @@ class ClusterCheck:
 
                 print_preview(result, cluster_id, joining_members, installing_members)
 
-        values = pulumi.Output.all(
-            _with_placeholders(known_cluster), joining, installing, _with_placeholders(name)
-        )
+        values = pulumi.Output.all(_with_placeholders(known_cluster), joining, installing)
         _: pulumi.Output[None] = values.apply(print_result)
 
     def warn_unless_rolled_out(self) -> None:
@@ -114,18 +111,27 @@ def new_mark() -> dict[str, str]:
     return {"ETCD_CLUSTER_RUN": str(time.time_ns())}
 
 
-async def _probe_existing_hosts(desired: DesiredInput) -> "ProbeResult | None":
+async def _probe_existing_hosts(desired: DesiredInput, recorded: Recorded) -> "ProbeResult | None":
     with_placeholders = _with_placeholders(desired.as_dict())
     resolved = await pulumi.Output.from_input(with_placeholders).future() or {}
     existing: set[str] = set()
     recreated: set[str] = set()
     for member in resolved.get("members", ()):
+        name = member["name"]
+        if name in recorded and _has_placeholder([member["host"], member["address"]]):
+            # The member is still on its former machine, and the former login still works.
+            member.update(host=recorded[name]["host"], address=recorded[name]["address"])
         has_login = not _has_placeholder(member["host"])
         if has_login:
-            existing.add(member["name"])
+            existing.add(name)
         if not has_login or _has_placeholder(member["host_identity"]):
-            recreated.add(member["name"])
+            recreated.add(name)
     if not existing:
+        pulumi.log.info(
+            f"{desired.cluster}: this preview cannot check the hosts of "
+            f"{', '.join(sorted(recreated))}, because this run creates them or their logins. "
+            "'pulumi up' checks them before it installs anything"
+        )
         return None
     from etcd_cluster.components.cluster.probe import probe_hosts  # noqa: PLC0415
 
@@ -150,4 +156,6 @@ def _value_or_placeholder(value: object) -> object:
 def _has_placeholder(value: object) -> bool:
     if isinstance(value, dict):
         return any(map(_has_placeholder, value.values()))
+    if isinstance(value, list):
+        return any(map(_has_placeholder, value))
     return value == UNKNOWN

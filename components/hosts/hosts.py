@@ -13,8 +13,9 @@ from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.operation_input import DesiredInput, common_input
-from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
+from etcd_cluster.config.spec import LibvirtMember, SshMember
 from etcd_cluster.remote.host import SshTarget
 
 # The characters of the operator key's fingerprint that names on a hypervisor have. They distinguish
@@ -38,12 +39,14 @@ class ClusterHosts(Component):
 
     def __init__(
         self,
-        spec: ClusterSpec,
+        late: LateSpec,
         *,
         sentinel: pulumi.Resource,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
+        spec = late.spec
         super().__init__("etcd:hosts:Hosts", f"{spec.name}-hosts", opts)
+        self._late = late
         self._spec = spec
         self._sentinel = sentinel
         self.hosts = {}
@@ -78,10 +81,8 @@ class ClusterHosts(Component):
         match self._spec.members[member]:
             case LibvirtMember() as declared:
                 host = self._create_machine(member, declared).host
-            case SshMember() as declared:
-                host = ExistingHost(
-                    member, declared, self._spec, self.common_input, opts=self.child()
-                ).host
+            case SshMember():
+                host = ExistingHost(member, self._late, self.common_input, opts=self.child()).host
         lifecycle = Lifecycle(
             f"{self._spec.name}-{member}-lifecycle",
             host,

@@ -14,6 +14,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components import stack_state
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import resolve_member
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
@@ -148,11 +149,13 @@ class HostInstallation:
         return await self._inventory
 
 
-def installations(spec: ClusterSpec, hosts: Mapping[str, SshTarget]) -> dict[str, HostInstallation]:
+def installations(
+    spec: ClusterSpec, hosts: Mapping[str, SshTarget], memory: Memory
+) -> dict[str, HostInstallation]:
     """One for each host, by the name of its member."""
     recorded = {
         stack_state.resource_name(urn): resource["outputs"]
-        for urn, resource in stack_state.recorded_resources().items()
+        for urn, resource in memory.resources.items()
         if resource["type"].startswith("command:")
     }
     return {

@@ -1,14 +1,20 @@
 """An existing host: Pulumi creates no machine, and uninstalls etcd when the member leaves."""
 
+from collections.abc import Callable
 from dataclasses import replace
 
 import pulumi
 
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import DesiredInput, member_input
+from etcd_cluster.config.hosts import Jump
+from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.remote.host import JumpTarget, SshTarget
+
+LOGIN_KEYS = ("address", "ssh_address", "host_key")
 
 
 class ExistingHost(Component):
@@ -19,20 +25,20 @@ class ExistingHost(Component):
     def __init__(
         self,
         member: str,
-        declared: SshMember,
-        spec: ClusterSpec,
+        late: LateSpec,
         common: DesiredInput,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
+        spec = late.spec
         super().__init__("etcd:hosts:Existing", f"{spec.name}-{member}", opts)
-        target = ssh_target(member, declared, spec)
+        target = ssh_target(member, late)
         desired = replace(common, members=[member_input(target)], on_leave=spec.on_leave)
         uninstall = local_command(
             f"{spec.name}-{member}-vacate",
             stdin=desired.as_stdin(),
             delete=command_line("vacate", member),
-            triggers=[declared.machine],
+            triggers=[target.identity],
             opts=self.child(),
         )
         # In a replacement, Pulumi deletes dependent resources first only if they depend on an
@@ -47,31 +53,74 @@ class ExistingHost(Component):
         self.register_outputs({})
 
 
-def ssh_target(member: str, declared: SshMember, spec: ClusterSpec) -> SshTarget:
-    """The host. Another host key means another machine, unless `former_host_key` is set."""
-    key = spec.ssh.private_key
-    data_identity = declared.machine
-    if declared.rebuild:
-        data_identity += f" {declared.rebuild}"
+def ssh_target(member: str, late: LateSpec) -> SshTarget:
+    """The host. Each value depends only on the Outputs that it is made of."""
+    spec = late.spec
+    declared = _declared(spec, member)
+
+    def own(read: Callable[[SshMember], str], *keys: str) -> pulumi.Output[str]:
+        places = [("members", member, key) for key in keys]
+        return late.value(lambda known: read(_declared(known, member)), *places)
+
+    identity = machine_identity(late, member)
+    rebuild = f" {declared.rebuild}" if declared.rebuild else ""
     return SshTarget(
         name=member,
-        address=declared.login_address,
-        member_address=str(declared.address),
+        address=own(lambda known: known.login_address, "address", "ssh_address"),
+        member_address=own(lambda known: str(known.address), "address"),
         port=declared.port,
         user=declared.user,
-        host_key=declared.host_key,
-        private_key=key.get_secret_value() if key else None,
-        jump=_jump_target(declared, spec),
-        identity=declared.machine,
-        data_identity=data_identity,
-        patience=int(spec.limits.connect),
+        host_key=own(lambda known: known.host_key, "host_key"),
+        private_key=_private_key(late),
+        jump=_jump_target(member, late),
+        identity=identity,
+        data_identity=pulumi.Output.concat(identity, rebuild),
+        patience=int(spec.limits.boot if is_new_machine(declared) else spec.limits.connect),
     )
 
 
-def _jump_target(declared: SshMember, spec: ClusterSpec) -> JumpTarget | None:
-    jump = declared.jump or spec.ssh.jump
-    if jump is None:
+def machine_identity(late: LateSpec, member: str) -> pulumi.Output[str]:
+    """The `machine_id`, or else the host key. Another one means another machine.
+
+    CRITICAL: without an ID, it depends on the addresses too. Through this dependency, the member
+    leaves before Pulumi deletes a machine whose host key another resource has made.
+    """
+    keys = LOGIN_KEYS if _declared(late.spec, member).machine_id is None else ("machine_id",)
+    places = [("members", member, key) for key in keys]
+    return late.value(lambda known: _declared(known, member).machine, *places)
+
+
+def _declared(spec: ClusterSpec, member: str) -> SshMember:
+    declared = spec.members[member]
+    assert isinstance(declared, SshMember)  # noqa: S101  only these have an ExistingHost
+    return declared
+
+
+def _private_key(late: LateSpec) -> pulumi.Output[str] | None:
+    def read(spec: ClusterSpec) -> str:
+        if spec.ssh.private_key is None:
+            raise pulumi.RunError(f"{late.title}: the Output of ssh.private_key has no value")
+        return spec.ssh.private_key.get_secret_value()
+
+    if late.spec.ssh.private_key is None:
         return None
+    return late.value(read, ("ssh", "private_key"))
+
+
+def _jump_target(member: str, late: LateSpec) -> JumpTarget | None:
+    has_own = _declared(late.spec, member).jump is not None
+    if not has_own and late.spec.ssh.jump is None:
+        return None
+    place = ("members", member, "jump") if has_own else ("ssh", "jump")
+
+    def jump(spec: ClusterSpec) -> Jump:
+        configured = _declared(spec, member).jump or spec.ssh.jump
+        assert configured is not None  # noqa: S101  no Output decides this
+        return configured
+
     return JumpTarget(
-        address=str(jump.address), port=jump.port, user=jump.user, host_key=jump.host_key
+        address=late.value(lambda known: str(jump(known).address), place),
+        port=jump(late.spec).port,
+        user=jump(late.spec).user,
+        host_key=late.value(lambda known: jump(known).host_key, place),
     )

@@ -6,12 +6,12 @@ import zlib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
-from functools import partial
 from pathlib import Path
 
 import pulumi
 
 from etcd_cluster.components import outputs
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.timers import settings_file
 from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
@@ -32,27 +32,40 @@ class BackupInstallation:
 
     script: str = "no_backup.sh"
     variables: Mapping[str, str] = field(default_factory=dict)
-    arguments: Sequence[str] = ()
+    arguments: Sequence[pulumi.Input[str]] = ()
     stdin: pulumi.Input[str] = ""
 
 
-def backup_password(spec: ClusterSpec, operator_key: pulumi.Output[str]) -> pulumi.Output[str]:
-    """The password of the backups, as a secret: `backup.password`, or the stack's own one."""
-    if spec.backup and spec.backup.password:
-        return pulumi.Output.secret(spec.backup.password.get_secret_value())
-    return pulumi.Output.secret(operator_key.apply(outputs.backup_password))
+def backup_password(late: LateSpec, operator_key: pulumi.Output[str]) -> pulumi.Output[str]:
+    """The password of the backups, as a secret: `backup.password`, or the cluster's own one."""
+
+    def configured(spec: ClusterSpec) -> str:
+        password = spec.backup and spec.backup.password
+        return password.get_secret_value() if password else ""
+
+    def choose(values: list[str]) -> str:
+        password, key = values
+        return password or outputs.backup_password(key)
+
+    password = late.value(configured, ("backup", "password"))
+    return pulumi.Output.secret(pulumi.Output.all(password, operator_key).apply(choose))
 
 
 def backup_installation(
-    spec: ClusterSpec, member: Member, uploaded: str, password: pulumi.Output[str]
+    late: LateSpec, member: Member, uploaded: str, password: pulumi.Output[str]
 ) -> BackupInstallation:
     """The part that installs the backups of a member, or removes them."""
-    backup = spec.backup
+    backup = late.spec.backup
     if backup is None:
         return BackupInstallation()
-    scripts = script_files(backup, drill_time(spec.name, member.name))
+
+    def plain_bundle(spec: ClusterSpec) -> str:
+        return pack(plain_files(spec, spec.backup or backup, member))
+
+    scripts = script_files(backup, drill_time(late.spec.name, member.name))
     download_url = "" if uploaded else str(backup.restic.url)
-    secrets = password.apply(partial(_secrets_line, backup))
+    with_login = late.value(lambda spec: spec.backup or backup, ("backup", "credentials"))
+    secrets = pulumi.Output.all(with_login, password).apply(lambda both: _secrets_line(*both))
     return BackupInstallation(
         script="backup.sh",
         variables={"SCRIPTS": pack(scripts)},
@@ -60,7 +73,7 @@ def backup_installation(
             str(paths.RELEASES / backup.restic.store),
             uploaded,
             str(backup.restic.sha256),
-            pack(plain_files(spec, backup, member)),
+            late.value(plain_bundle, ("backup", "host_key")),
         ],
         stdin=pulumi.Output.concat(download_url, "\n", secrets, "\n"),
     )
@@ -102,7 +115,7 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         "EVERY": _interval(backup),
         "KEEP_LAST": str(backup.keep.last),
         "KEEP_WITHIN": f"{backup.keep.within // timedelta(hours=1)}h",
-        "FIRST": "yes" if member == spec.etcd_members[0] else "no",
+        "FIRST": "yes" if member.name == min(spec.members) else "no",
     }
     return _private_files(
         {

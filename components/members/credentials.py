@@ -18,7 +18,7 @@ from etcd_cluster.components.pki.certificates import (
 )
 from etcd_cluster.config.certificates import LeafLifetime
 from etcd_cluster.etcd import paths
-from etcd_cluster.etcd.members import LOOPBACK, Member
+from etcd_cluster.etcd.members import LOOPBACK
 from etcd_cluster.remote.bundle import File, pack
 
 FINGERPRINT_DIGITS = 16
@@ -39,7 +39,8 @@ class Credentials(Component):
     def __init__(
         self,
         name: str,
-        member: Member,
+        member: str,
+        address: pulumi.Input[str],
         issuers: Issuers,
         lifetime: LeafLifetime,
         *,
@@ -53,13 +54,13 @@ class Credentials(Component):
             )
             return leaf.pair
 
-        server = issue("server", _server_holder(member), issuers.client)
-        peer = issue("peer", _peer_holder(member), issuers.peer)
+        server = issue("server", _server_holder(member, address), issuers.client)
+        peer = issue("peer", _peer_holder(member, address), issuers.peer)
         tools = issue("tools", _tools_holder(member), issuers.client)
         self.not_after = {
-            f"{member.name}-server": server.not_after,
-            f"{member.name}-peer": peer.not_after,
-            f"{member.name}-tools": tools.not_after,
+            f"{member}-server": server.not_after,
+            f"{member}-peer": peer.not_after,
+            f"{member}-tools": tools.not_after,
         }
         trust = {
             paths.PEER_AUTHORITIES: issuers.peer.trusted,
@@ -79,26 +80,26 @@ class Credentials(Component):
         self.register_outputs({})
 
 
-def _server_holder(member: Member) -> CertificateHolder:
+def _server_holder(member: str, address: pulumi.Input[str]) -> CertificateHolder:
     return CertificateHolder(
-        common_name=member.name,
+        common_name=member,
         uses=SERVER_AND_CLIENT,
-        names=["localhost", member.name],
-        addresses=[LOOPBACK, member.address],
+        names=["localhost", member],
+        addresses=[LOOPBACK, address],
     )
 
 
-def _peer_holder(member: Member) -> CertificateHolder:
+def _peer_holder(member: str, address: pulumi.Input[str]) -> CertificateHolder:
     return CertificateHolder(
-        common_name=member.name,
+        common_name=member,
         uses=SERVER_AND_CLIENT,
-        names=[member.name],
-        addresses=[member.address],
+        names=[member],
+        addresses=[address],
     )
 
 
-def _tools_holder(member: Member) -> CertificateHolder:
-    return CertificateHolder(common_name=f"{member.name}-tools", uses=CLIENT_ONLY)
+def _tools_holder(member: str) -> CertificateHolder:
+    return CertificateHolder(common_name=f"{member}-tools", uses=CLIENT_ONLY)
 
 
 def _with_chain(certificate: pulumi.Output[str], issuer: Issuer) -> pulumi.Output[str]:

@@ -2,16 +2,16 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from functools import partial
 from pathlib import Path
 
 import pulumi
 
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members import backup, timers
 from etcd_cluster.components.members.credentials import Credentials
-from etcd_cluster.components.members.release import Software, files_to_upload
+from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.operation_input import MemberInput, RevisionInput, member_input
 from etcd_cluster.components.pki.certificates import Issuers
 from etcd_cluster.config.spec import ClusterSpec
@@ -22,6 +22,8 @@ from etcd_cluster.remote import commands
 from etcd_cluster.remote.bundle import pack_public
 from etcd_cluster.remote.commands import InstallScript
 from etcd_cluster.remote.host import SshTarget
+
+SettingsFiles = pulumi.Output[dict[str, str]]  # the files in the settings directory of a member
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -44,14 +46,15 @@ class MemberFiles(Component):
 
     def __init__(
         self,
-        spec: ClusterSpec,
-        member: Member,
+        late: LateSpec,
         host: SshTarget,
         shared: SharedInputs,
         installed: HostInstallation,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
+        spec = late.spec
+        member = spec.member_on_its_host(host.name)
         name = f"{spec.name}-{member.name}"
         super().__init__("etcd:members:MemberFiles", f"{name}-files", opts)
 
@@ -60,9 +63,18 @@ class MemberFiles(Component):
                 f"{name}-{part}", host, store, shared.uploads, installed, opts=self.child()
             )
 
-        settings = files.settings_files(spec.etcd_settings, member, spec.version)
+        def render_settings(known: ClusterSpec) -> dict[str, str]:
+            etcd_member = known.etcd_member(host.name)
+            return files.settings_files(spec.etcd_settings, etcd_member, spec.version)
+
+        settings = late.value(render_settings, ("members", host.name, "address"))
         credentials = Credentials(
-            f"{name}-credentials", member, shared.issuers, spec.certificates.leaf, opts=self.child()
+            f"{name}-credentials",
+            host.name,
+            member_input(host).address,
+            shared.issuers,
+            spec.certificates.leaf,
+            opts=self.child(),
         )
         etcd = upload("software", spec.release.store)
         uploads = list(etcd.resources)
@@ -78,7 +90,7 @@ class MemberFiles(Component):
             uploaded=etcd.uploaded,
             settings=settings,
             credentials=credentials.stored,
-            backups=backup.backup_installation(spec, member, restic_archive, shared.password),
+            backups=backup.backup_installation(late, member, restic_archive, shared.password),
             client_expiry=shared.client_expiry,
         )
         refuse_csh = pulumi.ResourceHook(f"{name}-shell", installed.refuse_csh)
@@ -99,33 +111,27 @@ class MemberFiles(Component):
         self.register_outputs({})
 
 
-def _revision(release: str, settings: Mapping[str, str], credentials: Credentials) -> RevisionInput:
+def _revision(release: str, settings: SettingsFiles, credentials: Credentials) -> RevisionInput:
+    with_trust = pulumi.Output.all(settings, credentials.trust)
     return RevisionInput(
         release=release,
-        settings=files.settings_digest(settings),
+        settings=settings.apply(files.settings_digest),
         credentials=credentials.fingerprint,
-        restart=credentials.trust.apply(partial(files.restart_digest, release, settings)),
+        restart=with_trust.apply(lambda both: files.restart_digest(release, *both)),
     )
 
 
 def member_files(
-    spec: ClusterSpec,
+    late: LateSpec,
     hosts: Mapping[str, SshTarget],
-    issuers: Issuers,
-    password: pulumi.Output[str],
-    client_expiry: pulumi.Output[ExpiryByClient],
+    shared: SharedInputs,
     installed: Mapping[str, HostInstallation],
+    opts: pulumi.ResourceOptions,
 ) -> dict[str, MemberFiles]:
     """The files of all members, by name."""
-    shared = SharedInputs(
-        issuers=issuers,
-        password=password,
-        client_expiry=client_expiry,
-        uploads=files_to_upload(spec),
-    )
     return {
-        member.name: MemberFiles(spec, member, hosts[member.name], shared, installed[member.name])
-        for member in spec.etcd_members
+        name: MemberFiles(late, hosts[name], shared, installed[name], opts=opts)
+        for name in sorted(hosts)
     }
 
 
@@ -135,7 +141,7 @@ def install_script(
     member: Member,
     *,
     uploaded: str,
-    settings: Mapping[str, str],
+    settings: SettingsFiles,
     credentials: pulumi.Input[str],
     backups: backup.BackupInstallation,
     client_expiry: pulumi.Output[ExpiryByClient],
@@ -148,12 +154,12 @@ def install_script(
     """
     release = spec.release
     parts = ("prepare.sh", "time.sh", "release.sh", backups.script, "timers.sh", "store.sh")
-    common_files = {name: text for name, text in settings.items() if name != files.CONFIG}
     checksums = [f"{sha256}  {binary}" for binary, sha256 in sorted(release.checksums.items())]
     # The URL may have a token. Standard input is in no argument, and is encrypted in the state.
     download_url = "" if uploaded else str(release.url)
 
-    def text(expiry: ExpiryByClient) -> str:
+    def text(own_files: Mapping[str, str], expiry: ExpiryByClient) -> str:
+        common_files = {name: text for name, text in own_files.items() if name != files.CONFIG}
         return commands.script_text(
             *parts,
             COMMON=pack_public(common_files),
@@ -161,8 +167,9 @@ def install_script(
             **backups.variables,
         )
 
+    values = pulumi.Output.all(settings, client_expiry if spec.metrics_textfile else {})
     return InstallScript(
-        text=client_expiry.apply(text) if spec.metrics_textfile else text({}),
+        text=values.apply(lambda both: text(*both)),
         arguments=[
             host.data_device,
             " ".join(spec.time_servers),
@@ -172,8 +179,8 @@ def install_script(
             str(release.version),
             "\n".join(checksums),
             *backups.arguments,
-            str(paths.SETTINGS / files.settings_digest(settings)),
-            pack_public({files.CONFIG: settings[files.CONFIG]}),
+            settings.apply(lambda own: str(paths.SETTINGS / files.settings_digest(own))),
+            settings.apply(lambda own: pack_public({files.CONFIG: own[files.CONFIG]})),
             str(paths.CREDENTIALS),
         ],
         stdin=pulumi.Output.concat(download_url, "\n", backups.stdin, credentials),

@@ -20,6 +20,11 @@ class KeyPair:
     key: pulumi.Output[str]
     not_after: pulumi.Output[str]
 
+    @property
+    def files(self) -> dict[str, pulumi.Output[str]]:
+        """Both texts, as the output `clients` has them."""
+        return {"certificate": self.certificate, "key": self.key}
+
 
 def key_name(owner: str, generation: int = 1) -> str:
     """The name of the resource with a key. Generation 1 has the name of the first release."""
@@ -97,7 +102,7 @@ class CertificateHolder:
     common_name: str
     uses: Sequence[str]
     names: Sequence[str] = ()
-    addresses: Sequence[str] = ()
+    addresses: Sequence[pulumi.Input[str]] = ()
 
 
 class Leaf(Component):
@@ -127,7 +132,7 @@ class Leaf(Component):
             private_key_pem=key.private_key_pem,
             subject=tls.CertRequestSubjectArgs(common_name=holder.common_name),
             dns_names=sorted(holder.names),
-            ip_addresses=sorted(holder.addresses),
+            ip_addresses=pulumi.Output.all(*holder.addresses).apply(sorted),
             opts=self.child(),
         )
         certificate = tls.LocallySignedCert(

@@ -3,8 +3,8 @@
 import asyncio
 from collections.abc import Collection
 
-from etcd_cluster.components import stack_state
 from etcd_cluster.components.component import run_in_thread
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.clients import lasting_clients
 from etcd_cluster.operations.ssh.connections import Connections
@@ -12,24 +12,23 @@ from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired
 
 
-def reason_to_check_again(accepted: Collection[str]) -> str:
+def reason_to_check_again(accepted: Collection[str], memory: Memory) -> str:
     """Why the last check may not cover all clients; empty if it has accepted all of them."""
     try:
-        clients = run_in_thread(_connected_clients(_last_desired()))
+        clients = run_in_thread(_connected_clients(_last_desired(memory)))
     except OperationError as error:
         return f"the clients that are connected now could not be listed: {error}"
     new = sorted(clients - set(accepted))
     return f"these clients have connected since the last check: {', '.join(new)}" if new else ""
 
 
-def _last_desired() -> Desired:
+def _last_desired(memory: Memory) -> Desired:
     """The input of the last rollout.
 
     Unlike `pulumi stack export`, the engine can read it with a typed passphrase.
     """
-    for urn, resource in stack_state.recorded_resources().items():
-        if export.COMMAND in urn and urn.endswith("-rollout"):
-            return export.parse_desired(resource["outputs"]["stdin"])
+    if desired := memory.recorded_input(export.ROLLOUT):
+        return Desired.model_validate(desired)
     raise OperationError("the state of the stack has no rollout")
 
 

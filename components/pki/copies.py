@@ -7,6 +7,7 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.config.certificates import ADMIN
@@ -21,13 +22,11 @@ from etcd_cluster.operations.state.client_copies import (
 )
 
 
-def record_copies(
-    spec: ClusterSpec, last: Mapping[str, Any], pki: Pki
-) -> pulumi.Output[ExpiryByClient]:
+def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[ExpiryByClient]:
     """When the first certificate of each client expires that may be in use."""
     current = pulumi.Output.all(**{client: pair.not_after for client, pair in pki.clients.items()})
-    in_use = current.apply(partial(in_use_after_run, spec, last, pki.rotation))
-    pulumi.export(COPIES_OUTPUT, in_use.apply(copies_output))
+    in_use = current.apply(partial(in_use_after_run, spec, memory.last, pki.rotation))
+    memory.outputs[COPIES_OUTPUT] = in_use.apply(copies_output)
     return in_use.apply(_first_expiry)
 
 
@@ -58,7 +57,7 @@ def in_use_after_run(
 
 
 def copies_output(in_use: Mapping[str, ExpiryByGeneration]) -> dict[str, dict[str, str]]:
-    """The certificates in use, as an output of the stack."""
+    """The certificates in use, as an output."""
     return {client: _as_texts(ends) for client, ends in in_use.items()}
 
 

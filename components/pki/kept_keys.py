@@ -12,6 +12,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components import outputs, stack_state
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki import recorded
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import key_name
@@ -25,25 +26,24 @@ OUTPUT = "kept_keys"
 SAME_RUN = timedelta(minutes=1)
 
 
-def warn_of_kept_keys(cluster: str, rotation: Rotation) -> dict[str, list[str]]:
+def warn_of_kept_keys(memory: Memory, rotation: Rotation) -> dict[str, list[str]]:
     """Prints the warning. Returns the owners of such keys, by the generation that signed them."""
     generations = [generation for generation in rotation.trust("client").trusted if generation > 1]
     if not generations:
         return {}
-    resources = stack_state.recorded_resources()
-    pki = next(iter(recorded.outputs_by_urn(resources, recorded.PKI).values()), {})
-    noted_owners = pki.get(OUTPUT) or {}
+    noted_owners = memory.recorded(recorded.PKI, "-pki").get(OUTPUT) or {}
     kept = {}
     for generation in generations:
-        owners = noted_owners.get(str(generation)) or _kept_owners(cluster, generation, resources)
+        owners = noted_owners.get(str(generation)) or _kept_owners(memory, generation)
         if owners:
             pulumi.log.warn(kept_keys_warning(owners, generation, rotation))
             kept[str(generation)] = list(owners)
     return kept
 
 
-def _kept_owners(cluster: str, generation: int, resources: recorded.Resources) -> list[str]:
-    keys = keys_to_check(resources, authority_name(cluster, "client", generation))
+def _kept_owners(memory: Memory, generation: int) -> list[str]:
+    cluster = memory.cluster
+    keys = keys_to_check(memory.resources, authority_name(cluster, "client", generation))
     if not keys:
         return []
     try:

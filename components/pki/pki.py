@@ -9,6 +9,7 @@ import pulumi
 
 from etcd_cluster.components import outputs
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki import company, kept_keys
 from etcd_cluster.components.pki.authority import Authority, authority_name
 from etcd_cluster.components.pki.certificates import (
@@ -41,6 +42,7 @@ class Pki(Component):
         self,
         spec: ClusterSpec,
         phases: RotationPhases,
+        memory: Memory,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -48,7 +50,7 @@ class Pki(Component):
         self.rotation = phases.now
         self._spec = spec
         self._completed = phases.completed
-        kept = kept_keys.warn_of_kept_keys(spec.name, self.rotation)
+        kept = kept_keys.warn_of_kept_keys(memory, self.rotation)
         self._authorities = {plane: self._create_generations(plane) for plane in PLANES}
         self.issuers = Issuers(peer=self._issuer("peer"), client=self._issuer("client"))
         self.clients = {name: self._create_client(name) for name in spec.certificates.client_names}

@@ -8,6 +8,7 @@ if TYPE_CHECKING:
 
 KEY = "tls:index/privateKey:PrivateKey"
 CERTIFICATE = "tls:index/locallySignedCert:LocallySignedCert"
+AUTHORITY = "etcd:pki:Authority"
 PKI = "etcd:pki:Pki"
 
 Resources = Mapping[str, Any]  # the result of `stack_state.recorded_resources`

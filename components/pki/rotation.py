@@ -7,11 +7,18 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import client_files, outputs, stack_state
-from etcd_cluster.components.cluster.cluster import Cluster
+from etcd_cluster.components import outputs, stack_state
+from etcd_cluster.components.cluster.cluster import RunningCluster
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki import company
 from etcd_cluster.components.pki.authority import authority_name
-from etcd_cluster.components.pki.recorded import PKI, certificates_signed_by, outputs_by_urn
+from etcd_cluster.components.pki.recorded import (
+    AUTHORITY,
+    PKI,
+    certificates_signed_by,
+    outputs_by_urn,
+)
+from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.environments.history import OUTPUT as HISTORY
@@ -28,7 +35,7 @@ REMOVE_REVOKE_FORMER = (
 
 @dataclass(frozen=True, kw_only=True)
 class RolloutResult:
-    """The resolved attributes of `Cluster` that decide whether a phase is complete."""
+    """The resolved attributes of `RunningCluster` that decide whether a phase is complete."""
 
     applied: bool = True
     waiting: Sequence[str] = ()
@@ -36,25 +43,23 @@ class RolloutResult:
     accepted: Sequence[str] | None = None
 
 
-def rotation_phases(spec: ClusterSpec, last: Mapping[str, Any]) -> RotationPhases:
-    """The phase of this run; RunError if the configured generation is refused.
-
-    `last` has the outputs of the last run.
-    """
-    return RotationPhases(completed=completed_phase(last), now=_phase_of_run(spec, last))
+def rotation_phases(spec: ClusterSpec, memory: Memory) -> RotationPhases:
+    """The phase of this run; RunError if the configured generation is refused."""
+    return RotationPhases(completed=completed_phase(memory.last), now=_phase_of_run(spec, memory))
 
 
-def _phase_of_run(spec: ClusterSpec, last: Mapping[str, Any]) -> Rotation:
+def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
     authority = spec.certificates.authority
     folder = authority.company_folder
-    if not (last.get("cluster_id") or last.get(HISTORY)):
+    if not (memory.last.get("cluster_id") or memory.last.get(HISTORY)):
+        _refuse_loss_of_authorities(authority.generation, memory)
         return Rotation(generation=authority.generation)  # a new cluster
-    before = _last_phase(spec, last)
+    before = _last_phase(spec, memory)
     now = next_phase(
         before,
         authority.generation,
         revoked=authority.revoke_former == "now",
-        new_clients=_must_check_again(spec, before),
+        new_clients=_must_check_again(spec, before, memory),
     )
     if isinstance(now, str):
         raise pulumi.RunError(f"{KEY}: {authority.generation} {now}")
@@ -65,6 +70,24 @@ def _phase_of_run(spec: ClusterSpec, last: Mapping[str, Any]) -> Rotation:
         return before
     _print_phase(spec, before, now)
     return now
+
+
+def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
+    """RunError if a cluster runs although no run has recorded it, and has another generation.
+
+    Earlier releases recorded nothing of a cluster that was created inside `apply`.
+    """
+    if not memory.is_bootstrapped:
+        return
+    prefix = f"{memory.cluster}-client-authority-g"
+    names = map(stack_state.resource_name, outputs_by_urn(memory.resources, AUTHORITY))
+    recorded = [int(name.removeprefix(prefix)) for name in names if name.startswith(prefix)]
+    if recorded and generation != min(recorded):
+        raise pulumi.RunError(
+            f"{KEY}: {generation} would delete the certificate authorities of the running cluster, "
+            "because no run has recorded their generation yet. Nothing was changed. "
+            f"Set it to {min(recorded)} and run 'pulumi up'. After that, you can raise it"
+        )
 
 
 def _require_company_files(folder: str | None, before: Rotation, now: Rotation) -> None:
@@ -85,7 +108,7 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation) -> None:
     if spec.certificates.authority.revoke_former and now.phase == "done":
         pulumi.log.warn(REMOVE_REVOKE_FORMER)
     if now.phase == "sign" or now.revoked:
-        files = client_files.ROOT / pulumi.get_stack()
+        files = cluster_folders(spec).clients
         pulumi.log.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
 
 
@@ -94,32 +117,32 @@ def completed_phase(last: Mapping[str, Any]) -> Rotation:
     return Rotation.model_validate(last.get(OUTPUT) or {})
 
 
-def _last_phase(spec: ClusterSpec, last: Mapping[str, Any]) -> Rotation:
+def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
     """The last completed phase, after what an interrupted run has changed since then."""
-    completed = completed_phase(last)
+    completed = completed_phase(memory.last)
     if completed.phase != "trust":
         return completed
     is_cancelled = spec.certificates.authority.generation < completed.generation
     if is_cancelled:
-        if _has_signed(spec, completed.generation):
+        if _has_signed(memory, completed.generation):
             return completed.model_copy(update={"phase": "sign"})
         return completed
-    for outputs_of_pki in outputs_by_urn(stack_state.recorded_resources(), PKI).values():
-        begun = Rotation.model_validate(outputs_of_pki.get("renewal") or {})
-        return last_valid_phase(completed, begun)
+    for urn, outputs_of_pki in outputs_by_urn(memory.resources, PKI).items():
+        if stack_state.resource_name(urn) == f"{memory.cluster}-pki":
+            begun = Rotation.model_validate(outputs_of_pki.get("renewal") or {})
+            return last_valid_phase(completed, begun)
     return completed
 
 
-def _has_signed(spec: ClusterSpec, generation: int) -> bool:
+def _has_signed(memory: Memory, generation: int) -> bool:
     """Whether an interrupted run has signed certificates, which may be on hosts already."""
-    resources = stack_state.recorded_resources()
     return any(
-        certificates_signed_by(resources, authority_name(spec.name, plane, generation))
+        certificates_signed_by(memory.resources, authority_name(memory.cluster, plane, generation))
         for plane in PLANES
     )
 
 
-def _must_check_again(spec: ClusterSpec, last: Rotation) -> bool:
+def _must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
     """Whether the check that has passed may not cover the clients of today. Prints why."""
     if last.phase != "check" or last.refused or spec.certificates.authority.revoke_former:
         return False
@@ -130,7 +153,7 @@ def _must_check_again(spec: ClusterSpec, last: Rotation) -> bool:
     else:
         from etcd_cluster.components.pki import connected  # noqa: PLC0415  slow to import
 
-        reason = connected.reason_to_check_again(last.accepted)
+        reason = connected.reason_to_check_again(last.accepted, memory)
     if reason:
         pulumi.log.info(f"this run repeats the phase 'check', because {reason}")
     return bool(reason)
@@ -147,9 +170,9 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
     return now.model_copy(update={"refused": refused, "accepted": accepted})
 
 
-def record_phase(last: Mapping[str, Any], now: Rotation, cluster: Cluster) -> None:
-    """Exports the last completed phase, unless the stack has never rotated its authorities."""
-    before = completed_phase(last)
+def record_phase(memory: Memory, now: Rotation, cluster: RunningCluster) -> None:
+    """Records the last completed phase, unless the cluster has never rotated its authorities."""
+    before = completed_phase(memory.last)
     if now == before == Rotation():
         return
 
@@ -163,4 +186,4 @@ def record_phase(last: Mapping[str, Any], now: Rotation, cluster: Cluster) -> No
         refused=cluster.refused,
         accepted=cluster.accepted,
     )
-    pulumi.export(OUTPUT, rollout.apply(output_after))
+    memory.outputs[OUTPUT] = rollout.apply(output_after)

@@ -12,9 +12,9 @@ SECONDS_PER_DIAL = 5  # each later attempt
 class JumpTarget:
     """A jump host. The login uses the private key of the host behind it."""
 
-    address: str
+    address: pulumi.Input[str]
     user: str
-    host_key: str
+    host_key: pulumi.Input[str]
     port: int = 22
 
 
@@ -23,11 +23,11 @@ class SshTarget:
     """The SSH access to a host, and its identity. Only components/hosts/ knows its kind."""
 
     name: str
-    address: str  # for SSH
+    address: pulumi.Input[str]  # for SSH
     user: str
     host_key: pulumi.Input[str]  # in OpenSSH format; it is pinned, so no other key is accepted
     port: int = 22
-    member_address: str = ""  # for etcd; empty: the same
+    member_address: pulumi.Input[str] | None = None  # for etcd; None: the same
     private_key: pulumi.Input[str] | None = None  # None: the SSH agent provides the key
     jump: JumpTarget | None = None
     identity: pulumi.Input[str]  # changes when the machine was rebuilt

@@ -6,6 +6,7 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.private_files import WriteGate
 
 RELEASE = {"version": "3.6.16", "url": "https://example.org/etcd-v3.6.16-linux-amd64.tar.gz", "sha256": "ab" * 32}
@@ -55,8 +56,13 @@ def rollout_gate(*, has_cluster: bool, is_refused: bool) -> WriteGate:
     return WriteGate(has_cluster=has_cluster, cluster_id=cluster_id)
 
 
+def memory(**fields: Any) -> Memory:
+    """The memory of the cluster `c`."""
+    return Memory(**{"cluster": "c", "is_stack_cluster": True, "last": {}, "resources": {}} | fields)
+
+
 def own_program(folder: Path, *lines: str) -> Path:
-    """Writes a program that uses EtcdCluster, as users do."""
+    """Writes a program that uses the package, as users do."""
     path = folder / "__main__.py"
-    path.write_text("\n".join(["import pulumi", "from etcd_cluster import EtcdCluster", *lines, ""]))
+    path.write_text("\n".join(["import pulumi", "from etcd_cluster import Cluster, EtcdCluster", *lines, ""]))
     return path

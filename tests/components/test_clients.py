@@ -11,6 +11,7 @@ import pytest
 from etcd_cluster.components import client_files, outputs
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.etcd.members import Member, Ports
+from etcd_cluster.operations.stack.folders import Folders
 from tests.components.stacks import rollout_gate
 from tests.program import Program
 
@@ -30,7 +31,7 @@ async def kept(*names: str, ca="own", former_ca="", has_cluster=True, is_refused
     clients = {name: pair(name) for name in {"admin", *names}}
     trusted = pulumi.Output.from_input(authority(ca))
     gate = rollout_gate(has_cluster=has_cluster, is_refused=is_refused)
-    directories = client_files.write_after_gate("prod", trusted, clients, gate, former_ca=authority(former_ca))
+    directories = client_files.write_after_gate(Folders("prod"), trusted, clients, gate, former_ca=authority(former_ca))
     await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
     return directories
 

@@ -13,6 +13,7 @@ from etcd_cluster.components.pki import kept_keys, recorded
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.authorities import Rotation
+from tests.components.stacks import memory
 from tests.forged import stranger
 
 LEAF = "urn::etcd:pki:Pki$etcd:pki:Leaf$"
@@ -42,7 +43,6 @@ class State:
 @pytest.fixture
 def state(monkeypatch: pytest.MonkeyPatch) -> State:
     made = State()
-    monkeypatch.setattr(stack_state, "recorded_resources", lambda: made.resources)
     monkeypatch.setattr(stack_state, "own_name", lambda: "organization/project/stack")
     monkeypatch.setattr(export, "export_stack", lambda *_, **__: {"deployment": {"resources": made.exported}})
     monkeypatch.setattr(pulumi.log, "warn", made.warnings.append)
@@ -55,7 +55,7 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
     state.add_key("c-client-waiting-key", EARLIER, signed_by=1)
     state.add_key("c-client-failed-key", EARLIER, signed_by=None)  # a run that replaced it failed before it deleted it
     state.add_key("c-client-failed-key-g2", RENEWED)
-    assert kept_keys.warn_of_kept_keys("c", DONE) == {"2": ["client-admin"]}
+    assert kept_keys.warn_of_kept_keys(memory(resources=state.resources), DONE) == {"2": ["client-admin"]}
     [warning] = state.warnings
     assert "instead of replacing them: client-admin. If one of them was stolen, it still opens etcd" in warning
 
@@ -72,5 +72,7 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
 )
 def test_the_warning_stays_until_members_refuse_that_generation(state: State, rotation: Rotation, fix: str) -> None:
     state.resources["urn::c-pki"] = {"type": recorded.PKI, "outputs": {kept_keys.OUTPUT: {"2": ["client-admin"]}}}
-    assert kept_keys.warn_of_kept_keys("c", rotation) == ({"2": ["client-admin"]} if fix else {})
+    assert kept_keys.warn_of_kept_keys(memory(resources=state.resources), rotation) == (
+        {"2": ["client-admin"]} if fix else {}
+    )
     assert [fix in warning for warning in state.warnings] == ([True] if fix else [])

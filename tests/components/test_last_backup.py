@@ -31,7 +31,7 @@ def before(resources: Program, name: str) -> set[str]:
 def test_the_last_backup_comes_before_every_other_deletion(tmp_path: Path, backup: Any, option: str) -> None:
     resources = with_backup(tmp_path, **backup)
     last, protection = "c-last-backup", "c-machine.protect_data"
-    real = {name for name, one in resources.items() if not one.type.startswith("etcd:")}
+    real = {name for name, one in resources.items() if not one.type.startswith(("etcd:", "etcd-cluster:"))}
     assert before(resources, last) >= real - {last, protection}
     assert last in resources[protection].depends_on, "protected data stop the run before the backup is made"
     assert not resources[last].deleted_with

@@ -7,7 +7,7 @@ import pytest
 from etcd_cluster.version import VERSION
 from tests.components.recorded import released
 from tests.components.stacks import RELEASE, existing, own_program
-from tests.program import run
+from tests.program import run, run_with_messages
 
 pytestmark = pytest.mark.slow
 
@@ -47,8 +47,30 @@ def test_a_stack_that_a_later_version_has_changed_is_refused_with_both_versions(
 
 
 def test_an_argument_that_is_no_plain_value_is_named(tmp_path: Path) -> None:
-    with pytest.raises(AssertionError, match="the argument ssh of EtcdCluster"):
+    with pytest.raises(
+        AssertionError, match=r"the argument ssh.private_key of EtcdCluster is an Output.* import Cluster"
+    ):
         run(
             CONFIG,
-            program=own_program(tmp_path, "EtcdCluster(name='c', ssh={'private_key': pulumi.Output.from_input('x')})"),
+            program=own_program(tmp_path, f"EtcdCluster(**{CONFIG}, ssh={{'private_key': pulumi.Output.secret('x')}})"),
         )
+
+
+def test_keys_of_the_configuration_that_arguments_hide_are_named(tmp_path: Path) -> None:
+    program = own_program(tmp_path, f"EtcdCluster(probe=False, **{CONFIG!r})")
+    hidden = {"name": "c", "promotion": {"from": "staging"}, "settings": {"quota": "4GiB"}}
+    _, messages = run_with_messages(hidden, {}, program)
+    assert "because EtcdCluster has arguments: etcd-cluster:promotion, etcd-cluster:settings. " in messages
+    assert "no effect" not in run_with_messages({"name": "c"}, {}, program)[1]
+
+
+def test_inside_apply_only_a_run_that_would_delete_the_authorities_is_refused(tmp_path: Path) -> None:
+    program = own_program(tmp_path, "pulumi.Stash('vm', input=1).input.apply(lambda _: EtcdCluster())")
+    state = {
+        "urn::c-rollout": {"type": "command:local:Command", "outputs": {"stdin": "{}"}},
+        "urn::c-client-authority-g1": {"type": "etcd:pki:Authority", "outputs": {}},
+    }
+    recorded = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": state}}
+    assert "EtcdCluster is created inside apply" in run_with_messages(CONFIG, recorded, program)[1]
+    with pytest.raises(AssertionError, match=r"2 would delete the certificate authorities .* Set it to 1"):
+        run(CONFIG | {"certificates": {"authority": {"generation": 2}}}, recorded, program)

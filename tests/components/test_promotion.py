@@ -15,7 +15,7 @@ from etcd_cluster.components import promotion
 from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.environments.history import timestamp
 from etcd_cluster.operations.environments.values import comparable_values
-from tests.components.stacks import RELEASE, existing
+from tests.components.stacks import RELEASE, existing, memory
 from tests.config.fixtures import FakeFiles, base
 from tests.program import Program, run
 
@@ -129,10 +129,8 @@ def test_a_change_that_the_other_stack_has_run_passes_with_its_outputs_in_a_file
     [({}, 2), ({"waiting": ["m2"]}, 1), ({"applied": False}, 1)],
     ids=["done", "paused", "left out by --target"],
 )
-def test_a_value_counts_only_after_a_complete_rollout(
-    monkeypatch: pytest.MonkeyPatch, rollout: dict[str, Any], number: int
-) -> None:
-    exported = recorded(monkeypatch, {"healthy_since": HISTORY}, rollout)
+def test_a_value_counts_only_after_a_complete_rollout(rollout: dict[str, Any], number: int) -> None:
+    exported = recorded({"healthy_since": HISTORY}, rollout)
     assert len(exported["healthy_since"]["release"]) == number
 
 
@@ -141,24 +139,19 @@ def test_a_value_counts_only_after_a_complete_rollout(
     [{}, {"healthy_since": HISTORY}, {"healthy_since": HISTORY, "promotion_overrides": {"2026-12-02T08:00:00Z": "x"}}],
     ids=["a new cluster", "a change", "a later change"],
 )
-def test_a_reason_is_recorded_once_with_the_first_change(
-    monkeypatch: pytest.MonkeyPatch, outputs: dict[str, Any]
-) -> None:
-    exported = recorded(monkeypatch, outputs, promotion={"from": "staging", "override": "x"})
+def test_a_reason_is_recorded_once_with_the_first_change(outputs: dict[str, Any]) -> None:
+    exported = recorded(outputs, promotion={"from": "staging", "override": "x"})
     assert list(exported["promotion_overrides"].values()) == ["x"]
 
 
-def recorded(
-    monkeypatch: pytest.MonkeyPatch, last: dict[str, Any], rollout: dict[str, Any] | None = None, **change: Any
-) -> dict[str, Any]:
+def recorded(last: dict[str, Any], rollout: dict[str, Any] | None = None, **change: Any) -> dict[str, Any]:
     """The outputs after a rollout with this result."""
-    exported: dict[str, pulumi.Output[Any]] = {}
-    monkeypatch.setattr(promotion.pulumi, "export", exported.__setitem__)
+    own = memory(last=last)
 
     async def run() -> dict[str, Any]:
         known = {"cluster_id": "c1", "waiting": [], "applied": True} | (rollout or {})
         cluster = SimpleNamespace(**{name: pulumi.Output.from_input(value) for name, value in known.items()})
-        promotion.record_history(parse(base() | change, files=FakeFiles()), last, cluster)
-        return {name: await output.future() for name, output in exported.items()}
+        promotion.record_history(parse(base() | change, files=FakeFiles()), own, cluster)
+        return {name: await output.future() for name, output in own.outputs.items()}
 
     return asyncio.run(run())

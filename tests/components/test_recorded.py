@@ -1,4 +1,4 @@
-"""The resources in the state of stacks of the first release. Another name or parent would replace them."""
+"""The resources of stacks of the first release. Without an alias, another name or parent replaces them."""
 
 import json
 import re

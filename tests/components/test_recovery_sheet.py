@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -57,11 +58,11 @@ def test_the_commands_on_the_page_pass_each_character_of_a_secret_and_a_path() -
 def test_only_a_page_with_another_password_is_kept_under_a_dated_name(tmp_path, monkeypatch, former) -> None:
     monkeypatch.chdir(tmp_path)
     folder = tmp_path / ".recovery/prod"
-    recovery_sheet.write_page("prod", former.format("first"), "first")
-    recovery_sheet.write_page("prod", former.format("first") + "another member", "first")
+    recovery_sheet.write_page(Path(".recovery/prod"), former.format("first"), "first")
+    recovery_sheet.write_page(Path(".recovery/prod"), former.format("first") + "another member", "first")
     assert [path.name for path in folder.iterdir()] == ["recovery.md"]
     for password in ("second", "third"):
-        recovery_sheet.write_page("prod", former.format(password), password)
+        recovery_sheet.write_page(Path(".recovery/prod"), former.format(password), password)
     kept = [path.read_text() for path in sorted(folder.glob("recovery-2*.md"))]
     assert kept == [former.format("first") + "another member", former.format("second")]
     assert (folder / "recovery.md").read_text() == former.format("third")

@@ -26,7 +26,7 @@ EVERY_PLUGIN = """
 # While the first command runs, the program waits for its output.
 FAILING = """
     from pulumi_command import local
-    from etcd_cluster.components.program import end_without_traceback
+    from etcd_cluster.components.tracebacks import end_without_traceback
     end_without_traceback()
     first = local.Command("first", create="echo started >&2; sleep 3; echo the disk is full >&2; exit 3")
     local.Command("second", create="true", stdin=first.stdout)
@@ -34,11 +34,11 @@ FAILING = """
 LONG_OUTPUT = """
     import pulumi
     from pulumi_command import local
-    from etcd_cluster.components import long_output
-    if {recovers}:
-        long_output.omit_long_outputs()
+    from etcd_cluster.components import long_output, stack_state
+    transforms = long_output.transforms(stack_state.recorded_resources()) if {recovers} else []
+    parent = pulumi.ComponentResource("a:b:C", "parent", opts=pulumi.ResourceOptions(transforms=transforms))
     it = local.Command("it", create={command!r}, logging=local.Logging.NONE, add_previous_output_in_env=True,
-                       stdin=pulumi.Output.secret("key"))
+                       stdin=pulumi.Output.secret("key"), opts=pulumi.ResourceOptions(parent=parent))
     pulumi.export("said", it.stdout)
 """
 

@@ -15,13 +15,17 @@ from etcd_cluster.operations.state.fixes import UP, way
 
 Resource = dict[str, Any]  # as `pulumi stack export` prints it
 
+COMPONENT = "etcd-cluster:index:Cluster"  # the type of `Cluster`
+LOCAL_COMMAND = "command:local:Command"
 # Parts of URNs. COMMAND includes the parent, because users may have other local commands.
 ROOT = "::pulumi:pulumi:Stack::"
 COMMAND = "etcd:cluster:Cluster$command:local:Command::"
+EXISTING_HOST = "etcd:hosts:Existing$command:local:Command::"
 CLIENT_CERTIFICATE = "etcd:pki:Pki$etcd:pki:Leaf$tls:index/locallySignedCert:LocallySignedCert::"
 # The endings of the commands whose input is the whole desired state.
 ROLLOUT = "-rollout"
 MEMBERSHIP = "-membership"
+VACATE = "-vacate"  # its input has one member, on an existing host
 
 NO_PULUMI = (
     "the stack {} cannot be read: the program pulumi is not on PATH. "

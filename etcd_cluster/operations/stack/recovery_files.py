@@ -1,4 +1,4 @@
-"""The files in `.recovery/<stack>/` on the operator's machine. They stay after `pulumi destroy`.
+"""The files in `.recovery/` on the operator's machine. They stay after `pulumi destroy`.
 
 Only their owner can read them, and git ignores them.
 """
@@ -13,14 +13,8 @@ from typing import BinaryIO
 
 from etcd_cluster.operations.errors import OperationError
 
-ROOT = Path(".recovery")
 CHECKSUM_BYTES = 32  # a snapshot ends with the SHA-256 of everything before
 DAMAGED = "the snapshot was damaged on its way to this machine. Run the command again"
-
-
-def recovery_folder(stack: str) -> Path:
-    """The directory of the stack, whose name can include its organisation and its project."""
-    return ROOT / stack.rpartition("/")[2]
 
 
 async def save_snapshot(path: Path, parts: AsyncGenerator[bytes]) -> None:
@@ -90,12 +84,12 @@ def create_private_folder(path: Path) -> None:
         ignored.write_text("*\n")
 
 
-def dated_path(stack: str, name: str) -> Path:
-    """A path in the directory of the stack that does not exist yet: the name, with the time."""
+def dated_path(folder: Path, name: str) -> Path:
+    """A path in this folder that does not exist yet: the name, with the time."""
     undated = Path(name)
     time = datetime.now(UTC)
     while True:
-        path = recovery_folder(stack) / f"{undated.stem}-{time:%Y%m%dT%H%M%SZ}{undated.suffix}"
+        path = folder / f"{undated.stem}-{time:%Y%m%dT%H%M%SZ}{undated.suffix}"
         if not path.exists():
             return path
         time += timedelta(seconds=1)

@@ -27,6 +27,7 @@ from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.refresh import refresh_logins
 from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
@@ -64,7 +65,7 @@ async def save_last_backup(desired: Desired, hosts: Hosts, *, required: bool) ->
     # key was removed.
     if not members_with_backups(seen) and (names or not seen.unreachable):
         return
-    folder = recovery_files.recovery_folder(desired.stack)
+    folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
     stem = f"{folder / desired.cluster}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
     saved, problems = await _save_copies(Path(f"{stem}.db"), names, desired, seen, hosts)
     if not saved:

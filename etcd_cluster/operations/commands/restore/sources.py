@@ -31,6 +31,7 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.backups import CLOCK_TOLERANCE, SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, Way, way
@@ -211,7 +212,7 @@ async def _from_member(
         reason = seen.why_unreachable.get(name, "its host has no data")
         problem = f"{name} cannot save a snapshot: {reason}."
         raise RefusalError(problem, *_ways_without_member(name, seen))
-    folder = recovery_files.recovery_folder(desired.stack)
+    folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
     path = folder / f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}.db"
     print_progress(f"{name} saves a snapshot of its data")
     try:

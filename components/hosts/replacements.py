@@ -1,0 +1,61 @@
+"""Machines of other resources that a run replaces. Their members can only leave one at a time."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import pulumi
+
+from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.memory import Memory
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.stack import export
+
+
+def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, Mapping[str, Any]]:
+    """The members that have an existing host since an earlier run, as `vacate` has them."""
+    members = {}
+    for name, declared in late.spec.members.items():
+        desired = memory.recorded_input(f"-{name}{export.VACATE}")
+        if desired and declared.kind == "ssh":
+            [members[name]] = desired["members"]
+    return members
+
+
+async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
+    """In a preview, RunError if the replacements of machines would wait for each other.
+
+    A member joins with the addresses and host keys of all members. If one of them comes from a
+    machine that is replaced too, this machine waits until the first member has joined.
+    """
+    if not pulumi.runtime.is_dry_run() or not late.is_late(("members",)):
+        return
+    if not memory.is_bootstrapped:
+        return
+    recorded = recorded_hosts(late, memory)
+    unknown = [name for name in recorded if not await _is_login_known(late, name)]
+    replaced = set(unknown)
+    for name, member in recorded.items():
+        if await machine_identity(late, name).future() != member["host_identity"]:
+            replaced.add(name)
+    if unknown and len(replaced) > 1:
+        raise pulumi.RunError(blocked_text(late.spec.name, sorted(replaced), sorted(unknown)))
+
+
+async def _is_login_known(late: LateSpec, name: str) -> bool:
+    places = [("members", name, key) for key in LOGIN_KEYS]
+    return await late.value(lambda _: True, *places).is_known()
+
+
+def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
+    """The refusal, with the ways to do it."""
+    return (
+        f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
+        "Members are replaced one at a time, and a member cannot join while the address or the "
+        f"host key of another one is unknown ({', '.join(unknown)}). Nothing was changed.\n"
+        "Change one machine in each run. To replace several in one run, give the machines fixed "
+        "addresses and host keys, and the members a machine_id "
+        f"({manual_page('component')}).\n"
+        "If the machines are only updated, and keep their addresses and host keys, "
+        "run 'pulumi up --skip-preview'"
+    )

@@ -1,0 +1,164 @@
+"""The configured cluster, some of whose values are Outputs of other resources."""
+
+import asyncio
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from inspect import isawaitable
+from typing import Any, TypeVar
+
+import pulumi
+
+from etcd_cluster.config import late
+from etcd_cluster.config.errors import InvalidConfigError, Violation
+from etcd_cluster.config.load import READ_PLAIN
+from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.spec import ClusterSpec
+
+Value = TypeVar("Value")
+Known = dict[Place, object]
+
+# It waits for its machine, and one machine is replaced after the other.
+AWAITED_ALONE = "machine_id"
+
+
+@dataclass(kw_only=True)
+class LateSpec:
+    """`spec` has a LateValue in place of each Output, and `value` reads those."""
+
+    spec: ClusterSpec
+    title: str = ""  # whose arguments these are
+    arguments: Mapping[str, Any] = field(default_factory=dict)
+    outputs: Mapping[Place, pulumi.Output[Any]] = field(default_factory=dict)
+    _checked: "asyncio.Future[tuple[Known, ClusterSpec]] | None" = None
+
+    def is_late(self, *prefixes: Place) -> bool:
+        """Whether there is an Output at or below one of these places."""
+        return bool(self._outputs_below(prefixes))
+
+    def value(self, read: Callable[[ClusterSpec], Value], *prefixes: Place) -> pulumi.Output[Value]:
+        """What `read` finds in the values at or below these places, after they were checked.
+
+        CRITICAL: name no place that `read` does not need. The result depends on the resources of
+        all these values. If one of them is replaced, Pulumi first deletes what has the result in a
+        trigger: with the addresses of all members, every member would leave.
+        """
+        outputs = self._outputs_below(prefixes)
+        if not outputs:
+            return pulumi.Output.from_input(read(self.spec))
+
+        async def read_checked(values: list[object]) -> Value:
+            known, spec = await self._check_once()
+            if outputs.keys() - known.keys():
+                spec = await self._parse(known | dict(zip(outputs, values, strict=True)))
+            return read(spec)
+
+        plain = map(pulumi.Output.unsecret, outputs.values())
+        result: pulumi.Output[Value] = pulumi.Output.all(*plain).apply(read_checked)
+        has_secret = any(place in late.SECRET_PLACES for place in outputs)
+        return pulumi.Output.secret(result) if has_secret else result
+
+    def with_addresses(self, read: Callable[[ClusterSpec], Value]) -> pulumi.Output[Value]:
+        """What `read` finds in the addresses of all members. Never use it in a trigger."""
+        return self.value(read, *self.address_places)
+
+    @property
+    def address_places(self) -> list[Place]:
+        """The places of the addresses of all members."""
+        return [("members", name, "address") for name in self.spec.members]
+
+    async def checked(self) -> ClusterSpec:
+        """The cluster with the values that this run knows; RunError if they are not valid."""
+        _, spec = await self._check_once()
+        return spec
+
+    def _outputs_below(self, prefixes: tuple[Place, ...]) -> dict[Place, pulumi.Output[Any]]:
+        return {
+            place: output
+            for place, output in self.outputs.items()
+            if any(place[: len(prefix)] == prefix for prefix in prefixes)
+        }
+
+    async def _check_once(self) -> tuple[Known, ClusterSpec]:
+        if self._checked is None:
+            self._checked = asyncio.ensure_future(self._check())
+        return await self._checked
+
+    async def _check(self) -> tuple[Known, ClusterSpec]:
+        known: Known = {}
+        for place, output in self.outputs.items():
+            if place[-1] != AWAITED_ALONE and await output.is_known():
+                known[place] = await output.future()
+        return known, await self._parse(known) if known else self.spec
+
+    async def _parse(self, known: Known) -> ClusterSpec:
+        # An error must not print a secret, such as a private key in place of a host key.
+        secrets = {str(place[0]) for place in known if await self.outputs[place].is_secret()}
+        unknown = [place for place in self.outputs if place not in known]
+        spec = _parse_or_refuse(self.title, self.arguments, known, unknown, secrets)
+        return replace(spec, profile=self.spec.profile, by_name=self.spec.by_name)
+
+
+def read_arguments(title: str, arguments: Mapping[str, Any]) -> LateSpec:
+    """The cluster of these arguments; RunError with the errors of all but the Outputs."""
+    outputs = {}
+    violations = []
+    for place, value in _unusual_values(arguments, ()):
+        if not is_output(value):
+            violations.append(_unusable_value(place, value))
+        elif late.may_be_late(place, arguments):
+            outputs[place] = pulumi.Output.from_input(value)
+        else:
+            violations.append(_misplaced_output(place))
+    if violations:
+        raise pulumi.RunError(str(InvalidConfigError(title, violations)))
+    spec = _parse_or_refuse(title, arguments, {}, list(outputs), set())
+    return LateSpec(spec=spec, title=title, arguments=arguments, outputs=outputs)
+
+
+def is_output(value: object) -> bool:
+    """Whether Pulumi waits for this value."""
+    return isinstance(value, pulumi.Output) or isawaitable(value)
+
+
+def _parse_or_refuse(
+    title: str, arguments: Mapping[str, Any], known: Known, unknown: list[Place], secrets: set[str]
+) -> ClusterSpec:
+    try:
+        return late.parse_arguments(title, arguments, known, unknown, secrets)
+    except InvalidConfigError as error:
+        # Of a RunError, only the message reaches the user, without a traceback.
+        raise pulumi.RunError(str(error)) from None
+
+
+def _unusual_values(value: object, place: Place) -> Iterator[tuple[Place, object]]:
+    """The values that JSON does not have, with their places."""
+    if isinstance(value, Mapping):
+        for key, inner in value.items():
+            if isinstance(key, str | int):
+                yield from _unusual_values(inner, (*place, key))
+            else:
+                yield place, key
+    elif isinstance(value, list | tuple):
+        for index, inner in enumerate(value):
+            yield from _unusual_values(inner, (*place, index))
+    elif not isinstance(value, str | int | float | None):
+        yield place, value
+
+
+def _unusable_value(place: Place, value: object) -> Violation:
+    return Violation(
+        key=key_path(place),
+        value=None,
+        problem=f"has a value of the type {type(value).__name__}",
+        fix="write text, a number, a list or a dict",
+    )
+
+
+def _misplaced_output(place: Place) -> Violation:
+    return Violation(
+        key=key_path(place),
+        value=None,
+        problem="is an Output, but every preview needs this value to know the resources",
+        fix=f"write the value itself, or {READ_PLAIN}. "
+        f"Only these can be Outputs: {late.LATE_ARGUMENTS}",
+    )

@@ -1,0 +1,153 @@
+"""`EtcdCluster`: the one cluster of a stack, from the stack's configuration to its outputs."""
+
+from collections.abc import Mapping
+from typing import Any, Unpack
+from weakref import WeakSet
+
+import pulumi
+
+from etcd_cluster.components import outputs
+from etcd_cluster.components.arguments import EtcdClusterArgs
+from etcd_cluster.components.component import is_inside_apply
+from etcd_cluster.components.late_spec import LateSpec, read_arguments
+from etcd_cluster.components.memory import read_memory
+from etcd_cluster.components.monitoring import prometheus_outputs
+from etcd_cluster.components.pki.certificates import KeyPair
+from etcd_cluster.components.program import OUTPUTS_AS_ARGUMENTS, Cluster
+from etcd_cluster.components.tracebacks import end_without_traceback
+from etcd_cluster.config.certificates import ADMIN
+from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
+from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.operations.invocation import manual_page
+
+TITLE = "EtcdCluster"
+USE_CLUSTER = f"from etcd_cluster import Cluster ({manual_page('component')})"
+
+# One process can run several stacks.
+_stacks_with_cluster: WeakSet[pulumi.Resource] = WeakSet()
+
+
+class StackComponent(Cluster):
+    """A Cluster whose memory is also in the outputs of the stack, where other stacks read it."""
+
+    def __init__(self, late: LateSpec) -> None:
+        name = late.spec.name
+        memory = read_memory(name, name, wants_stack=True)
+        self.parts = self._create(name, late, memory, pulumi.ResourceOptions())
+        for output, value in memory.outputs.items():
+            pulumi.export(output, value)
+
+
+class EtcdCluster:
+    """Creates and operates the etcd cluster of the current stack.
+
+    Without arguments the cluster is the one that the stack's configuration describes
+    (`etcd-cluster:name` and so on). Arguments replace this configuration. They have the same keys
+    and values. For Outputs as arguments, resource options or several clusters, use `Cluster`.
+    """
+
+    cluster_id: pulumi.Output[str]
+    waiting: pulumi.Output[list[str]]  # members that wait for `pause_after`
+    endpoints: list[str]  # client URLs
+    members: dict[str, dict[str, str]]  # name to `address`, `peer_url` and `client_url`
+    ca_certificate: pulumi.Output[str]  # of the authority for the client port
+    clients: dict[str, KeyPair]  # by name; there always is `admin`
+    operator_key: pulumi.Output[str]  # opens the VMs of the cluster; in OpenSSH's form
+    kubeadm_external_etcd: str
+    # What control plane nodes have from this cluster, by place.
+    control_plane: pulumi.Output[dict[str, str]]
+    etcdctl: str
+    # When each certificate expires. While the authorities are rotated, it also has `phase`.
+    certificates: dict[str, pulumi.Output[str]]
+    # Outputs for Prometheus, by name; empty unless members serve metrics on their addresses.
+    monitoring: dict[str, Any]
+    backup_password: pulumi.Output[str] | None  # of the restic repository; None without `backup`
+
+    def __init__(self, **arguments: Unpack[EtcdClusterArgs]) -> None:
+        _refuse_second_cluster()
+        end_without_traceback()
+        _warn_inside_apply()
+        late = _read_plain_arguments(arguments) if arguments else _read_configuration()
+        parts = StackComponent(late).parts
+        spec = late.spec
+        self.cluster_id = parts.running.cluster_id
+        self.waiting = parts.running.waiting
+        self.endpoints = outputs.endpoints(spec.etcd_members)
+        self.members = outputs.member_outputs(spec.etcd_members)
+        self.ca_certificate = parts.pki.issuers.client.trusted
+        self.clients = dict(parts.pki.clients)
+        self.operator_key = parts.hosts.operator.private_key_openssh
+        self.kubeadm_external_etcd = parts.kubeadm_external_etcd(spec)
+        self.control_plane = parts.control_plane(spec)
+        self.etcdctl = parts.etcdctl(spec)
+        self.backup_password = parts.password if spec.backup else None
+        self.monitoring = prometheus_outputs(spec)
+        self.certificates = parts.expiries
+
+    def export(self) -> None:
+        """Makes all of this the outputs of the stack, under the names of the attributes."""
+        admin = self.clients[ADMIN]
+        clients = {name: pair.files for name, pair in self.clients.items()}
+        pulumi.export("cluster_id", self.cluster_id)
+        pulumi.export("waiting", self.waiting)
+        pulumi.export("endpoints", self.endpoints)
+        pulumi.export("members", self.members)
+        pulumi.export("ca_certificate", self.ca_certificate)
+        pulumi.export("admin_certificate", admin.certificate)
+        pulumi.export("admin_key", admin.key)
+        pulumi.export("operator_key", self.operator_key)
+        pulumi.export("clients", clients)
+        pulumi.export("kubeadm_external_etcd", self.kubeadm_external_etcd)
+        pulumi.export("control_plane", self.control_plane)
+        pulumi.export("etcdctl", self.etcdctl)
+        pulumi.export("certificates", self.certificates)
+        if self.backup_password is not None:
+            pulumi.export("backup_password", self.backup_password)
+        for name, value in self.monitoring.items():
+            pulumi.export(name, value)
+
+
+def _refuse_second_cluster() -> None:
+    stack = pulumi.runtime.get_root_resource()
+    if stack is None:
+        return  # no Pulumi program runs: the first resource reports this
+    if stack in _stacks_with_cluster:
+        raise pulumi.RunError(
+            f"the stack {pulumi.get_stack()} has an EtcdCluster already. "
+            f"For a second cluster in this stack, use Cluster: {USE_CLUSTER}. "
+            "Or create another stack: pulumi stack init NAME"
+        )
+    _stacks_with_cluster.add(stack)
+
+
+def _warn_inside_apply() -> None:
+    if is_inside_apply():
+        pulumi.log.warn(
+            f"{TITLE} is created inside apply. So the stack does not get its outputs, and a "
+            f"preview that does not run this apply deletes the cluster. {OUTPUTS_AS_ARGUMENTS}"
+        )
+
+
+def _read_configuration() -> LateSpec:
+    return LateSpec(spec=load_spec(), title=f"Pulumi.{pulumi.get_stack()}.yaml")
+
+
+def _read_plain_arguments(arguments: Mapping[str, Any]) -> LateSpec:
+    """Its attributes are plain values, so its arguments have to be too."""
+    if "opts" in arguments:
+        raise pulumi.RunError(f"{TITLE} has no resource options, but Cluster has: {USE_CLUSTER}")
+    late = read_arguments(TITLE, arguments)
+    for place in late.outputs:
+        raise pulumi.RunError(
+            f"the argument {key_path(place)} of {TITLE} is an Output. "
+            f"Only Cluster takes Outputs: {USE_CLUSTER}. "
+            f"If the value is in the configuration, {READ_PLAIN}"
+        )
+    if keys := hidden_keys(arguments):
+        names = ", ".join(f"{NAMESPACE}:{key}" for key in keys)
+        pulumi.log.warn(
+            f"these keys of the stack's configuration have no effect, because {TITLE} has "
+            f"arguments: {names}. Pass them as arguments too, or remove them from the configuration"
+        )
+    return late

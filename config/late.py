@@ -1,0 +1,102 @@
+"""Arguments whose values other resources produce, so that a first preview does not know them."""
+
+import base64
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from typing import Any
+
+from pydantic import BaseModel
+
+from etcd_cluster.config.parse import ALWAYS_HIDDEN, parse
+from etcd_cluster.config.schema_walk import Place
+from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
+
+# None of these decides which resources exist.
+MEMBER_KEYS = ("address", "ssh_address", "host_key", "machine_id")
+JUMP_KEYS = ("address", "host_key")
+SECRET_PLACES = (("ssh", "private_key"), ("backup", "credentials"), ("backup", "password"))
+LATE_ARGUMENTS = (
+    "the address, ssh_address, host_key and machine_id of a member of kind ssh, "
+    "the address and host_key of a jump host, ssh.private_key, "
+    "and the credentials, password and host_key of backup"
+)
+ED25519_HEADER = b"\0\0\0\x0bssh-ed25519\0\0\0\x20"
+
+
+class LateValue:
+    """In a ClusterSpec, the place of a value that is not known yet. It cannot become text."""
+
+    def __str__(self) -> str:
+        """TypeError, so that no host and no resource gets a wrong value."""
+        raise TypeError("this value is an Output: read it with LateSpec.value")
+
+
+def is_new_machine(member: LibvirtMember | SshMember) -> bool:
+    """Whether the machine can be created in this run, so that it still has to boot."""
+    if isinstance(member, LibvirtMember):
+        return True
+    return any(isinstance(getattr(member, key), LateValue) for key in MEMBER_KEYS)
+
+
+def may_be_late(place: Place, arguments: Mapping[str, Any]) -> bool:
+    """Whether the value at this place can be an Output."""
+    match place:
+        case ("members", name, key):
+            return key in MEMBER_KEYS and not _is_vm(arguments["members"][name])
+        case ("members", _, "jump", key) | ("ssh", "jump", key):
+            return key in JUMP_KEYS
+        case _:
+            return place in {*SECRET_PLACES, ("backup", "host_key")}
+
+
+def _is_vm(member: Mapping[str, object]) -> bool:
+    kind = member.get("kind")
+    return isinstance(kind, str) and kind.strip().lower() == "libvirt"
+
+
+def parse_arguments(
+    title: str,
+    arguments: Mapping[str, Any],
+    known: Mapping[Place, object],
+    unknown: Collection[Place],
+    secrets: Collection[str] = (),
+) -> ClusterSpec:
+    """The cluster with the `known` late values; InvalidConfigError with all errors.
+
+    A stand-in takes each `unknown` value through the rules. The result has a LateValue there.
+    """
+    for place, value in known.items():
+        arguments = _with_value(arguments, place, value)
+    for number, place in enumerate(unknown, 1):
+        arguments = _with_value(arguments, place, _stand_in(place, number, arguments))
+    spec = parse(arguments, arguments_of=title, secrets={*ALWAYS_HIDDEN, *secrets})
+    for place in unknown:
+        spec = _with_value(spec, place, LateValue())
+    return spec
+
+
+def _stand_in(place: Place, number: int, arguments: Mapping[str, Any]) -> str:
+    """A valid value that no other place has."""
+    match place[-1]:
+        case "address" | "ssh_address":
+            return f"100::{number:x}"  # RFC 6666: no host has such an address
+        case "host_key":
+            key = ED25519_HEADER + number.to_bytes(32, "big")
+            return f"ssh-ed25519 {base64.b64encode(key).decode()}"
+        case "credentials" if str(arguments["backup"].get("store")).strip().startswith("s3:"):
+            return "ID:SECRET"
+        case _:
+            return f"-----BEGIN STAND-IN {number}-----"
+
+
+def _with_value(whole: Any, place: Place, value: object) -> Any:  # noqa: ANN401  any part
+    """A copy of a mapping, a model or a dataclass, with this value at the place."""
+    if not place:
+        return value
+    key = str(place[0])
+    if isinstance(whole, Mapping):
+        return {**whole, key: _with_value(whole[key], place[1:], value)}
+    changed = {key: _with_value(getattr(whole, key), place[1:], value)}
+    if isinstance(whole, BaseModel):
+        return whole.model_copy(update=changed)
+    return replace(whole, **changed)
