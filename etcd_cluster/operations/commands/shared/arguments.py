@@ -19,7 +19,7 @@ from etcd_cluster.version import VERSION
 MAX_WIDTH = 100  # columns
 NAME_WIDTH = 15  # columns before the summary of a command
 DESCRIPTION = f"""\
-Shows and changes a running etcd cluster. Run it in the folder of the Pulumi project.
+Creates, shows and changes an etcd cluster. Run it in the folder of the Pulumi project.
 Progress goes to standard error, results to standard output.
 
 --stack NAME names the Pulumi stack. In a terminal, the default is the selected stack.
@@ -34,7 +34,8 @@ exit codes:
   2    the command line, or the desired state, is not valid
   3    refused: the message has the reason and the fix
   4    `status`: a member is not healthy, or does not match the configuration,
-       or a client is locked out; `compare`: the stacks differ
+       or a client is locked out; `compare`: the stacks differ;
+       `init`: the stack is written, but the preflight found errors on its hosts
   130  interrupted: run the command again"""
 
 

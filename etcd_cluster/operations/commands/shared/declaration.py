@@ -12,6 +12,7 @@ Spelling = Callable[[str], str]  # the configured name of the member that a pers
 class CommandGroup(Enum):
     """The headings of --help, in their order."""
 
+    CREATE = "create a cluster"
     LOOK = "look at a cluster"
     CHANGE = "change and maintain a cluster"
     BACKUPS = "back up and restore"

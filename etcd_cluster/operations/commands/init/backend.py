@@ -1,0 +1,140 @@
+"""Pulumi's side of a new stack: its backend, its passphrase, its secrets and its plugins."""
+
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from importlib import metadata
+from pathlib import Path
+from typing import Any
+
+from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.operations.commands.init.terminal import ask_secret, tell
+from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
+from etcd_cluster.operations.errors import OperationError, RefusalError
+
+# Without `metadata=skip`, a killed run can leave a state that Pulumi does not read any more.
+LOCAL_BACKEND = "file://~?metadata=skip"
+CLOUD = "https://api.pulumi.com"
+PASSPHRASE = "PULUMI_CONFIG_PASSPHRASE"  # noqa: S105  the name of a variable
+PASSPHRASE_FILE = f"{PASSPHRASE}_FILE"
+EXPORT_PASSPHRASE = f"read -rs {PASSPHRASE} && export {PASSPHRASE}"
+PLUGINS = ("command", "libvirt", "tls")
+
+
+def require_pulumi() -> None:
+    """OperationError if Pulumi is not installed."""
+    if shutil.which("pulumi") is None:
+        raise OperationError(
+            "the program pulumi is not on PATH.\n"
+            "Install Pulumi (https://www.pulumi.com/docs/install/), then run the command again."
+        )
+
+
+def current_backend(project: Mapping[str, Any]) -> str:
+    """The backend that Pulumi uses for this project; empty if the user has not logged in.
+
+    Without a login, `pulumi whoami` would try to log in to Pulumi Cloud.
+    """
+    if url := os.environ.get("PULUMI_BACKEND_URL"):
+        return url
+    match project:
+        case {"backend": {"url": str(url)}} if url:
+            return url
+    folder = os.environ.get("PULUMI_CREDENTIALS_PATH") or os.environ.get("PULUMI_HOME")
+    credentials = Path(folder or Path.home() / ".pulumi", "credentials.json")
+    with suppress(OSError, ValueError):
+        if url := json.loads(credentials.read_text()).get("current"):
+            return str(url)
+    return CLOUD if os.environ.get("PULUMI_ACCESS_TOKEN") else ""
+
+
+def needs_passphrase(backend: str) -> bool:
+    """Whether the user must type one; RefusalError if nobody can. Pulumi Cloud has its own keys."""
+    is_set = PASSPHRASE in os.environ or os.environ.get(PASSPHRASE_FILE)
+    if is_set or backend.startswith(("https://", "http://")):
+        return False
+    if not is_terminal():
+        raise RefusalError(
+            "the stack needs a passphrase for its secrets, and there is no terminal to ask.\n"
+            f"Set {PASSPHRASE} or {PASSPHRASE_FILE}, then run the command again."
+        )
+    return True
+
+
+def ask_for_passphrase() -> str:
+    """A new passphrase, typed twice."""
+    tell("A passphrase encrypts the keys of the cluster. Keep it safe: every later run needs it.")
+    while True:
+        passphrase = ask_secret("New passphrase:")
+        if not passphrase or passphrase != passphrase.strip():  # Pulumi trims that of a file
+            tell("The passphrase must not be empty, or begin or end with a blank.")
+        elif ask_secret("The same again:") != passphrase:
+            tell("The two passphrases differ.")
+        else:
+            return passphrase
+
+
+@dataclass(frozen=True)
+class NewStack:
+    """A stack in the backend. Without `passphrase`, Pulumi finds it in the environment."""
+
+    name: str
+    passphrase: str | None = field(default=None, repr=False)
+
+    def create(self) -> None:
+        """Creates and selects the stack; OperationError if that fails."""
+        process = self._run("stack", "init", self.name)
+        if "already exists" in process.stderr:
+            raise RefusalError(
+                f"Pulumi's backend has a stack {self.name} for a project of this name.\n"
+                "Name another stack with --stack NAME."
+            )
+        _require_success(process, f"create the stack {self.name}")
+
+    def set_secret(self, path: str, value: str) -> None:
+        """Writes an encrypted value into the configuration."""
+        arguments = ("config", "set", "--secret", "--path", f"{NAMESPACE}:{path}")
+        process = self._run(*arguments, "--stack", self.name, stdin=value)
+        _require_success(process, f"set {path}")
+
+    def remove(self) -> None:
+        """Removes the stack, which has no resources."""
+        self._run("stack", "rm", "--yes", "--preserve-config", self.name)
+
+    def _run(self, *arguments: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
+        if self.passphrase is None:
+            return _run_pulumi(*arguments, stdin=stdin)
+        with tempfile.NamedTemporaryFile("w") as file:  # only its owner can read it
+            file.write(self.passphrase)
+            file.flush()
+            return _run_pulumi(*arguments, stdin=stdin, variables={PASSPHRASE_FILE: file.name})
+
+
+def missing_plugins() -> list[str]:
+    """The plugins that the first `pulumi up` has to download."""
+    try:
+        listed = json.loads(_run_pulumi("plugin", "ls", "--json").stdout)
+    except ValueError:
+        return []
+    installed = {(plugin["name"], plugin.get("version")) for plugin in listed}
+    return [name for name in PLUGINS if (name, metadata.version(f"pulumi-{name}")) not in installed]
+
+
+def _run_pulumi(
+    *arguments: str, stdin: str = "", variables: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[str]:
+    environment = {**os.environ, "PULUMI_SKIP_UPDATE_CHECK": "true", **(variables or {})}
+    environment.pop("PULUMI_OPTION_CONFIG_FILE", None)  # names the file of another stack
+    argv = ["pulumi", *arguments, "--non-interactive"]
+    return subprocess.run(argv, input=stdin, capture_output=True, text=True, env=environment)
+
+
+def _require_success(process: subprocess.CompletedProcess[str], task: str) -> None:
+    if process.returncode != 0:
+        reason = process.stderr.strip().removeprefix("error: ")
+        raise OperationError(f"Pulumi cannot {task}, so nothing was written: {reason}")

@@ -1,0 +1,90 @@
+"""Checks the new configuration and its hosts, as the first `pulumi up` will."""
+
+from collections.abc import Mapping
+
+from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.parse import parse
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.commands.init.identities import LoginKey
+from etcd_cluster.operations.errors import InvalidInputError
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.preflight.evaluate import all_findings
+from etcd_cluster.operations.preflight.finding import Finding, error
+from etcd_cluster.operations.preflight.gather import visit_hosts
+from etcd_cluster.operations.preflight.uploads import Uploads
+from etcd_cluster.operations.state.desired import (
+    Desired,
+    DesiredMember,
+    DesiredPreflight,
+    SshAccess,
+)
+
+
+def valid_spec(config: Mapping[str, object]) -> ClusterSpec:
+    """The cluster of this configuration; InvalidInputError if `pulumi up` would refuse it."""
+    # The user sets the login to the store later.
+    without_backup = {key: value for key, value in config.items() if key != "backup"}
+    try:
+        return parse(without_backup)
+    except InvalidConfigError as invalid:
+        lines = [
+            f"{one.key.partition(':')[2]} {one.value or ''} {one.problem}; {one.fix}."
+            for one in invalid.violations
+        ]
+        raise InvalidInputError("\n".join(["the configuration is not valid.", *lines])) from None
+
+
+async def preflight_findings(spec: ClusterSpec, key: LoginKey) -> list[Finding]:
+    """The findings of all hosts. It logs in with the values that are written."""
+    desired = _desired_state(spec, key)
+    async with Uploads(desired.members, desired.limits, patience=0) as hosts:
+        visit = await visit_hosts(desired, hosts)
+        if spec.release.pushed:
+            visit = visit.model_copy(update={"failed_uploads": await hosts.failed(visit.hosts)})
+    findings = list(all_findings(desired, visit))
+    occupied = error(
+        "leftovers",
+        "this host has a member of another stack",
+        f"use that stack, or destroy it. If its state is lost, read {manual_page('recovery')}",
+    )
+    for name, facts in visit.hosts.items():
+        if facts.is_running or facts.marks:
+            findings.append(occupied.model_copy(update={"host": name}))
+    return findings
+
+
+def _desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
+    members = []
+    for name, member in spec.members.items():
+        if isinstance(member, SshMember):
+            login = _login(spec, member, key)
+            address = str(member.address)
+            members.append(DesiredMember(name=name, address=address, host=login, host_identity=""))
+    preflight = DesiredPreflight(
+        quota=spec.settings.quota,
+        max_wals=spec.settings.max_wals,
+        existing=tuple(spec.members),
+        url="" if spec.release.pushed else str(spec.release.url),
+    )
+    return Desired(cluster=spec.name, stack=spec.name, members=tuple(members), preflight=preflight)
+
+
+def _login(spec: ClusterSpec, member: SshMember, key: LoginKey) -> SshAccess:
+    jump_login = None
+    if jump := member.jump or spec.ssh.jump:
+        jump_login = SshAccess(
+            address=str(jump.address),
+            port=jump.port,
+            user=jump.user,
+            host_key=jump.host_key,
+            private_key=key.private_key,
+        )
+    return SshAccess(
+        address=member.login_address,
+        port=member.port,
+        user=member.user,
+        host_key=member.host_key,
+        private_key=key.private_key,
+        jump=jump_login,
+    )

@@ -1,0 +1,43 @@
+"""`init` without --add: checks everything, then writes the project and the stack."""
+
+import os
+
+from etcd_cluster.operations.commands.init import backend, installation, report
+from etcd_cluster.operations.commands.init.backend import NewStack
+from etcd_cluster.operations.commands.init.folder import ENVIRONMENT, plan_folder, write_folder
+from etcd_cluster.operations.commands.init.proposal import propose_stack, requested_hosts
+from etcd_cluster.operations.commands.init.request import DEFAULT_STACK, InitRequest
+from etcd_cluster.operations.commands.init.stack_file import stack_text
+from etcd_cluster.operations.commands.shared.declaration import Answer
+from etcd_cluster.operations.commands.shared.selected_stack import VARIABLE
+from etcd_cluster.operations.progress import print_progress
+
+HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse its hosts
+
+
+def create_stack(request: InitRequest) -> Answer:
+    """What was written, the findings of the preflight, and the next commands."""
+    stack = request.stack or os.environ.get(VARIABLE) or DEFAULT_STACK
+    hosts = requested_hosts(request)
+    folder = plan_folder(stack)
+    backend.require_pulumi()
+    asks_passphrase = backend.needs_passphrase(folder.backend_url)
+    proposal = propose_stack(request, stack, hosts)
+    passphrase = backend.ask_for_passphrase() if asks_passphrase else None
+    secrets = {}
+    if proposal.key.private_key:
+        secrets["ssh.private_key"] = proposal.key.private_key.get_secret_value()
+    print_progress(f"creating the stack {stack}")
+    write_folder(folder, stack_text(proposal.config), NewStack(stack, passphrase), secrets)
+    has_own_environment = os.path.lexists(ENVIRONMENT) and not folder.needs_environment
+    result = report.InitResult(
+        stack=stack,
+        is_selected=os.environ.get(VARIABLE, stack) == stack,
+        proposal=proposal,
+        folder=folder,
+        needs_export=asks_passphrase,
+        needs_install=has_own_environment and not installation.has_package(ENVIRONMENT),
+        missing_plugins=backend.missing_plugins(),
+    )
+    text = report.result_json(result) if request.json else report.result_text(result)
+    return Answer(text, HAS_ERRORS if result.has_errors else 0)

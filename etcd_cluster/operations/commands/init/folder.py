@@ -1,0 +1,155 @@
+"""The files that `init` writes into this folder. It writes all of them or none."""
+
+import os
+import re
+import shutil
+from collections.abc import Mapping
+from contextlib import ExitStack
+from dataclasses import dataclass
+from pathlib import Path
+
+import yaml
+
+from etcd_cluster.operations.commands.init import backend, installation
+from etcd_cluster.operations.commands.init.backend import NewStack
+from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.invocation import PROGRAM
+from etcd_cluster.operations.stack import project
+
+ENVIRONMENT = Path(".venv")
+STACK_NAME = r"([\w.-]+/){0,2}[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}"
+MAIN = '''\
+"""The etcd cluster that Pulumi.<stack>.yaml describes."""
+
+from etcd_cluster import EtcdCluster
+
+EtcdCluster().export()
+'''
+GITIGNORE = """\
+# Certificates and keys of the cluster's clients
+.clients/
+# Releases of etcd on their way to the hosts
+.cache/
+.venv/
+__pycache__/
+"""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ProjectFolder:
+    """What a new stack needs in this folder."""
+
+    stack_file: Path
+    project_files: Mapping[Path, str]  # none in an existing project
+    backend_url: str
+    needs_environment: bool
+
+    @property
+    def new_names(self) -> list[str]:
+        """The names of all that is written."""
+        environment = [ENVIRONMENT] if self.needs_environment else []
+        return [str(path) for path in (self.stack_file, *self.project_files, *environment)]
+
+
+def has_project() -> bool:
+    """Whether this folder is a Pulumi project."""
+    return any(map(os.path.isfile, project.PROJECT_FILES))
+
+
+def plan_folder(stack: str) -> ProjectFolder:
+    """What to write for this stack; OperationError if a file would be overwritten."""
+    if not re.fullmatch(STACK_NAME, stack):
+        raise InvalidInputError(
+            f"'{stack}' is not a valid name for a stack.\n"
+            "Write letters, digits, hyphens, underscores and dots after --stack."
+        )
+    if not os.access(".", os.W_OK):
+        raise RefusalError(f"you cannot write into {Path.cwd()}. Change to another folder.")
+    folder = _existing_project(stack) if has_project() else _new_project(stack)
+    if os.path.lexists(folder.stack_file):
+        raise RefusalError(
+            f"this folder has a stack {stack} already: {folder.stack_file}.\n"
+            "To create its cluster, run 'pulumi up'. For another cluster, add --stack NAME. "
+            f"For more members, run '{PROGRAM} init --add HOST'. "
+            f"If the stack has no cluster, 'pulumi stack rm {stack}' removes it with its file."
+        )
+    if taken := [str(path) for path in folder.project_files if os.path.lexists(path)]:
+        raise RefusalError(
+            f"this folder is no Pulumi project, but has {' and '.join(taken)}.\n"
+            "Run the command in an empty folder."
+        )
+    return folder
+
+
+def _existing_project(stack: str) -> ProjectFolder:
+    file = next(filter(os.path.isfile, project.PROJECT_FILES))
+    backend_url = backend.current_backend(project.read_yaml_mapping(Path(file)))
+    if not backend_url:
+        raise RefusalError(
+            "Pulumi has no backend for the state of this project.\n"
+            "Log in to the backend of its other stacks. Or keep the state on this machine:\n"
+            f"  pulumi login '{backend.LOCAL_BACKEND}'"
+        )
+    return ProjectFolder(
+        stack_file=Path(os.path.relpath(project.configuration_file(stack))),
+        project_files={},
+        backend_url=backend_url,
+        needs_environment=False,
+    )
+
+
+def _new_project(stack: str) -> ProjectFolder:
+    backend_url = backend.current_backend({})
+    files = {
+        Path("__main__.py"): MAIN,
+        Path("requirements.txt"): f"{installation.own_requirement()}\n",
+    }
+    if not os.path.lexists(".gitignore"):
+        files[Path(".gitignore")] = GITIGNORE
+    files[Path("Pulumi.yaml")] = _project_text(stack, has_login=bool(backend_url))
+    return ProjectFolder(
+        stack_file=Path(f"Pulumi.{stack.rpartition('/')[2]}.yaml"),
+        project_files=files,
+        backend_url=backend_url or backend.LOCAL_BACKEND,
+        needs_environment=not os.path.lexists(ENVIRONMENT),
+    )
+
+
+def _project_text(stack: str, *, has_login: bool) -> str:
+    qualifiers = stack.split("/")[:-1]  # organization and project
+    folder_name = re.sub("[^A-Za-z0-9_.-]+", "-", Path.cwd().name).strip("-.")[:100]
+    settings: dict[str, object] = {
+        "name": qualifiers[1] if qualifiers[1:] else folder_name or "etcd",
+        "description": "A TLS-secured etcd cluster",
+        "requiredPulumiVersion": ">=3.250.0",
+        "runtime": {"name": "python", "options": {"toolchain": "pip", "virtualenv": ".venv"}},
+    }
+    if not has_login:
+        settings["backend"] = {"url": backend.LOCAL_BACKEND}
+    return yaml.safe_dump(settings, sort_keys=False)
+
+
+def write_folder(
+    folder: ProjectFolder, stack_text: str, stack: NewStack, secrets: Mapping[str, str]
+) -> None:
+    """Writes the files and creates the stack. An error or an interrupt removes all of it."""
+    with ExitStack() as undo:
+        try:
+            if folder.needs_environment:
+                undo.callback(shutil.rmtree, ENVIRONMENT, ignore_errors=True)
+                installation.create_environment(ENVIRONMENT)
+            folder.stack_file.parent.mkdir(parents=True, exist_ok=True)
+            for path, text in {**folder.project_files, folder.stack_file: stack_text}.items():
+                with path.open("x", encoding="utf-8") as file:
+                    undo.callback(path.unlink, missing_ok=True)
+                    file.write(text)
+        except OSError as error:
+            raise OperationError(
+                f"{error.filename or 'a file'} cannot be written: {error.strerror}. "
+                "Nothing was written."
+            ) from None
+        stack.create()
+        undo.callback(stack.remove)
+        for key, value in secrets.items():
+            stack.set_secret(key, value)
+        undo.pop_all()

@@ -1,0 +1,117 @@
+"""Which host keys are trusted: those of known_hosts, and those that the user agrees to."""
+
+import base64
+import hashlib
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.config.host_keys import LENGTHS
+from etcd_cluster.operations.commands.init.openssh import Destination, KnownKey
+from etcd_cluster.operations.commands.init.terminal import NOT_WRITTEN, ask, tell
+from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
+from etcd_cluster.operations.errors import InvalidInputError, RefusalError, StoppedError
+
+FINGERPRINT_COMMAND = "ssh-keygen -lf /etc/ssh/ssh_host_{}_key.pub"
+
+
+@dataclass(frozen=True, kw_only=True)
+class PresentedKey:
+    """The key that a host has presented, and what known_hosts has for this host."""
+
+    key: str
+    known_as: str
+    known: Sequence[KnownKey]
+    rsa_key: str = ""  # what it presents instead, if known_hosts has only its RSA key
+
+    @property
+    def is_known(self) -> bool:
+        """Whether known_hosts has this key."""
+        return any(entry.key == self.key for entry in self.known)
+
+    @property
+    def contradiction(self) -> KnownKey | None:
+        """The line of known_hosts that forbids this key."""
+        keys = (self.key, self.rsa_key)
+        for entry in self.known:
+            if entry.is_revoked and entry.key in keys:
+                return entry
+        trusted = [entry for entry in self.known if not entry.is_revoked]
+        if any(entry.key in keys for entry in trusted):
+            return None
+        return next(iter(trusted), None)
+
+
+def key_type(key: str) -> str:
+    """The first word of a public key."""
+    return key.partition(" ")[0]
+
+
+def wanted_types(known: Sequence[KnownKey]) -> list[str]:
+    """The types of key that a stack can pin. As for ssh, those of known_hosts come first."""
+    known_types = {key_type(entry.key) for entry in known if not entry.is_revoked}
+    return sorted(LENGTHS, key=lambda kind: kind not in known_types)
+
+
+def fingerprint(key: str) -> str:
+    """The fingerprint as ssh prints it."""
+    digest = hashlib.sha256(base64.b64decode(key.split()[1])).digest()
+    return f"SHA256:{base64.b64encode(digest).decode().rstrip('=')}"
+
+
+def refuse_contradictions(presented: Mapping[Destination, PresentedKey]) -> None:
+    """RefusalError if known_hosts forbids one of the keys."""
+    for host, shown in presented.items():
+        entry = shown.contradiction
+        if entry is None:
+            continue
+        if entry.is_revoked:
+            raise RefusalError(
+                f"the host key of {host.typed} is revoked in {entry.file}.\n"
+                "Give the host a new key, then run the command again."
+            )
+        forget = shlex.join(["ssh-keygen", "-R", shown.known_as, "-f", str(entry.file)])
+        raise RefusalError(
+            f"{host.typed} has another host key than {entry.file} has for it.\n"
+            "Either the host was reinstalled, or another machine answers in its place, "
+            f"which may be an attack. Run '{_fingerprint_command(shown.key)}' on the console of "
+            f"the host. If it prints {fingerprint(shown.key)}, remove the former key, "
+            f"then run the command again:\n  {forget}"
+        )
+
+
+def refuse_same_keys(keys: Sequence[tuple[str, str]]) -> None:
+    """InvalidInputError if two hosts have one key. Each pair is a name and a key."""
+    first_with_key: dict[str, str] = {}
+    for name, key in keys:
+        if key in first_with_key:
+            raise InvalidInputError(
+                f"{first_with_key[key]} and {name} are the same host: they have the same host key."
+                "\nName each host once. If one machine is a copy of the other, give it its own "
+                "keys: delete /etc/ssh/ssh_host_* there, run 'ssh-keygen -A', and restart sshd."
+            )
+        first_with_key[key] = name
+
+
+def confirm_unknown_keys(presented: Mapping[Destination, PresentedKey], *, yes: bool) -> None:
+    """Shows the keys that known_hosts does not have; OperationError unless the user agrees."""
+    unknown = {host.typed: shown.key for host, shown in presented.items() if not shown.is_known}
+    if not unknown:
+        return
+    width = max(map(len, unknown))
+    rows = "\n".join(f"  {name:{width}}  {fingerprint(key)}" for name, key in unknown.items())
+    listing = f"known_hosts does not have these host keys:\n{rows}"
+    if yes:
+        tell(f"{listing}\nThey are trusted because of --yes.")
+        return
+    commands = sorted({f"'{_fingerprint_command(key)}'" for key in unknown.values()})
+    compare = f"Compare each with what {' or '.join(commands)} prints on its host."
+    if not is_terminal():
+        raise RefusalError(f"{listing}\n{compare}\nThen run the command again with --yes.")
+    tell(f"{listing}\n{compare}")
+    if ask("Trust these keys? [yes/no]").lower() not in ("y", "yes"):
+        raise StoppedError(f"the host keys are not trusted, so {NOT_WRITTEN}")
+
+
+def _fingerprint_command(key: str) -> str:
+    return FINGERPRINT_COMMAND.format("ecdsa" if key.startswith("ecdsa") else "ed25519")

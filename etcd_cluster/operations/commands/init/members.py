@@ -1,0 +1,177 @@
+"""The name, the address and the configuration of the member on each host. Pure."""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
+from typing import Any
+
+from etcd_cluster.config.addresses import Subnet
+from etcd_cluster.config.rules.membership import MOST_MEMBERS
+from etcd_cluster.config.rules.names import HOST_NAME, IN_ETC_HOSTS
+from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination
+from etcd_cluster.operations.errors import InvalidInputError, RefusalError
+
+RELEASE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # as the names of files have them
+# Devices of containers, VMs and Kubernetes. Other hosts do not reach a member at their addresses.
+INNER_DEVICE = re.compile(
+    r"docker|podman|br-[0-9a-f]{12}|virbr|lx[cd]br|veth|cni|flannel|cali|cilium|weave|tunl"
+    r"|vxlan\.calico|kube-|nodelocaldns"
+)
+Interface = IPv4Interface | IPv6Interface
+Keys = dict[str, Any]  # a part of the configuration
+
+
+@dataclass(frozen=True, kw_only=True)
+class HostDescription:
+    """What a host says about itself."""
+
+    hostname: str
+    architecture: str
+    devices: Mapping[Interface, str]  # the device of each address
+
+
+@dataclass(frozen=True, kw_only=True)
+class SurveyedHost:
+    """A host to which the login has worked."""
+
+    destination: Destination
+    host_key: str
+    login_address: str
+    description: HostDescription
+    jump_address: str = ""
+    jump_key: str = ""
+
+
+def parse_description(printed: str) -> HostDescription:
+    """From the output of describe_host.sh."""
+    values = defaultdict(list)
+    for line in printed.splitlines():
+        label, _, text = line.partition(" ")
+        values[label].append(text)
+    addresses = [text.split() for text in values["address"]]
+    return HostDescription(
+        hostname="".join(values["hostname"]),
+        architecture="".join(values["architecture"]),
+        devices={ip_interface(address): device for device, address in addresses},
+    )
+
+
+def require_usable_size(count: int) -> None:
+    """InvalidInputError if a new cluster should not have so many members."""
+    if count > MOST_MEMBERS:
+        raise InvalidInputError(
+            f"{count} hosts are too many, because every write waits for most members.\n"
+            "Name three hosts, or five."
+        )
+    if count % 2 == 0:
+        larger = f", or {count + 1}" if count < MOST_MEMBERS else ""
+        raise InvalidInputError(
+            f"{count} hosts are an even number.\n"
+            f"A cluster needs more than half of its members, so {count} members survive no more "
+            f"failures than {count - 1}. Name {count - 1}{larger} hosts."
+        )
+
+
+def common_architecture(hosts: Sequence[SurveyedHost]) -> str:
+    """The architecture of the release; RefusalError if no release runs on all hosts."""
+    names = defaultdict(list)
+    for host in hosts:
+        names[host.description.architecture].append(host.destination.typed)
+    listing = "\n".join(f"  {kind}: {', '.join(typed)}" for kind, typed in names.items())
+    if len(names) > 1:
+        raise RefusalError(
+            f"the hosts have different architectures:\n{listing}\n"
+            "All members get the same release of etcd. Name hosts of one architecture."
+        )
+    [architecture] = names
+    if architecture not in RELEASE_ARCHITECTURES:
+        raise RefusalError(
+            f"this program does not support the architecture of the hosts:\n{listing}\n"
+            f"Name hosts with {' or '.join(RELEASE_ARCHITECTURES)}."
+        )
+    return RELEASE_ARCHITECTURES[architecture]
+
+
+def possible_addresses(host: SurveyedHost, network: Subnet | None) -> list[Interface]:
+    """The addresses on which the member could listen, that of the login first; at least one."""
+    devices = host.description.devices
+    login = ip_address(host.login_address)
+    if network is not None:
+        addresses = [address for address in devices if address.ip in network]
+        if not addresses:
+            own = ", ".join(map(str, devices)) or "none"
+            raise InvalidInputError(
+                f"{host.destination.typed} has no address in {network}.\n"
+                f"Its addresses are: {own}. Correct --network."
+            )
+    else:
+        outer = [one for one in devices if one.ip == login or not INNER_DEVICE.match(devices[one])]
+        addresses = [address for address in outer if address.version == login.version] or outer
+    return sorted(addresses, key=lambda address: address.ip != login) or [ip_interface(login)]
+
+
+def member_names(hosts: Sequence[SurveyedHost], taken: Collection[str] = ()) -> list[str]:
+    """A name for each member: the host name, if it is valid and only this host has it."""
+    choices = [_possible_names(host) for host in hosts]
+    uses = Counter(name.lower() for names in choices for name in names)
+    uses.update(name.lower() for name in taken)
+    numbered = (f"m{number}" for number in range(1, len(uses) + len(hosts) + 1))
+    free = (name for name in numbered if name not in uses)
+    unique = [[name for name in names if uses[name.lower()] == 1] for names in choices]
+    return [names[0] if names else next(free) for names in unique]
+
+
+def _possible_names(host: SurveyedHost) -> list[str]:
+    hostname = host.description.hostname
+    names = [hostname, hostname.partition(".")[0], host.destination.alias]
+    valid = [name for name in names if re.fullmatch(HOST_NAME, name)]
+    by_lower_case = {name.lower(): name for name in reversed(valid)}
+    usable = [by_lower_case[name] for name in dict.fromkeys(map(str.lower, valid))]
+    return [name for name in usable if name.lower() not in {*IN_ETC_HOSTS, "default"}]
+
+
+def member_keys(host: SurveyedHost, address: str) -> Keys:
+    """The configuration of the member on this host, without the keys that have their default."""
+    keys: Keys = {"kind": "ssh", "address": address}
+    if ip_address(host.login_address) != ip_address(address):
+        keys["ssh_address"] = _login_address(host.destination, host.login_address)
+    keys |= _login_keys(host.destination, host.host_key)
+    if jump := host.destination.jump:
+        jump_address = _login_address(jump, host.jump_address)
+        keys["jump"] = {"address": jump_address, **_login_keys(jump, host.jump_key)}
+    return keys
+
+
+def _login_address(host: Destination, address: str) -> str:
+    parsed = ip_address(address)
+    if parsed.is_loopback or parsed.is_link_local:
+        raise RefusalError(
+            f"ssh reaches {host.typed} at {address}, but a stack needs an address of a network.\n"
+            "Name the host by its address in the network."
+        )
+    return address
+
+
+def _login_keys(host: Destination, host_key: str) -> Keys:
+    keys: Keys = {}
+    if host.port != SSH_PORT:
+        keys["port"] = host.port
+    if host.user != "root":
+        keys["user"] = host.user
+    return keys | {"host_key": host_key}
+
+
+def without_jump(members: Mapping[str, Keys], jump: Keys | None) -> dict[str, Keys]:
+    """The members without `jump`, where it is this one of `ssh.jump`."""
+    return {
+        name: {key: value for key, value in keys.items() if (key, value) != ("jump", jump)}
+        for name, keys in members.items()
+    }
+
+
+def common_jump(members: Mapping[str, Keys]) -> Keys | None:
+    """The jump host, if all members have the same."""
+    first, *others = (keys.get("jump") for keys in members.values())
+    return first if all(jump == first for jump in others) else None

@@ -1,0 +1,117 @@
+"""Works out the configuration of a new stack from its hosts. It changes nothing."""
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.config.backup import SFTP, parse_store
+from etcd_cluster.etcd.model import Malformed
+from etcd_cluster.operations.commands.init import members, software
+from etcd_cluster.operations.commands.init.addresses import choose_addresses
+from etcd_cluster.operations.commands.init.checks import preflight_findings, valid_spec
+from etcd_cluster.operations.commands.init.identities import LoginKey, candidate_keys
+from etcd_cluster.operations.commands.init.members import Keys, SurveyedHost
+from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination, resolve_destination
+from etcd_cluster.operations.commands.init.request import InitRequest
+from etcd_cluster.operations.commands.init.stack_file import KUBERNETES_SETTINGS, cluster_name
+from etcd_cluster.operations.commands.init.survey import SECONDS, Survey, resolve_hosts
+from etcd_cluster.operations.errors import InvalidInputError
+from etcd_cluster.operations.preflight.finding import Finding
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+
+
+@dataclass(frozen=True, kw_only=True)
+class StackProposal:
+    """The configuration for the hosts, and what is wrong with them."""
+
+    config: Keys  # without the namespace, and without secrets
+    hosts: dict[str, SurveyedHost]  # by the name of the member
+    key: LoginKey
+    findings: Sequence[Finding]
+
+
+def requested_hosts(request: InitRequest) -> list[Destination]:
+    """The hosts; InvalidInputError for every mistake that shows without a connection."""
+    hosts = resolve_hosts(request.typed_hosts)
+    members.require_usable_size(len(hosts))
+    software.require_source(software.ETCD, request.release)
+    software.require_source(software.RESTIC, request.restic)
+    _backup_store(request)
+    return hosts
+
+
+def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]) -> StackProposal:
+    """Asks the hosts, and the user where they leave a choice."""
+    survey = Survey(candidate_keys(request.identity, hosts), yes=request.yes)
+    store = _backup_store(request)
+    store_host = _sftp_host(store)
+    survey.trust_hosts(hosts, store_host)
+    key, surveyed = survey.describe_hosts(hosts)
+    architecture = members.common_architecture(surveyed)
+    by_name = dict(zip(members.member_names(surveyed), surveyed, strict=True))
+    member_keys = _member_keys(by_name, request)
+
+    def with_delivery(source: Keys) -> Keys:
+        return asyncio.run(_with_delivery(source, survey, hosts, key))
+
+    print_progress("reading the checksum of etcd")
+    release = software.find_etcd(request.release, architecture)
+    config: Keys = {"name": cluster_name(stack), "release": with_delivery(release), **member_keys}
+    if store:
+        print_progress("reading the checksum of restic")
+        restic = software.find_file(software.RESTIC, request.restic, architecture)
+        config["backup"] = {"store": store, "restic": with_delivery(restic)}
+        if store_host:
+            config["backup"]["host_key"] = survey.trusted[store_host]
+    config["settings"] = KUBERNETES_SETTINGS
+    spec = valid_spec(config)
+    print_progress("checking the hosts")
+    findings = asyncio.run(preflight_findings(spec, key))
+    return StackProposal(config=config, hosts=by_name, key=key, findings=findings)
+
+
+def _member_keys(hosts: dict[str, SurveyedHost], request: InitRequest) -> Keys:
+    """`members`, and `ssh` if all have one jump host."""
+    addresses = choose_addresses(list(hosts.values()), request)
+    declared = {
+        name: members.member_keys(hosts[name], address)
+        for name, address in zip(hosts, addresses, strict=True)
+    }
+    if jump := members.common_jump(declared):
+        return {"members": members.without_jump(declared, jump), "ssh": {"jump": jump}}
+    return {"members": declared}
+
+
+def _backup_store(request: InitRequest) -> str:
+    if request.backup is None:
+        return ""
+    try:
+        return parse_store(request.backup)
+    except Malformed as error:
+        raise InvalidInputError(f"--backup {error.problem}; {error.fix}.") from None
+
+
+def _sftp_host(store: str) -> Destination | None:
+    parts = SFTP.fullmatch(store)
+    if parts is None:
+        return None
+    return resolve_destination(f"{parts['user']}@{parts['host']}:{parts['port'] or SSH_PORT}")
+
+
+async def _with_delivery(
+    source: Keys, survey: Survey, hosts: Sequence[Destination], key: LoginKey
+) -> Keys:
+    """The source with `delivery: push`, unless every host can download it."""
+    if "url" not in source:
+        return source
+    async with survey.connections(hosts, key) as connections:
+        can_download = await _can_all_download(connections, source["url"])
+    return source if can_download else source | {"delivery": "push"}
+
+
+async def _can_all_download(hosts: Hosts, url: str) -> bool:
+    script = Script("try_download", {"URL": url})
+    answers = await asyncio.gather(*(hosts.run(name, script, SECONDS) for name in hosts.names))
+    return all(answer.strip() == "yes" for answer in answers)

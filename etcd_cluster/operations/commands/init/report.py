@@ -1,0 +1,169 @@
+"""What `init` prints in the end. Pure."""
+
+import json
+import shlex
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.config.rules.backup import SET_SECRET
+from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE
+from etcd_cluster.operations.commands.init.folder import ProjectFolder
+from etcd_cluster.operations.commands.init.members import Keys
+from etcd_cluster.operations.commands.init.proposal import StackProposal
+from etcd_cluster.operations.commands.init.terminal import wrap_line, wrap_text
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.preflight.finding import Finding
+
+STORE_LOGINS = {  # what the file with the login has, by the kind of the store
+    "s3": "ACCESS_KEY_ID:SECRET_ACCESS_KEY for the backup store",
+    "sftp": "a private key for the backup store, without a passphrase",
+}
+LABEL_WIDTH = 9
+
+
+@dataclass(frozen=True, kw_only=True)
+class InitResult:
+    """A stack that was written, and what it still needs."""
+
+    stack: str
+    is_selected: bool
+    proposal: StackProposal
+    folder: ProjectFolder
+    needs_export: bool  # the passphrase was typed
+    needs_install: bool  # the virtual environment of the user lacks this program
+    missing_plugins: Sequence[str]
+
+    @property
+    def has_errors(self) -> bool:
+        """Whether the preflight stops `pulumi up`."""
+        return any(finding.level == "error" for finding in self.proposal.findings)
+
+    @property
+    def store_login(self) -> str:
+        """The login that the user has to set for the backup store; empty if it needs none."""
+        store = self.proposal.config.get("backup", {}).get("store", "")
+        return STORE_LOGINS.get(store.partition(":")[0], "")
+
+
+def result_json(result: InitResult) -> str:
+    """The result for programs."""
+    content = {
+        "stack": result.stack,
+        "files": result.folder.new_names,
+        "config": result.proposal.config,
+        "findings": [finding.model_dump(by_alias=True) for finding in result.proposal.findings],
+        "next": _next_commands(result),
+    }
+    return json.dumps(content, indent=2)
+
+
+def result_text(result: InitResult) -> str:
+    """The result for a person."""
+    sections = [
+        _members_table(result.proposal),
+        "\n".join(_labelled(label, text) for label, text in _choices(result)),
+        _findings_text(result.proposal.findings),
+        _next_text(result),
+    ]
+    return "\n" + "\n\n".join(sections)
+
+
+def _members_table(proposal: StackProposal) -> str:
+    rows = [("member", "address", "login")]
+    for name, host in proposal.hosts.items():
+        destination = host.destination
+        login = f"{destination.user}@{host.login_address} port {destination.port}"
+        login = login.removesuffix(" port 22")
+        if destination.jump:
+            login += f", behind {host.jump_address}"
+        rows.append((name, proposal.config["members"][name]["address"], login))
+    name_width = max(LABEL_WIDTH - 2, *(len(row[0]) for row in rows))
+    address_width = max(len(row[1]) for row in rows)
+    return "\n".join(
+        f"{name:{name_width}}  {address:{address_width}}  {login}" for name, address, login in rows
+    )
+
+
+def _labelled(label: str, text: str) -> str:
+    return wrap_line(text, f"{label:{LABEL_WIDTH}}", " " * LABEL_WIDTH)
+
+
+def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
+    config = result.proposal.config
+    release = config["release"]
+    yield "etcd", f"{release['version']}, {_source_text(release)}"
+    if backup := config.get("backup"):
+        yield "backups", f"in {backup['store']}"
+        yield "restic", _source_text(backup["restic"])
+    else:
+        yield "backups", f"none; {manual_page('backup')} shows how to add them"
+    key = result.proposal.key
+    if key.private_key:
+        yield "SSH key", f"{key.name}; {result.folder.stack_file} has an encrypted copy"
+    else:
+        yield "SSH key", "from the SSH agent, which every later run needs too"
+    yield "state", _backend_text(result.folder.backend_url)
+    yield "written", ", ".join(result.folder.new_names)
+
+
+def _source_text(source: Keys) -> str:
+    if "url" not in source:
+        return f"uploaded from {source.get('archive') or source['directory']}"
+    server = source["url"].split("/")[2]
+    if source.get("delivery") == "push":
+        return f"downloaded from {server} by this machine, because not every host can"
+    return f"downloaded from {server} by the hosts"
+
+
+def _backend_text(url: str) -> str:
+    place = url.partition("?")[0]
+    if not place.startswith("file://"):
+        scheme, _, rest = place.partition("://")
+        return f"in {scheme}://{rest.rpartition('@')[2]}"  # the URL of a database has a password
+    directory = place.removeprefix("file://").rstrip("/")
+    return f"in {directory}/.pulumi; it has the keys of the cluster, so back it up"
+
+
+def _findings_text(findings: Sequence[Finding]) -> str:
+    hosts = defaultdict(list)  # by the level and the text of a problem
+    for finding in findings:
+        if finding.level != "ok":
+            hosts[finding.level, finding.found, finding.fix].append(finding.host)
+    if not hosts:
+        return "The preflight found no problem on the hosts."
+    lines = ["The preflight found:"]
+    indent = " " * (LABEL_WIDTH + 2)
+    for (level, found, fix), names in sorted(hosts.items()):
+        lines.append(wrap_line(f"{', '.join(names)}: {found}", f"  {level:{LABEL_WIDTH}}", indent))
+        lines.append(wrap_line(f"What to do: {fix}", indent, indent))
+    return "\n".join(lines)
+
+
+def _next_text(result: InitResult) -> str:
+    sentences = ["The hosts were not changed."]
+    if result.missing_plugins:
+        sentences.append(
+            f"Pulumi will download its plugins {', '.join(result.missing_plugins)}. "
+            f"Without internet, install them first: {manual_page('create')} shows how."
+        )
+    if result.store_login:
+        sentences.append(f"Write {result.store_login} into a FILE.")
+    if result.has_errors:
+        sentences.append("Repair the errors. Then create the cluster:")
+    else:
+        sentences.append("To create the cluster, run:")
+    commands = [f"  {command}" for command in _next_commands(result)]
+    if result.needs_export:
+        commands[0] += "   # type the passphrase"
+    return wrap_text("\n".join([" ".join(sentences), *commands]))
+
+
+def _next_commands(result: InitResult) -> list[str]:
+    option = "" if result.is_selected else f" --stack {shlex.quote(result.stack)}"
+    commands = [EXPORT_PASSPHRASE] if result.needs_export else []
+    if result.needs_install:
+        commands.append("pulumi install")
+    if result.store_login:
+        commands.append(SET_SECRET.replace(" --secret", f"{option} --secret"))
+    return [*commands, f"pulumi up{option}"]

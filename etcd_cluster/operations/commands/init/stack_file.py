@@ -1,0 +1,47 @@
+"""The text of the configuration file of a new stack. Pure."""
+
+import math
+import re
+import textwrap
+from collections.abc import Mapping
+
+import yaml
+
+from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.operations.commands.init.members import Keys
+from etcd_cluster.operations.invocation import manual_page
+
+HEADING = f"# After each edit, run 'pulumi up'. {manual_page('configuration')} has every key.\n"
+KUBERNETES_SETTINGS = {"watch_progress_notify_interval": "5s"}
+COMMENTS = {
+    "settings": "For Kubernetes, as kubeadm sets it.",
+}
+LONGEST_NAME = 32
+
+
+def cluster_name(stack: str) -> str:
+    """A valid name of a cluster that is like the name of its stack."""
+    name = re.sub("[^a-z0-9]+", "-", stack.rpartition("/")[2].lower()).strip("-")
+    if not name[:1].isalpha():
+        name = f"etcd-{name}"
+    return name[:LONGEST_NAME].rstrip("-")
+
+
+def stack_text(config: Mapping[str, object]) -> str:
+    """The whole file. `config` has the keys without their namespace, and no secrets."""
+    parts = [HEADING, "config:\n"]
+    for key, value in config.items():
+        if key in COMMENTS:
+            parts.append(f"  # {COMMENTS[key]}\n")
+        parts.append(_indented_yaml({f"{NAMESPACE}:{key}": value}, "  "))
+    return "".join(parts)
+
+
+def members_text(members: Mapping[str, Keys]) -> str:
+    """The lines below `members`."""
+    return _indented_yaml(dict(members), "    ").rstrip("\n")
+
+
+def _indented_yaml(mapping: Mapping[str, object], indent: str) -> str:
+    text = yaml.safe_dump(mapping, sort_keys=False, width=math.inf, allow_unicode=True)
+    return textwrap.indent(text, indent)

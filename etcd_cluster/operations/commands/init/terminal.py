@@ -1,0 +1,59 @@
+"""Questions to the person who runs `init`, and texts that fit a terminal."""
+
+import getpass
+import sys
+import textwrap
+
+from etcd_cluster.operations.errors import StoppedError
+
+WIDTH = 100  # columns
+ERROR_PREFIX = len("000.0s  init refused: ")  # what the program prints before an error
+NOT_WRITTEN = "nothing was written"
+
+
+def wrap_line(line: str, first: str = "", later: str = "") -> str:
+    """The line in several, with these beginnings. Paths, URLs and options stay whole."""
+    return textwrap.fill(
+        line,
+        WIDTH,
+        initial_indent=first,
+        subsequent_indent=later,
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
+
+
+def wrap_text(text: str) -> str:
+    """The text in short lines. An indented line is for copying, so it stays whole."""
+    lines = [line if line.startswith(" ") else wrap_line(line) for line in text.split("\n")]
+    return "\n".join(lines)
+
+
+def wrap_error(text: str) -> str:
+    """The same for the text of an error."""
+    first, newline, rest = text.partition("\n")
+    return wrap_line(first, " " * ERROR_PREFIX).lstrip() + newline + wrap_text(rest)
+
+
+def tell(text: str) -> None:
+    """Prints the text on standard error."""
+    sys.stderr.write(f"{wrap_text(text)}\n")
+
+
+def ask(question: str) -> str:
+    """The answer, without blanks around it."""
+    sys.stderr.write(f"{question} ")
+    sys.stderr.flush()
+    typed = sys.stdin.readline()
+    if not typed:
+        sys.stderr.write("\n")
+        raise StoppedError(f"there was no answer, so {NOT_WRITTEN}")
+    return typed.strip()
+
+
+def ask_secret(question: str) -> str:
+    """The answer, which the terminal does not show."""
+    try:
+        return getpass.getpass(f"{question} ")
+    except EOFError:
+        raise StoppedError(f"there was no answer, so {NOT_WRITTEN}") from None
