@@ -73,6 +73,22 @@ class Cluster(Component, ClusterOutputs):
         memory = read_memory(resource_name, late.spec.name, wants_stack=False)
         self._create(resource_name, late, memory, opts or pulumi.ResourceOptions())
 
+    def client_for_both(self, client: str, other: "Cluster") -> pulumi.Output[dict[str, str]]:
+        """The `ca_certificate`, `certificate` and `key` with which a client can use `other` too.
+
+        An API server has one set of files for all its clusters, also with
+        --etcd-servers-overrides. The result is a secret, and waits until both are healthy.
+        """
+        clients = self._parts.pki.clients
+        if client not in clients:
+            raise pulumi.RunError(
+                f"client_for_both: {client!r} is not a client of {self.pulumi_resource_name}. "
+                f"Add it to certificates.clients, or use one of these: {', '.join(clients)}"
+            )
+        files = self._parts.pki.client_for_both(client, other._parts.pki)
+        when_healthy = pulumi.Output.all(files, self.cluster_id, other.cluster_id)
+        return when_healthy.apply(lambda values: values[0])
+
     @short_stack_traces()
     def _create(
         self, resource_name: str, late: LateSpec, memory: Memory, opts: pulumi.ResourceOptions
@@ -130,10 +146,10 @@ class Cluster(Component, ClusterOutputs):
         recovery_sheet.write_after_gate(late, password, gate)
 
         # Outputs
-        parts = ClusterParts(hosts, pki, members, running, password, directories)
-        self._set_outputs(late, parts, memory)
-        self.register_outputs(parts.with_memory(memory))
-        return parts
+        self._parts = ClusterParts(hosts, pki, members, running, password, directories)
+        self._set_outputs(late, self._parts, memory)
+        self.register_outputs(self._parts.with_memory(memory))
+        return self._parts
 
     def _part(self, *after: pulumi.Input[pulumi.Resource]) -> pulumi.ResourceOptions:
         """The options of a resource directly below this component.

@@ -79,13 +79,15 @@ class Authority(Component):
             opts=self.child(),
         ).cert_request_pem
 
-    def cross_certificate(self, former: KeyPair, lifetime: LeafLifetime) -> pulumi.Output[str]:
-        """A second certificate of this authority, signed by the former one."""
+    def cross_certificate(
+        self, signer: KeyPair, lifetime: LeafLifetime, purpose: str = "chain"
+    ) -> pulumi.Output[str]:
+        """A second certificate of this authority, signed by another one."""
         return tls.LocallySignedCert(
-            f"{self._name}-chain",
+            f"{self._name}-{purpose}",
             cert_request_pem=self.request,
-            ca_cert_pem=former.certificate,
-            ca_private_key_pem=former.key,
+            ca_cert_pem=signer.certificate,
+            ca_private_key_pem=signer.key,
             is_ca_certificate=True,
             validity_period_hours=lifetime.validity_days * HOURS_PER_DAY,
             early_renewal_hours=lifetime.renew_days * HOURS_PER_DAY,

@@ -65,6 +65,24 @@ class Pki(Component):
             lambda end: outputs.control_plane(spec.etcd_members, files, end, trusted)
         )
 
+    def client_for_both(self, client: str, other: "Pki") -> dict[str, pulumi.Output[str]]:
+        """The files with which this client can also use the cluster of `other`.
+
+        The other authority signs this one, and the client sends that certificate after its own. So
+        no member of either cluster changes.
+        """
+        signer = self._authorities["client"][self.issuers.client.generation]
+        lifetime = other._spec.certificates.leaf
+        purpose = f"{client}-for-{other._spec.name}"
+        cross = signer.cross_certificate(other.issuers.client.signs, lifetime, purpose)
+        trusted = pulumi.Output.all(self.issuers.client.trusted, other.issuers.client.trusted)
+        pair = self.clients[client]
+        return {
+            "ca_certificate": trusted.apply(bundle),
+            "certificate": pulumi.Output.all(pair.certificate, cross).apply(bundle),
+            "key": pair.key,
+        }
+
     def _create_generations(self, plane: Plane) -> dict[int, Authority]:
         generations = self.rotation.generations
         return {generation: self._create_authority(plane, generation) for generation in generations}

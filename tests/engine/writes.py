@@ -3,10 +3,12 @@
 import json
 import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
 
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.stack import PROJECT, SECONDS, Stack
 
 SETTLING = 60  # seconds after the last write in which all members must report the same data
 
@@ -54,17 +56,24 @@ class Writer:
         return self._report
 
 
+def writing(stack: Stack, **options: Any) -> AbstractContextManager[Writer]:
+    """Writes to every member of the stack, as `writing_to` does."""
+    urls = {name: member["client_url"] for name, member in stack.output("members").items()}
+    return writing_to(urls, PROJECT / ".clients" / stack.name / "admin", seconds=stack.timeout, **options)
+
+
 @contextmanager
-def writing(stack: Stack, *, rate: int = 10, kubernetes: bool = False) -> Iterator[Writer]:
+def writing_to(
+    urls: dict[str, str], folder: Path, *, seconds: int = SECONDS, rate: int = 10, kubernetes: bool = False
+) -> Iterator[Writer]:
     """Writes to every member, with `rate` writes a second for each client. Fails if an acknowledged write is lost.
 
     With `kubernetes`, the clients connect and wait like an API server.
     """
     build = subprocess.run([str(PROJECT / "tests/writer/build")], capture_output=True, text=True)
     assert build.returncode == 0, build.stderr
-    members = [f"{name}={member['client_url']}" for name, member in stack.output("members").items()]
-    folder = PROJECT / ".clients" / stack.name / "admin"
-    options = [f"-credentials={folder}", f"-rate={rate}", f"-seconds={stack.timeout}", f"-settle={SETTLING}"]
+    members = [f"{name}={url}" for name, url in urls.items()]
+    options = [f"-credentials={folder}", f"-rate={rate}", f"-seconds={seconds}", f"-settle={SETTLING}"]
     options += ["-kubernetes"] * kubernetes
     process = subprocess.Popen(
         [str(PROJECT / "lab/run"), build.stdout.strip(), *options, *members],
