@@ -149,7 +149,7 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memo
         return True
     from etcd_cluster.components.cluster.probe import cluster_ids  # noqa: PLC0415  slow to import
 
-    on_hosts = run_in_thread(cluster_ids(_backend_name(pulumi.get_stack())))
+    on_hosts = run_in_thread(cluster_ids(_backend_name(pulumi.get_stack()), spec.name))
     # Without any ID, the cluster may have been restored onto new hosts.
     return not on_hosts or spec.restored_cluster in on_hosts
 
@@ -195,7 +195,7 @@ def _health_issues(other: str) -> list[str]:
     """The members of the other stack that are unhealthy now; none if its hosts are unreachable."""
     from etcd_cluster.components.cluster import probe  # noqa: PLC0415  slow to import
 
-    issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other)))
+    issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), ""))
     if why_unchecked:
         pulumi.log.info(f"the members of {other} were not checked: {why_unchecked}")
     return issues

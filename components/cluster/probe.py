@@ -77,10 +77,10 @@ def print_warnings(result: ProbeResult) -> None:
         pulumi.log.warn(warning)
 
 
-async def issues_of_stack(stack: str) -> tuple[list[str], str]:
+async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
     """The health issues of another stack's members, and the reason if they were not checked."""
     try:
-        desired, seen = await _observe_stack(stack)
+        desired, seen = await _observe_stack(stack, cluster)
     except OperationError as error:
         return [], str(error)
     if not seen.hosts:
@@ -90,18 +90,18 @@ async def issues_of_stack(stack: str) -> tuple[list[str], str]:
     return issues, ""
 
 
-async def cluster_ids(stack: str) -> tuple[str, ...]:
+async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:
     """The IDs of the clusters on the hosts of the stack's last run; none if the check fails."""
     try:
-        _, seen = await _observe_stack(stack)
+        _, seen = await _observe_stack(stack, cluster)
     except OperationError:
         return ()
     return seen.cluster_ids
 
 
-async def _observe_stack(stack: str) -> tuple[Desired, Observation]:
+async def _observe_stack(stack: str, cluster: str) -> tuple[Desired, Observation]:
     """The desired state of the stack's last run, and what its hosts report now."""
-    desired = await asyncio.to_thread(export.read_desired, stack)
+    desired = await asyncio.to_thread(export.read_desired, stack, cluster)
     try:
         # A host that hangs is an issue like any other: its own limit has to end first.
         async with asyncio.timeout(SECONDS + desired.limits.observe):

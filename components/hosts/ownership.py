@@ -74,7 +74,7 @@ class Ownership:
         refusal = refuse_foreign(seen, desired)
         if refusal:
             # A cluster of this stack can have another token, for example after a restore by hand.
-            cluster_id = await asyncio.to_thread(export.read_cluster_id, desired.stack)
+            cluster_id = await asyncio.to_thread(export.read_cluster_id, desired)
             refusal = refuse_foreign(seen, desired.model_copy(update={"known_cluster": cluster_id}))
         if refusal:
             pulumi.log.error(f"refused: {refusal}")

@@ -154,8 +154,8 @@ def test_a_host_that_hangs_is_an_issue_of_the_other_stack(monkeypatch: pytest.Mo
 
     monkeypatch.setattr(probe, "observe", hangs)
     monkeypatch.setattr(probe, "SECONDS", 0.01)
-    monkeypatch.setattr(probe.export, "read_desired", lambda _: wanted)
-    [issue], unread = asyncio.run(probe.issues_of_stack("staging"))
+    monkeypatch.setattr(probe.export, "read_desired", lambda *_: wanted)
+    [issue], unread = asyncio.run(probe.issues_of_stack("staging", "c"))
     assert issue.startswith("m2: ")
     assert not unread
 

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from etcd_cluster.operations.stack.export import require_desired
+from etcd_cluster.operations.stack.clusters import choose_cluster
+from etcd_cluster.operations.stack.export import require_desired, stack_resources
 from etcd_cluster.operations.state.desired import Desired
 from tests.engine.conftest import Machines
 from tests.engine.stack import Stack, start_program, wait_for_end
@@ -43,7 +44,8 @@ class Breakable:
 
     def desired(self, *, step: float) -> DesiredState:
         """The desired state that the stack recorded, with `step` as limits.step in seconds."""
-        state = require_desired(self.stack.name, self.exported()).model_copy(update={"known_cluster": ""})
+        cluster = choose_cluster(self.stack.name, stack_resources(self.exported()), "")
+        state = require_desired(self.stack.name, cluster).model_copy(update={"known_cluster": ""})
         return _with_keys(state, self.machines.key) | {"limits": {"step": step}}
 
     def with_changed_copy(

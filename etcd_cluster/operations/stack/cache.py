@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from etcd_cluster.operations.stack import local_notes
-from etcd_cluster.operations.stack.lock import stack_lock
+from etcd_cluster.operations.stack.lock import lock_name_in_json, stack_lock
 
 STARTED_AT = time.time()
 # How long a result is valid for commands that start after it. Pulumi runs only some commands at
@@ -41,11 +41,11 @@ def shared_result(
     Only good results are shared. An administrator may have repaired a bad one since then.
     """
     try:
-        stack = str(json.loads(desired_json)["stack"])
+        cluster = lock_name_in_json(json.loads(desired_json))
     except (ValueError, KeyError, TypeError):
         return None  # the command itself reports what is not valid
     key = hashlib.sha256(f"{question}\n{desired_json}".encode()).hexdigest()
-    topic = f"{stack} shared {question}"  # a separate lock, because `find` may take others
+    topic = f"{cluster} shared {question}"  # a separate lock, because `find` may take others
     with stack_lock(topic, question, WAIT_SECONDS, WAITING):
         results = _read_results(topic, key)
         if results is None:

@@ -2,28 +2,28 @@
 
 import json
 import subprocess
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any
 
 from pydantic import ValidationError
 
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
-from etcd_cluster.operations.stack import version
+from etcd_cluster.operations.stack import clusters, version
+from etcd_cluster.operations.stack.clusters import RecordedCluster, Resource
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, way
 
-Resource = dict[str, Any]  # as `pulumi stack export` prints it
-
-COMPONENT = "etcd-cluster:index:Cluster"  # the type of `Cluster`
+COMPONENT = clusters.COMPONENT
 LOCAL_COMMAND = "command:local:Command"
-# Parts of URNs. COMMAND includes the parent, because users may have other local commands.
-ROOT = "::pulumi:pulumi:Stack::"
-COMMAND = "etcd:cluster:Cluster$command:local:Command::"
+# Parts of URNs
+ROOT = clusters.ROOT
+COMMAND = clusters.COMMAND
 EXISTING_HOST = "etcd:hosts:Existing$command:local:Command::"
 CLIENT_CERTIFICATE = "etcd:pki:Pki$etcd:pki:Leaf$tls:index/locallySignedCert:LocallySignedCert::"
 # The endings of the commands whose input is the whole desired state.
-ROLLOUT = "-rollout"
+ROLLOUT = clusters.ROLLOUT
 MEMBERSHIP = "-membership"
 VACATE = "-vacate"  # its input has one member, on an existing host
 
@@ -33,14 +33,35 @@ NO_PULUMI = (
 )
 
 
-def read_desired(stack: str) -> Desired:
-    """The desired state of the last run of the stack; OperationError if there is none."""
-    return require_desired(stack, export_stack(stack))
+def read_desired(stack: str, cluster: str = "") -> Desired:
+    """The desired state of the last run; OperationError if there is none.
+
+    Without `cluster`, the stack must have only one.
+    """
+    return require_desired(stack, read_cluster(stack, cluster))
 
 
-def read_cluster_id(stack: str) -> str:
-    """The ID of the stack's cluster; empty if no run has bootstrapped one."""
-    return _cluster_id(stack_resources(export_stack(stack)))
+def read_cluster(stack: str, typed: str, *, secrets: bool = True) -> RecordedCluster:
+    """The cluster that a person has named, or the only one; OperationError if that is not clear."""
+    resources = stack_resources(export_stack(stack, secrets=secrets))
+    return _unless_later_version(stack, clusters.choose_cluster(stack, resources, typed))
+
+
+def read_cluster_id(desired: Desired) -> str:
+    """The ID that the stack has for this cluster; empty if no run has bootstrapped it."""
+    return _cluster_id(own_cluster(desired, export_stack(desired.stack)).resources)
+
+
+def own_cluster(desired: Desired, exported: dict[str, Any]) -> RecordedCluster:
+    """What this export has of the cluster of this desired state, which may be nothing yet."""
+    cluster = clusters.find_cluster(stack_resources(exported), desired.cluster)
+    return _unless_later_version(desired.stack, cluster)
+
+
+def _unless_later_version(stack: str, cluster: RecordedCluster) -> RecordedCluster:
+    if refusal := version.version_refusal(stack, cluster.memory):
+        raise refusal
+    return cluster
 
 
 def export_stack(stack: str, *, secrets: bool = True) -> dict[str, Any]:
@@ -90,17 +111,18 @@ def resource_ids(exported: dict[str, Any]) -> frozenset[str]:
     return frozenset(str(resource["id"]) for resource in resources if resource.get("id"))
 
 
-def require_desired(stack: str, exported: dict[str, Any]) -> Desired:
-    """The newest desired state in this export with secrets; OperationError if there is none."""
-    desired = newest_desired(exported)
+def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
+    """The newest desired state of a cluster with secrets; OperationError if there is none."""
+    desired = newest_desired(cluster)
     if desired is None:
-        raise OperationError(f"the stack {stack} has no cluster yet.", way(UP))
+        name = f" {cluster.name}" if cluster.has_neighbours else ""
+        raise OperationError(f"the stack {stack} has no cluster{name} yet.", way(UP))
     return desired
 
 
-def newest_desired(exported: dict[str, Any]) -> Desired | None:
-    """The newest desired state in this export; None if no run has reached the cluster yet."""
-    resources = stack_resources(exported)
+def newest_desired(cluster: RecordedCluster) -> Desired | None:
+    """The newest desired state; None if no run has reached the cluster yet."""
+    resources = cluster.resources
     commands = desired_state_commands(resources)
     if not commands:
         return None
@@ -111,13 +133,13 @@ def newest_desired(exported: dict[str, Any]) -> Desired | None:
         update={
             "known_cluster": _cluster_id(resources),
             "clients": _client_expiries(desired.cluster, certificates),
-            "client_copies": _copy_expiries(exported),
+            "client_copies": _copy_expiries(cluster.memory),
             "renew_clients": _renewal_window(certificates),
         }
     )
 
 
-def desired_state_commands(resources: list[Resource]) -> list[Resource]:
+def desired_state_commands(resources: Sequence[Resource]) -> list[Resource]:
     """The commands whose input is the whole desired state."""
     return [resource for resource in resources if _is_command(resource, ROLLOUT, MEMBERSHIP)]
 
@@ -132,10 +154,10 @@ def _is_command(resource: Resource, *endings: str) -> bool:
     return COMMAND in urn and urn.endswith(endings)
 
 
-def _copy_expiries(exported: dict[str, Any]) -> dict[str, datetime]:
+def _copy_expiries(memory: Mapping[str, Any]) -> dict[str, datetime]:
     """When the first certificate of each client expires that may be in use."""
     expiries = {}
-    for client, ends in stack_outputs(exported).get(COPIES_OUTPUT, {}).items():
+    for client, ends in memory.get(COPIES_OUTPUT, {}).items():
         expiries[client] = min(map(datetime.fromisoformat, ends.values()))
     return expiries
 
@@ -178,7 +200,7 @@ def parse_desired(desired_json: str) -> Desired:
         raise InvalidInputError(f"the desired state is not valid: {'; '.join(faults)}") from None
 
 
-def _cluster_id(resources: list[Resource]) -> str:
+def _cluster_id(resources: Sequence[Resource]) -> str:
     """The ID that the rollout printed; empty if it printed none."""
     rollouts = [resource for resource in resources if _is_command(resource, ROLLOUT)]
     if not rollouts:

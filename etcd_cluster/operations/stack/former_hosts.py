@@ -3,10 +3,9 @@
 `converge` stops etcd there before it removes the members.
 """
 
-from typing import Any
-
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.logins import with_configured_login
 from etcd_cluster.operations.stack.previous_output import previous_value
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
@@ -23,7 +22,7 @@ def former_members(desired: Desired) -> tuple[DesiredMember, ...]:
     previous_names = previous_value("members")
     if previous_names is not None and names.issuperset(previous_names):
         return ()
-    members = read_other_members(desired.stack, names)
+    members = read_other_members(desired)
     if not members:
         return ()
     # The schema of the configuration is slow to import.
@@ -35,17 +34,18 @@ def former_members(desired: Desired) -> tuple[DesiredMember, ...]:
     return tuple(with_configured_login(member, spec) for member in members)
 
 
-def read_other_members(stack: str, names: set[str]) -> tuple[DesiredMember, ...]:
-    """The recorded members without one of these names; none if the stack cannot be read."""
+def read_other_members(desired: Desired) -> tuple[DesiredMember, ...]:
+    """The recorded members that this desired state lacks; none if the stack cannot be read."""
     try:
-        return other_recorded_members(names, export.export_stack(stack))
+        cluster = export.own_cluster(desired, export.export_stack(desired.stack))
+        return other_recorded_members(set(desired.names), cluster)
     except OperationError:
         return ()
 
 
-def other_recorded_members(names: set[str], exported: dict[str, Any]) -> tuple[DesiredMember, ...]:
-    """The newest record of each member without one of these names, in this export."""
-    commands = export.desired_state_commands(export.stack_resources(exported))
+def other_recorded_members(names: set[str], cluster: RecordedCluster) -> tuple[DesiredMember, ...]:
+    """The newest record of each member of the cluster without one of these names."""
+    commands = export.desired_state_commands(cluster.resources)
     others = {}
     for command in sorted(commands, key=export.modified_at):
         for member in export.recorded_desired(command).members:

@@ -1,8 +1,8 @@
-"""Locks a stack on the operator's machine: one change at a time.
+"""Locks a cluster on the operator's machine: one change at a time.
 
 The kernel releases the lock of a dead process. Every command takes its locks in this order,
 so commands cannot wait for each other:
-1. the stack;
+1. the cluster, by its `lock_name`;
 2. the hosts, in the order of their names (`ssh/host_lock.py`);
 3. in each script, the lock of its host (`lock` in the shell library).
 """
@@ -13,14 +13,17 @@ import hashlib
 import os
 import socket
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.progress import print_progress
+
+if TYPE_CHECKING:  # slow to import
+    from etcd_cluster.operations.state.desired import Desired
 
 PAUSE = 0.05  # seconds between two attempts
 TURN = 1.0  # seconds that other commands of the same run have to take the lock
@@ -40,6 +43,22 @@ def run_signature(command: str, stack: str) -> str:
     account = f"{user}@{socket.gethostname()}"
     since = f"{datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC"
     return f"'{command}' of {account}, stack {stack}, process {os.getpid()}, since {since}"
+
+
+def lock_name(desired: "Desired") -> str:
+    """The name of the cluster's lock. The names of its notes begin with it."""
+    return _lock_name(desired.stack, desired.cluster if desired.by_name else "")
+
+
+def lock_name_in_json(desired: Mapping[str, Any]) -> str:
+    """The same, for a desired state that is not validated; KeyError if it lacks a key."""
+    stack = str(desired["stack"])
+    return _lock_name(stack, desired["cluster"] if desired.get("by_name") else "")
+
+
+def _lock_name(stack: str, cluster: str) -> str:
+    """Released versions lock a stack cluster by the name of its stack."""
+    return f"{stack} (cluster {cluster})" if cluster else stack
 
 
 def lock_path(stack: str) -> Path:

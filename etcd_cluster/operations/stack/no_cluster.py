@@ -10,34 +10,35 @@ from contextlib import suppress
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import local_notes
+from etcd_cluster.operations.stack.lock import lock_name_in_json
 
 VALID_SECONDS = 600.0  # not longer, because another machine may run the same stack
 
 
-def note_no_cluster(stack: str, hosts: Mapping[str, str]) -> None:
+def note_no_cluster(lock_name: str, hosts: Mapping[str, str]) -> None:
     """Notes that all these hosts answered and none has a member.
 
     `hosts` has the host keys by the names of members.
     """
     note = {"until": time.time() + VALID_SECONDS, "hosts": dict(hosts)}
     with suppress(OperationError):  # without the note, `join` observes the hosts itself
-        local_notes.write_note(_topic(stack), json.dumps(note))
+        local_notes.write_note(_topic(lock_name), json.dumps(note))
 
 
-def forget_no_cluster(stack: str) -> None:
+def forget_no_cluster(lock_name: str) -> None:
     """Deletes the note. Must be called before a cluster is bootstrapped."""
-    local_notes.delete_note(_topic(stack))
+    local_notes.delete_note(_topic(lock_name))
 
 
 def has_no_cluster_note(desired_json: str) -> bool:
     """Whether a valid note for exactly these members and hosts exists."""
     with suppress(ValueError, KeyError, TypeError):
         desired = json.loads(desired_json)
-        note = json.loads(local_notes.read_note(_topic(desired["stack"])))
+        note = json.loads(local_notes.read_note(_topic(lock_name_in_json(desired))))
         hosts = {member["name"]: member["host"]["host_key"] for member in desired["members"]}
         return bool(note["hosts"] == hosts and time.time() < note["until"])
     return False
 
 
-def _topic(stack: str) -> str:
-    return f"{stack} no cluster"
+def _topic(lock_name: str) -> str:
+    return f"{lock_name} no cluster"

@@ -49,7 +49,7 @@ def refresh_for_restore(desired: Desired) -> tuple[Desired, tuple[DesiredMember,
     """
     names = {member.name for member in desired.members}
     addresses = {member.address for member in desired.members}
-    others = read_other_members(desired.stack, names)
+    others = read_other_members(desired)
     # A record with the address of a member is that member under a former name.
     everyone = desired.with_members(other for other in others if other.address not in addresses)
     spec = _read_spec(desired)
@@ -129,7 +129,7 @@ def with_newest_state(
     """
     own = desired.target(name)
     vm_deleted = _is_vm_deleted(own, exported)
-    newest = export.newest_desired(exported)
+    newest = export.newest_desired(export.own_cluster(desired, exported))
     if newest is None:
         return desired.model_copy(update={"vm_deleted": vm_deleted})
     if all_members:

@@ -7,9 +7,9 @@ Take the first way that is possible, and do all its actions in their order.
 from collections.abc import Iterable
 from typing import Annotated, Literal
 
-from pydantic import Field
+from pydantic import AfterValidator, Field
 
-from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.invocation import command_line, with_cluster_option
 from etcd_cluster.operations.sentences import join_sentences
 from etcd_cluster.operations.state.desired import Record
 
@@ -58,7 +58,7 @@ class Command(Record):
     """Run a command of this program for the stack."""
 
     action: Literal["command"] = "command"
-    arguments: tuple[str, ...]
+    arguments: Annotated[tuple[str, ...], AfterValidator(with_cluster_option)]
     stack: str
 
     def __str__(self) -> str:

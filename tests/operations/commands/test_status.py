@@ -11,6 +11,8 @@ from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.clusters import choose_cluster
+from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
 from tests.golden import agrees_with
 from tests.operations.commands.inspections import INSPECTED
@@ -143,6 +145,10 @@ def exported(*resources: tuple[str, str, str], cluster_id: str = "") -> dict[str
     }
 
 
+def newest(state: dict[str, dict]) -> Desired:
+    return export.require_desired("s", choose_cluster("s", export.stack_resources(state), ""))
+
+
 def target(settings: str) -> str:
     return desired(3, revision(settings=settings)).model_dump_json()
 
@@ -153,7 +159,7 @@ def test_the_newest_recorded_desired_state_is_used() -> None:
         ("c-m1-membership", "2026-01-02T00:00:00Z", "new"),
         cluster_id="c1",
     )
-    told = export.require_desired("s", failed)
+    told = newest(failed)
     assert told.members[0].revision.settings == "new"
     assert told.known_cluster == "c1"
 
@@ -170,14 +176,14 @@ def test_the_certificates_of_clients_are_read_from_the_stack() -> None:
         state["deployment"]["resources"].append({"urn": urn, "outputs": {"validityEndTime": end}})
         former = {"urn": urn, "outputs": {"validityEndTime": "2026-05-01T00:00:00Z"}, "delete": True}
         state["deployment"]["resources"].append(former)
-    assert export.require_desired("s", state).clients == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
+    assert newest(state).clients == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
 
 
 def test_a_command_of_the_users_own_program_is_not_taken_for_the_cluster() -> None:
     own = exported(("canary-rollout", "2026-01-03T00:00:00Z", "own"))
     text = json.dumps(own).replace("etcd:cluster:Cluster$", "")
     with pytest.raises(OperationError, match="has no cluster yet"):
-        export.require_desired("s", json.loads(text))
+        newest(json.loads(text))
 
 
 def test_commands_refuse_a_stack_that_a_later_version_has_changed(
@@ -193,6 +199,6 @@ def test_commands_refuse_a_stack_that_a_later_version_has_changed(
 
 def test_the_error_for_a_stack_without_a_cluster_has_a_fix() -> None:
     with pytest.raises(OperationError, match=r"has no cluster yet\. Run 'pulumi up'"):
-        export.require_desired("s", {"deployment": {}})
+        newest({"deployment": {}})
     with pytest.raises(OperationError, match="has no cluster yet"):
-        export.require_desired("s", exported(("c-m1-guard", "2026-01-02T00:00:00Z", "new")))
+        newest(exported(("c-m1-guard", "2026-01-02T00:00:00Z", "new")))

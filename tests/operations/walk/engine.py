@@ -21,7 +21,8 @@ from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
-from etcd_cluster.operations.stack.export import newest_desired
+from etcd_cluster.operations.stack.clusters import find_cluster
+from etcd_cluster.operations.stack.export import newest_desired, stack_resources
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired
@@ -90,7 +91,7 @@ class Up:
                 probe.print_preview(seen, self.stack.cluster_id, joining, installing)
         except pulumi.RunError:
             raise previews[-1] from None
-        if newest_desired(self.stack.exported()) is None:
+        if newest_desired(find_cluster(stack_resources(self.stack.exported()), "c")) is None:
             self.warning = self._advice(seen.observation)
 
     def _advice(self, seen: Observation) -> Fix:

@@ -106,7 +106,8 @@ class Stack:
             for name, one in (commands | {"rollout": self.rollout}).items()
             if one
         ]
-        return {"deployment": {"resources": resources}}
+        sentinel = {"urn": "pulumi:index:Stash::sentinel", "type": "pulumi:index:Stash", "outputs": {"output": "c"}}
+        return {"deployment": {"resources": [sentinel, *resources]}}
 
 
 def address(name: str) -> str:

@@ -17,6 +17,7 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.former_hosts import former_members
+from etcd_cluster.operations.stack.lock import lock_name
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Command, way
@@ -24,7 +25,7 @@ from etcd_cluster.operations.state.fixes import AGAIN, Command, way
 
 async def converge_cluster(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Does all steps, and returns the result as JSON."""
-    forget_no_cluster(desired.stack)
+    forget_no_cluster(lock_name(desired))
     if options.stack:
         await _check_unchanged(options.stack, desired, hosts)
     await warn_of_rejections(desired, hosts)
@@ -36,7 +37,7 @@ async def converge_cluster(options: CommandOptions, desired: Desired, hosts: Hos
 
 async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
     await hosts.lock(desired.names)
-    if await asyncio.to_thread(export.read_desired, stack) != desired:
+    if await asyncio.to_thread(export.read_desired, stack, desired.cluster) != desired:
         raise RefusalError(
             f"another run changed the desired state of {stack} after this command had read it.",
             way(Command(arguments=("status",), stack=stack), AGAIN),

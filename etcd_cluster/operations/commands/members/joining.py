@@ -45,7 +45,7 @@ async def _is_cluster_unseen(seen: Observation, desired: Desired) -> bool:
     """Whether the stack has a cluster, which can be only on the unreachable hosts."""
     if seen.identities or not seen.unreachable:
         return False
-    return bool(await asyncio.to_thread(export.read_cluster_id, desired.stack))
+    return bool(await asyncio.to_thread(export.read_cluster_id, desired))
 
 
 ACTION = OnHosts(for_member(join_cluster), locks_stack=True)

@@ -48,7 +48,7 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.stack.lock import change_under_lock, run_signature
+from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
 from etcd_cluster.operations.stack.refresh import refresh_for_restore
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
@@ -63,7 +63,7 @@ def restore_under_lock(options: RestoreOptions, stdin: str) -> Answer:
     options, recorded = read_input(options, stdin)
     desired, former = refresh_for_restore(recorded)
     restore = partial(restore_cluster, options, desired, former)
-    return change_under_lock(recorded.stack, options.command, 0, restore)
+    return change_under_lock(lock_name(recorded), options.command, 0, restore)
 
 
 def restore_cluster(

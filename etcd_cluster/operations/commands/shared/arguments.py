@@ -1,7 +1,7 @@
 """Parses the command line with the declaration of its command, and writes the texts of --help."""
 
 import shutil
-from argparse import ArgumentParser, HelpFormatter
+from argparse import SUPPRESS, ArgumentParser, ArgumentTypeError, HelpFormatter
 from collections.abc import Sequence
 from typing import Any
 
@@ -13,7 +13,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
-from etcd_cluster.operations.invocation import PROGRAM
+from etcd_cluster.operations.invocation import CLUSTER_OPTION, PROGRAM
 from etcd_cluster.version import VERSION
 
 MAX_WIDTH = 100  # columns
@@ -24,6 +24,7 @@ Progress goes to standard error, results to standard output.
 
 --stack NAME names the Pulumi stack. In a terminal, the default is the selected stack.
 Elsewhere, without --stack, the desired state is read as JSON from standard input.
+--cluster NAME names the cluster, if the stack has several.
 
 '{PROGRAM} COMMAND --help' shows the options of a command, and an example.
 '{PROGRAM} help' lists the pages of the manual."""
@@ -67,8 +68,21 @@ def command_parser(command: Subcommand[Any]) -> ArgumentParser:
     command.options.add_arguments(parser)
     if command.stack_option:
         _add_stack_option(parser, command.stack_option)
+        parser.add_argument(
+            CLUSTER_OPTION,
+            metavar="NAME",
+            type=_cluster_name,
+            default=SUPPRESS,
+            help="the cluster, if the stack has several",
+        )
         parser.add_argument("--json", action="store_true", help="print JSON")
     return parser
+
+
+def _cluster_name(typed: str) -> str:
+    if not typed.strip():  # for example, a variable is not set
+        raise ArgumentTypeError("the name of the cluster is empty")
+    return typed.strip()
 
 
 def _add_stack_option(parser: ArgumentParser, option: StackOption) -> None:

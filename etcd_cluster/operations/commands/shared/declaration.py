@@ -37,6 +37,7 @@ class CommandOptions:
 
     command: str
     stack: str = ""  # empty: the desired state is on standard input
+    cluster: str = ""  # as it was typed; empty: the only cluster of the stack
     json: bool = False
     dry_run: bool = False  # only some commands have this option
 

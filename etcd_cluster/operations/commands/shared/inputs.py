@@ -4,6 +4,7 @@ from functools import partial
 
 from etcd_cluster.operations.commands.shared.declaration import Options
 from etcd_cluster.operations.errors import InvalidInputError
+from etcd_cluster.operations.invocation import SUBJECT, AdviceSubject
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.previous_output import previous_text
 from etcd_cluster.operations.state.desired import Desired
@@ -13,9 +14,19 @@ from etcd_cluster.operations.state.names import known_spelling
 def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
     """The options with the configured names of members, and the desired state.
 
+    From here on, advice is for this cluster.
     OperationError if the desired state cannot be read, or has no such member.
     """
-    desired = export.read_desired(options.stack) if options.stack else _parse_stdin(stdin)
+    has_neighbours = False
+    if options.stack:
+        cluster = export.read_cluster(options.stack, options.cluster)
+        desired = export.require_desired(options.stack, cluster)
+        has_neighbours = cluster.has_neighbours
+    else:
+        desired = _parse_stdin(stdin)
+        _check_cluster(desired, options.cluster)
+    is_named = desired.by_name or has_neighbours
+    SUBJECT.set(AdviceSubject(desired.cluster if is_named else "", desired.by_name))
     return options.with_member_names(partial(_member_name, desired)), desired
 
 
@@ -25,6 +36,13 @@ def _parse_stdin(stdin: str) -> Desired:
         "last_machine": previous_text("host_identity"),
     }
     return export.parse_desired(stdin).model_copy(update=previous_output)
+
+
+def _check_cluster(desired: Desired, typed: str) -> None:
+    if typed and known_spelling(typed, [desired.cluster]) != desired.cluster:
+        raise InvalidInputError(
+            f"the desired state on standard input is that of {desired.cluster}, not of {typed}"
+        )
 
 
 def _member_name(desired: Desired, typed: str) -> str:

@@ -15,7 +15,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.inputs import read_input
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.stack.lock import change_under_lock, run_signature
+from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 
@@ -41,7 +41,7 @@ class OnHosts(Generic[Options]):
         if not self.locks_stack or options.dry_run:
             return run_work()
         seconds = _seconds_to_wait(options, desired)
-        return change_under_lock(desired.stack, options.command, seconds, run_work)
+        return change_under_lock(lock_name(desired), options.command, seconds, run_work)
 
     async def _connect_and_work(self, options: Options, desired: Desired) -> Answer:
         if self.refresh:

@@ -10,6 +10,7 @@ from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.rejections import Rejection, parse_rejections
 
@@ -39,7 +40,7 @@ async def read_rejections(name: str, desired: Desired, hosts: Hosts) -> set[Reje
 
 def clients_folder(desired: Desired) -> str:
     """The folder with the files of all clients, in the Pulumi project."""
-    return f".clients/{desired.stack.rpartition('/')[2]}"
+    return str(Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).clients)
 
 
 async def warn_of_rejections(desired: Desired, hosts: Hosts) -> None:

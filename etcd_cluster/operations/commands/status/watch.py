@@ -85,7 +85,8 @@ class StatusView:
         """Another run can change the desired state at any time."""
         if self._stack:
             with suppress(OperationError):  # then the last desired state counts
-                self.desired = await asyncio.to_thread(export.read_desired, self._stack)
+                cluster = self.desired.cluster
+                self.desired = await asyncio.to_thread(export.read_desired, self._stack, cluster)
 
 
 def frame(text: str, columns: int, lines: int, now: datetime | None = None) -> str:

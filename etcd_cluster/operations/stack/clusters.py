@@ -1,0 +1,145 @@
+"""Divides the state of a stack into its clusters, and finds the one that is meant. Pure.
+
+A resource belongs to the component `Cluster` among its parents. Releases before 0.3.0 had no such
+component, so all other resources belong to the stack cluster: the one that `EtcdCluster` creates.
+After a failed first run of a later version, that cluster has resources in both places.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from etcd_cluster.operations.errors import InvalidInputError, RefusalError
+from etcd_cluster.operations.state.fixes import Again, way
+from etcd_cluster.operations.state.names import known_spelling
+
+Resource = dict[str, Any]  # as `pulumi stack export` prints it
+
+COMPONENT = "etcd-cluster:index:Cluster"  # the type of `Cluster`
+STACK_SENTINEL = "sentinel"  # the sentinels of other clusters end with -sentinel
+# Parts of URNs. COMMAND includes the parent, because users may have other local commands.
+ROOT = "::pulumi:pulumi:Stack::"
+COMMAND = "etcd:cluster:Cluster$command:local:Command::"
+STASH = "pulumi:index:Stash"
+ROLLOUT = "-rollout"
+
+
+@dataclass(frozen=True, kw_only=True)
+class RecordedCluster:
+    """One cluster in the state of a stack. Without resources, the stack does not have it."""
+
+    name: str
+    resources: Sequence[Resource] = ()
+    memory: Mapping[str, Any] = field(default_factory=dict)  # what its last whole run recorded
+    is_stack_cluster: bool = True
+    has_neighbours: bool = False  # its stack has other clusters
+
+
+def recorded_clusters(resources: Sequence[Resource]) -> dict[str, RecordedCluster]:
+    """The clusters among the resources of a stack, by their names."""
+    by_component = _group_by_component(resources)
+    outside = by_component.pop("", [])
+    stack_name = _stack_cluster_name(outside, by_component)
+    groups = {stack_name: list(outside)} if stack_name else {}
+    for component, parts in by_component.items():
+        if name := _cluster_name(component, parts):
+            groups.setdefault(name, []).extend(parts)
+    return {
+        name: RecordedCluster(
+            name=name,
+            resources=parts,
+            memory=_memory(parts),
+            is_stack_cluster=name == stack_name,
+            has_neighbours=len(groups) > 1,
+        )
+        for name, parts in sorted(groups.items())
+    }
+
+
+def find_cluster(resources: Sequence[Resource], name: str) -> RecordedCluster:
+    """The cluster with exactly this name; one without resources if the stack does not have it."""
+    return recorded_clusters(resources).get(name) or RecordedCluster(name=name)
+
+
+def choose_cluster(stack: str, resources: Sequence[Resource], typed: str) -> RecordedCluster:
+    """The cluster that a person has named, or the only one; OperationError if that is not clear."""
+    clusters = recorded_clusters(resources)
+    if not clusters:
+        return RecordedCluster(name=typed, resources=resources, memory=_memory(resources))
+    names = ", ".join(clusters)
+    if not typed and len(clusters) > 1:
+        raise RefusalError(
+            f"the stack {stack} has several clusters: {names}.",
+            way(Again(add=("--cluster", "NAME"))),
+        )
+    name = known_spelling(typed, clusters) if typed else min(clusters)
+    if name not in clusters:
+        raise InvalidInputError(
+            f"{typed} is not a cluster of the stack {stack}. Use one of these names: {names}"
+        )
+    return clusters[name]
+
+
+def _group_by_component(resources: Sequence[Resource]) -> dict[str, list[Resource]]:
+    """The resources by the URN of their component; by "" those that have none."""
+    component_of: dict[str, str] = {}
+    groups: dict[str, list[Resource]] = {}
+    for resource in resources:  # Pulumi keeps each parent before its children
+        urn = resource["urn"]
+        is_component = resource.get("type") == COMPONENT
+        component = urn if is_component else component_of.get(resource.get("parent", ""), "")
+        component_of[urn] = component
+        groups.setdefault(component, []).append(resource)
+    return groups
+
+
+def _stack_cluster_name(
+    outside: Sequence[Resource], by_component: Mapping[str, Sequence[Resource]]
+) -> str:
+    """The name of the stack cluster; empty if the stack has none."""
+    for component, parts in by_component.items():
+        for sentinel in _sentinels(component, parts):
+            if _resource_name(sentinel) == STACK_SENTINEL:
+                return _stashed(sentinel)
+    for resource in outside:
+        if resource.get("type") == STASH and _resource_name(resource) == STACK_SENTINEL:
+            return _stashed(resource)
+    return _name_of_rollout(outside)
+
+
+def _cluster_name(component: str, parts: Sequence[Resource]) -> str:
+    """The name of the component's cluster. The component has it only after a whole run."""
+    names = [_stashed(sentinel) for sentinel in _sentinels(component, parts)]
+    names += [str(_memory(parts).get("name", "")), _name_of_rollout(parts)]
+    return next(filter(None, names), "")
+
+
+def _sentinels(component: str, parts: Sequence[Resource]) -> list[Resource]:
+    own_names = {STACK_SENTINEL, f"{component.rpartition('::')[2]}-{STACK_SENTINEL}"}
+    return [
+        resource
+        for resource in parts
+        if resource.get("type") == STASH and _resource_name(resource) in own_names
+    ]
+
+
+def _stashed(stash: Resource) -> str:
+    return str((stash.get("outputs") or {}).get("output", ""))
+
+
+def _name_of_rollout(resources: Sequence[Resource]) -> str:
+    for resource in resources:
+        if COMMAND in resource["urn"] and resource["urn"].endswith(ROLLOUT):
+            return _resource_name(resource).removesuffix(ROLLOUT)
+    return ""
+
+
+def _memory(parts: Sequence[Resource]) -> Mapping[str, Any]:
+    """The outputs of the component. Until it has some, a stack cluster has those of the stack."""
+    holders = [resource for resource in parts if resource.get("type") == COMPONENT]
+    holders += [resource for resource in parts if ROOT in resource["urn"]]
+    return next((holder["outputs"] for holder in holders if holder.get("outputs")), {})
+
+
+def _resource_name(resource: Resource) -> str:
+    return str(resource["urn"]).rpartition("::")[2]
