@@ -1,15 +1,25 @@
-"""Starts operations: a local command whose standard input is the desired state as JSON."""
+"""Starts operations: a local command whose standard input is the desired state as JSON.
 
-import shlex
+A stack belongs to a team, so no input names the Python of one machine: start.sh finds it.
+"""
+
+import os
 import sys
 from collections.abc import Sequence
+from contextlib import suppress
+from functools import cache
 from pathlib import Path
 from typing import Any
 
 import pulumi
 import pulumi_command as command
 
+from etcd_cluster.operations.invocation import PROGRAM
+
 CHECKOUT = Path(__file__).resolve().parents[1]
+IN_CHECKOUT = ".venv/bin/python -m operations"  # as stacks have recorded it
+START = Path(__file__).with_name("start.sh")
+NOTE = Path(".cache/etcd-cluster/python")  # start.sh reads it
 NOTHING = "true"
 
 
@@ -18,18 +28,35 @@ def command_line(verb: str, *arguments: str) -> str:
 
     It replaces the shell, because an interrupted Pulumi kills only the shell.
     """
-    return " ".join(["exec", *_start_of_command(), verb, *arguments])
+    return " ".join(["exec", IN_CHECKOUT if _is_in_checkout() else PROGRAM, verb, *arguments])
 
 
-def _start_of_command() -> tuple[str, str, str]:
-    """Python and the module. The path is relative, because the state outlives this folder."""
-    project = Path.cwd()
-    if project == CHECKOUT:
-        return ".venv/bin/python", "-m", "operations"
-    python = Path(sys.prefix, "bin/python")
-    if python.is_relative_to(project):
-        python = python.relative_to(project)
-    return shlex.quote(str(python)), "-m", "etcd_cluster.operations"
+def _is_in_checkout() -> bool:
+    return Path.cwd() == CHECKOUT
+
+
+@cache
+def interpreter() -> tuple[str, ...]:
+    """The program that gets each command line as its last argument."""
+    lines = map(str.strip, START.read_text().splitlines())
+    script = "\n".join(line for line in lines if line and not line.startswith("#"))
+    return "/bin/sh", "-c", script, PROGRAM
+
+
+def note_installation() -> None:
+    """Tells the commands of this project which Python runs the program.
+
+    The second line is a file of the package: without it, the note is outdated.
+    """
+    note = os.fsencode(f"{sys.executable}\n{START}\n")
+    with suppress(OSError):  # then start.sh searches
+        if NOTE.exists() and NOTE.read_bytes() == note:
+            return
+        NOTE.parent.mkdir(parents=True, exist_ok=True)
+        NOTE.with_name(".gitignore").write_text("*\n")
+        new = NOTE.with_suffix(f".{os.getpid()}")  # commands of another stack may read the note now
+        new.write_bytes(note)
+        new.replace(NOTE)
 
 
 def local_command(
@@ -48,8 +75,14 @@ def local_command(
 
     With `remembers`, it gets the output of its previous run in its environment.
     """
+    note_installation()
+    # In a checkout, released stacks have no interpreter and need none while the program runs. An
+    # update would run their guards and preflights, which fail while a member is down.
+    ignored = ["interpreter"] if delete is None and _is_in_checkout() else None
+    own_options = pulumi.ResourceOptions(delete_before_replace=True, ignore_changes=ignored)
     return command.local.Command(
         name,
+        interpreter=list(interpreter()),
         create=create,
         update=update,
         delete=delete,
@@ -58,5 +91,5 @@ def local_command(
         add_previous_output_in_env=remembers,
         logging=command.local.Logging.STDERR,
         **inputs,
-        opts=pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(delete_before_replace=True)),
+        opts=pulumi.ResourceOptions.merge(opts, own_options),
     )
