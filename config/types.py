@@ -5,6 +5,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator, SecretStr
 
+from etcd_cluster.config import placeholders
 from etcd_cluster.config.addresses import Address, Subnet, parse_address, parse_mac, parse_subnet
 from etcd_cluster.config.host_keys import parse_host_key
 from etcd_cluster.etcd.model import Kind, Malformed, file_validator
@@ -61,6 +62,8 @@ def parse_sha256(text: str) -> str:
         )
     if len(digits) != SHA256_DIGITS:
         raise Malformed("is not a SHA-256 checksum", "write the 64 digits that sha256sum prints")
+    if digits in placeholders.FORMER_CHECKSUMS:
+        raise Malformed(placeholders.PROBLEM, placeholders.FIXES["sha256"])
     return digits
 
 

@@ -6,6 +6,7 @@ from collections.abc import Container, Iterator, Sequence
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
+from etcd_cluster.config import placeholders
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.schema_walk import Location, key_path, keys_at, locate, variants
 from etcd_cluster.etcd.model import Malformed
@@ -75,9 +76,11 @@ def _problem_and_fix(detail: ErrorDetails, root: type[BaseModel]) -> tuple[str, 
     context = detail.get("ctx", {})
     location = locate(root, loc)
     description = _description(location)
+    write_value = f"write {description.partition('. ')[0]}"
     if detail["input"] is None and location.field:
-        first_sentence = description.partition(". ")[0]
-        return "has no value", f"write {first_sentence}"
+        return "has no value", write_value
+    if placeholders.is_placeholder(detail["input"]) and location.field:
+        return placeholders.PROBLEM, placeholders.FIXES.get(str(loc[-1]), write_value)
     if isinstance(context.get("error"), Malformed):
         return context["error"].problem, context["error"].fix
     if detail["type"] == "missing":

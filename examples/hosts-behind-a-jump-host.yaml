@@ -4,8 +4,8 @@ config:
   etcd-cluster:name: prod
   etcd-cluster:release: {version: 3.6.18, directory: releases/3.6.18}
   etcd-cluster:ssh:
-    jump: {address: 198.51.100.9, user: ops, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
+    jump: {address: 198.51.100.9, user: ops, host_key: <host key of the jump host>}
   etcd-cluster:members:
-    m1: {kind: ssh, address: 10.30.0.11, user: ops, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDlIW4qOEWSIU91uQRCjHEcMjeo7AULrJRUp0o6lNzDc}
-    m2: {kind: ssh, address: 10.30.0.12, user: ops, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMNdMGWQRzJEq5IEWwxmv1XWhfQapmOpdEPl6kRUDmDU}
-    m3: {kind: ssh, address: 10.30.0.13, user: ops, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKsP2ys7HF5QY3ggurJ5BL92VNVMwjofjpDB5oSzXrwR}
+    m1: {kind: ssh, address: 10.30.0.11, user: ops, host_key: <host key of m1>}
+    m2: {kind: ssh, address: 10.30.0.12, user: ops, host_key: <host key of m2>}
+    m3: {kind: ssh, address: 10.30.0.13, user: ops, host_key: <host key of m3>}

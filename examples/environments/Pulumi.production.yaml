@@ -12,6 +12,6 @@ config:
     healthy_for: 24h
     except: [settings.quota]
   etcd-cluster:members:
-    m1: {kind: ssh, address: 192.0.2.21, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDlIW4qOEWSIU91uQRCjHEcMjeo7AULrJRUp0o6lNzDc}
-    m2: {kind: ssh, address: 192.0.2.22, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMNdMGWQRzJEq5IEWwxmv1XWhfQapmOpdEPl6kRUDmDU}
-    m3: {kind: ssh, address: 192.0.2.23, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKsP2ys7HF5QY3ggurJ5BL92VNVMwjofjpDB5oSzXrwR}
+    m1: {kind: ssh, address: 192.0.2.21, host_key: <host key of m1>}
+    m2: {kind: ssh, address: 192.0.2.22, host_key: <host key of m2>}
+    m3: {kind: ssh, address: 192.0.2.23, host_key: <host key of m3>}

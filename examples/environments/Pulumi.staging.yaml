@@ -7,4 +7,4 @@ config:
   etcd-cluster:settings:
     watch_progress_notify_interval: 5s # for Kubernetes
   etcd-cluster:members:
-    s1: {kind: ssh, address: 192.0.2.11, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
+    s1: {kind: ssh, address: 192.0.2.11, host_key: <host key of s1>}

@@ -3,6 +3,6 @@ config:
   etcd-cluster:name: prod
   etcd-cluster:release: {version: 3.6.18, directory: releases/3.6.18}
   etcd-cluster:members:
-    m1: {kind: ssh, address: 10.30.0.11, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
-    m2: {kind: ssh, address: 10.30.0.12, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIpP+R8VSXEGnoHTRHJk47GW+bpMuzk8Oyj+EDRCYL6m}
-    m4: {kind: ssh, address: 10.30.0.14, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKsP2ys7HF5QY3ggurJ5BL92VNVMwjofjpDB5oSzXrwR}
+    m1: {kind: ssh, address: 10.30.0.11, host_key: <host key of m1>}
+    m2: {kind: ssh, address: 10.30.0.12, host_key: <new host key of m2>}
+    m4: {kind: ssh, address: 10.30.0.14, host_key: <host key of m4>}

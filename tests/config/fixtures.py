@@ -1,5 +1,8 @@
 """Configurations for tests: files with changes to a base, and a fake file system."""
 
+import base64
+import hashlib
+import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -56,3 +59,16 @@ def changed(raw: Mapping[str, Any], change: Mapping[str, Any]) -> dict[str, Any]
 def stack_file(path: Path) -> dict[str, Any]:
     """The keys of a stack's file, without the namespace."""
     return {key.partition(":")[2]: value for key, value in read(path).get("config", {}).items()}
+
+
+def filled_in(example: str) -> str:
+    """The text with a valid value for each <placeholder>. The same words give the same value."""
+
+    def value(placeholder: re.Match[str]) -> str:
+        key, words = placeholder.groups()
+        digest = hashlib.sha256(words.encode()).digest()
+        host_key = base64.b64encode(b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + digest).decode()
+        values = {"sha256": digest.hex(), "host_key": f"ssh-ed25519 {host_key}", "address": f"192.0.2.{digest[0]}"}
+        return f"{key}: {values[key]}"
+
+    return re.sub(r"(sha256|host_key|address): <([^>]+)>", value, example)

@@ -8,7 +8,7 @@ from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec, ImageSpec, LibvirtMember, SshMember
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.etcd.versions import Version
-from tests.config.fixtures import HERE, FakeFiles, base, changed, stack_file
+from tests.config.fixtures import HERE, FakeFiles, base, changed, filled_in, stack_file
 
 ROOT = HERE.parent.parent
 EXAMPLES = ROOT / "examples"
@@ -27,10 +27,12 @@ def accepted(name: str) -> ClusterSpec:
 
 
 @pytest.mark.parametrize("path", STACKS, ids=lambda path: path.stem)
-def test_a_stack_is_accepted(path: Path) -> None:
+def test_a_stack_is_accepted(path: Path, tmp_path: Path) -> None:
     project = path.with_name("Pulumi.yaml")
     common = {key: one["value"] for key, one in stack_file(project).items()} if project.exists() else {}
-    assert parse({**common, **stack_file(path)}, files=FakeFiles()).members
+    filled = tmp_path / path.name
+    filled.write_text(filled_in(path.read_text()))
+    assert parse({**common, **stack_file(filled)}, files=FakeFiles()).members
 
 
 def test_the_documentation_of_members_links_to_every_example_of_a_change() -> None:
