@@ -120,9 +120,13 @@ def etcdctl_command(binary: str, members: Sequence[Member], credentials: Path) -
 
     etcdctl would connect to the members through a proxy that is set in the environment.
     """
+    return f"env -u https_proxy -u HTTPS_PROXY {binary} {etcdctl_options(members, credentials)}"
+
+
+def etcdctl_options(members: Sequence[Member], credentials: Path) -> str:
+    """The options of etcdctl for the endpoints and the files of a client."""
     urls = ",".join(endpoints(members))
     return (
-        f"env -u https_proxy -u HTTPS_PROXY {binary} --endpoints={urls}"
-        f" --cacert={credentials / 'ca.crt'}"
+        f"--endpoints={urls} --cacert={credentials / 'ca.crt'}"
         f" --cert={credentials / 'client.crt'} --key={credentials / 'client.key'}"
     )

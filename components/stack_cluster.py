@@ -9,6 +9,7 @@ import pulumi
 from etcd_cluster.components import outputs
 from etcd_cluster.components.arguments import EtcdClusterArgs
 from etcd_cluster.components.component import is_inside_apply
+from etcd_cluster.components.etcdctl import etcdctl_output
 from etcd_cluster.components.late_spec import LateSpec, read_arguments
 from etcd_cluster.components.memory import read_memory
 from etcd_cluster.components.monitoring import prometheus_outputs
@@ -80,7 +81,7 @@ class EtcdCluster:
         self.operator_key = parts.hosts.operator.private_key_openssh
         self.kubeadm_external_etcd = parts.kubeadm_external_etcd(spec)
         self.control_plane = parts.control_plane(spec)
-        self.etcdctl = parts.etcdctl(spec)
+        self.etcdctl = etcdctl_output(spec, parts.client_directories[ADMIN])
         self.backup_password = parts.password if spec.backup else None
         self.monitoring = prometheus_outputs(spec)
         self.certificates = parts.expiries

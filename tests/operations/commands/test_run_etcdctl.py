@@ -1,0 +1,64 @@
+"""The output `etcdctl` works with a release from an archive, or says what to install."""
+
+import hashlib
+import io
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from tests.operations.commands.calls import PROJECT
+
+pytestmark = pytest.mark.slow
+ECHO = '#!/bin/sh\necho "{} $* proxy=$https_proxy"\n'
+
+
+def write_program(path: Path, text: str) -> None:
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+
+
+def configure_release(folder: Path, etcdctl: str, sha256: str = "") -> None:
+    """An archive with this etcdctl, and a pulumi that prints a configuration with it."""
+    with tarfile.open(folder / "etcd.tar.gz", "w:gz") as archive:
+        entry = tarfile.TarInfo("etcd-v3.6.18-linux-amd64/etcdctl")
+        entry.size, entry.mode = len(etcdctl), 0o755
+        archive.addfile(entry, io.BytesIO(etcdctl.encode()))
+    sha256 = sha256 or hashlib.sha256((folder / "etcd.tar.gz").read_bytes()).hexdigest()
+    release = {"version": "3.6.18", "archive": "etcd.tar.gz", "sha256": sha256}
+    (folder / "config.json").write_text(json.dumps({"etcd-cluster:release": {"value": json.dumps(release)}}))
+    write_program(folder / "bin/pulumi", f"#!/bin/sh\n{shutil.which('cat')} config.json\n")
+
+
+def run_output(folder: Path) -> subprocess.CompletedProcess[str]:
+    argv = [sys.executable, "-m", "etcd_cluster.operations", "run-etcdctl", "prod", "--endpoints=a", "get", "-h"]
+    variables = {"PATH": str(folder / "bin"), "PYTHONPATH": str(PROJECT), "https_proxy": "http://127.0.0.1:9"}
+    return subprocess.run(argv, cwd=folder, env=os.environ | variables, capture_output=True, text=True)
+
+
+def test_the_etcdctl_of_the_release_is_unpacked_once_and_gets_all_arguments_but_no_proxy(tmp_path: Path) -> None:
+    configure_release(tmp_path, ECHO.format("release"))
+    assert run_output(tmp_path).stdout == "release --endpoints=a get -h proxy=\n"
+    (tmp_path / "etcd.tar.gz").unlink()
+    assert run_output(tmp_path).stdout.startswith("release ")
+    write_program(tmp_path / "bin/etcdctl", ECHO.format("installed"))
+    assert run_output(tmp_path).stdout.startswith("installed ")
+
+
+@pytest.mark.parametrize(
+    ("etcdctl", "sha256", "reason"),
+    [("for another system", "", "does not run on this machine"), (ECHO, "a" * 64, "does not match its checksum")],
+)
+def test_without_a_usable_etcdctl_it_says_what_to_install(tmp_path: Path, etcdctl, sha256, reason) -> None:
+    configure_release(tmp_path, etcdctl, sha256)
+    done = run_output(tmp_path)
+    assert (done.returncode, done.stdout) == (1, "")
+    assert reason in done.stderr
+    assert "Install etcdctl on this machine" in done.stderr
+    assert list((tmp_path / ".cache/etcdctl").iterdir()) == []
