@@ -7,12 +7,11 @@ import pytest
 import yaml
 
 from etcd_cluster.config.parse import parse
-from tests.config.fixtures import SHA256, FakeFiles
+from tests.config.fixtures import SHA256, FakeFiles, filled_in
 
 PROJECT = Path(__file__).parents[1]
 MANUAL = sorted((PROJECT / "docs").glob("*.md"))
 PAGES = [PROJECT / "README.md", PROJECT / "CONTRIBUTING.md", *MANUAL]
-HOST_KEYS = re.findall(r"ssh-ed25519 AAAA[\w+/]+", (PROJECT / "Pulumi.hosts.yaml").read_text())
 
 
 def anchors(page: Path) -> set[str]:
@@ -49,11 +48,10 @@ def test_only_the_page_for_maintainers_names_the_command_that_stacks_have_record
     assert {page.name for page in PAGES if "-m operations" in page.read_text()} <= {"architecture.md"}
 
 
-@pytest.mark.parametrize("name", ["README.md", "docs/create.md"])
-def test_the_example_of_a_cluster_is_accepted_with_its_checksums_and_keys(name: str) -> None:
-    example = (PROJECT / name).read_text().partition("```yaml\n")[2].partition("```")[0]
-    example = example.replace("sha256: ...", f"sha256: {SHA256}")
-    for key in HOST_KEYS:
-        example = example.replace("ssh-ed25519 ...", key, 1)
-    config = {key.partition(":")[2]: value for key, value in yaml.safe_load(example)["config"].items()}
-    assert len(parse(config, files=FakeFiles()).members) == 3
+def test_the_examples_of_clusters_are_accepted_with_their_checksums_and_keys() -> None:
+    page = filled_in((PROJECT / "docs/create.md").read_text()).replace("sha256: ...", f"sha256: {SHA256}")
+    examples = re.findall(r"```yaml\n(config:.*?)```", page, re.DOTALL)
+    assert len(examples) >= 2
+    for example in examples:
+        config = {key.partition(":")[2]: value for key, value in yaml.safe_load(example)["config"].items()}
+        assert len(parse(config, files=FakeFiles()).members) == 3

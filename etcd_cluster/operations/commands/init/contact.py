@@ -96,14 +96,16 @@ async def read_host_keys(
 
 async def _presented_key(host: Destination, tunnel: Tunnel) -> PresentedKey:
     known_as, known = await _known_keys(host)
-    key = await _scan(host, wanted_types(known), tunnel)
-    if not key:
+    wanted = wanted_types(known)
+    # Without a common type of key, a host may close the connection without a reason.
+    key = await _scan(host, [*wanted, *RSA_SIGNATURES], tunnel)
+    if key_type(key) not in wanted:
         raise UnreachableError(
             host.typed, "it has no ed25519 or ecdsa host key: run 'ssh-keygen -A' on this host"
         )
     rsa_key = ""
     if {key_type(entry.key) for entry in known} == {"ssh-rsa"}:
-        rsa_key = await _scan(host, RSA_SIGNATURES, tunnel)
+        rsa_key = await _scan(host, [*RSA_SIGNATURES, *wanted], tunnel)
     return PresentedKey(key=key, known_as=known_as, known=known, rsa_key=rsa_key)
 
 
@@ -129,7 +131,7 @@ async def _addresses(hostname: str) -> list[str]:
 
 
 async def _scan(host: Destination, algorithms: Sequence[str], tunnel: Tunnel) -> str:
-    """The key of the first of these algorithms that the host has; empty if it has none."""
+    """The key of the first of these algorithms that the host has."""
     try:
         async with asyncio.timeout(ANSWER):
             key = await asyncssh.get_server_host_key(
@@ -139,10 +141,6 @@ async def _scan(host: Destination, algorithms: Sequence[str], tunnel: Tunnel) ->
                 server_host_key_algs=list(algorithms),
                 config=None,
             )
-    except asyncssh.KeyExchangeFailed as error:
-        if "host key" not in error.reason:
-            raise UnreachableError(host.typed, error.reason) from None
-        return ""
     except TimeoutError:
         raise UnreachableError(host.typed, f"no answer within {ANSWER:g} s") from None
     except socket.gaierror:

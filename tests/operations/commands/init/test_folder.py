@@ -1,0 +1,109 @@
+"""`init` overwrites nothing, and writes everything or nothing."""
+
+import json
+import os
+import sysconfig
+from pathlib import Path
+
+import pytest
+import yaml
+
+from etcd_cluster.operations.commands.init import backend, installation
+from etcd_cluster.operations.commands.init.backend import NewStack
+from etcd_cluster.operations.commands.init.folder import plan_folder, write_folder
+from etcd_cluster.operations.commands.init.stack_file import cluster_name, stack_text
+from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.version import VERSION
+from tests.operations.commands.calls import answer_of
+
+
+@pytest.fixture(autouse=True)
+def calls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The log of a pulumi that fails if its arguments have the word FAILS."""
+    pulumi = tmp_path / "pulumi"
+    pulumi.write_text('#!/bin/sh\necho "$*" >>"$0.log"\ncase "$*" in *"${FAILS:-never}"*) echo no >&2; exit 1;; esac\n')
+    pulumi.chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    return tmp_path / "pulumi.log"
+
+
+def write(stack: str) -> None:
+    write_folder(plan_folder(stack), "config: {}\n", NewStack(stack, "typed words"), {"ssh.private_key": "KEY"})
+
+
+def test_a_new_project_finds_this_program_without_an_installation(calls: Path) -> None:
+    write("prod")
+    names = [".gitignore", ".venv", "Pulumi.prod.yaml", "Pulumi.yaml", "__main__.py", "requirements.txt"]
+    assert sorted(os.listdir()) == names
+    [link] = Path(".venv").rglob(installation.LINK)
+    assert sysconfig.get_path("purelib") in link.read_text()
+    assert installation.has_package(Path(".venv"))
+    assert "KEY" not in calls.read_text()
+
+
+@pytest.mark.parametrize(("fails", "is_removed"), [("stack init", False), ("config set", True)])
+def test_after_an_error_of_pulumi_nothing_is_left(calls: Path, monkeypatch, fails: str, is_removed: bool) -> None:
+    monkeypatch.setenv("FAILS", fails)
+    with pytest.raises(OperationError, match="nothing was written: no"):
+        write("prod")
+    assert os.listdir() == []
+    assert ("stack rm" in calls.read_text()) == is_removed
+
+
+def test_an_existing_project_gets_only_the_stack_and_only_once() -> None:
+    Path("Pulumi.yaml").write_text("name: own\nstackConfigDir: stacks\nbackend: {url: 'file://.'}\n")
+    write("prod")
+    assert sorted(map(str, Path().rglob("*.yaml"))) == ["Pulumi.yaml", "stacks/Pulumi.prod.yaml"]
+    with pytest.raises(RefusalError, match=r"has a stack prod already: stacks/Pulumi\.prod\.yaml"):
+        answer_of("init", "--stack", "prod", "db1")
+
+
+def test_files_of_the_user_stay() -> None:
+    Path(".gitignore").write_text("own\n")
+    Path(".venv").mkdir()
+    assert plan_folder("prod").new_names == ["Pulumi.prod.yaml", "__main__.py", "requirements.txt", "Pulumi.yaml"]
+    Path("__main__.py").write_text("own\n")
+    with pytest.raises(RefusalError, match=r"has __main__\.py"):
+        plan_folder("prod")
+
+
+def test_only_a_user_without_a_login_gets_a_backend_in_the_project(tmp_path: Path) -> None:
+    def project() -> dict:
+        return yaml.safe_load(plan_folder("prod").project_files[Path("Pulumi.yaml")])
+
+    assert project()["backend"] == {"url": "file://~?metadata=skip"}
+    (tmp_path / ".pulumi").mkdir()
+    (tmp_path / ".pulumi/credentials.json").write_text('{"current": "s3://states"}')
+    assert "backend" not in project()
+
+
+def test_without_a_terminal_the_passphrase_must_be_set_before_any_login(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("PULUMI_CONFIG_PASSPHRASE")
+    with pytest.raises(RefusalError, match="Set PULUMI_CONFIG_PASSPHRASE"):
+        answer_of("init", "db1")
+    assert not backend.needs_passphrase(backend.CLOUD)
+
+
+@pytest.mark.parametrize(
+    ("origin", "line"),
+    [
+        (None, f"etcd-cluster=={VERSION}"),
+        ({"url": "file:///a%20b/e.whl", "archive_info": {}}, "etcd-cluster @ file:///a%20b/e.whl"),
+        (
+            {"url": "https://git.example/e.git", "vcs_info": {"vcs": "git", "commit_id": "c0"}},
+            "etcd-cluster @ git+https://git.example/e.git@c0",
+        ),
+    ],
+)
+def test_the_project_requires_the_package_from_where_it_was_installed(origin: dict | None, line: str) -> None:
+    assert installation.requirement_line(origin and json.dumps(origin)) == line
+
+
+@pytest.mark.parametrize(("stack", "name"), [("acme/Prod_EU.1", "prod-eu-1"), ("2026", "etcd-2026")])
+def test_the_cluster_is_named_after_its_stack(stack: str, name: str) -> None:
+    assert cluster_name(stack) == name
+
+
+def test_texts_of_hosts_and_users_stay_texts() -> None:
+    config = {"members": {"no": {"address": "1:2:3:4:5:6:7:8"}}, "backup": {"store": "/a#b"}}
+    assert yaml.safe_load(stack_text(config))["config"] == {f"etcd-cluster:{key}": config[key] for key in config}
