@@ -117,7 +117,7 @@ def test_one_program_creates_machines_and_two_clusters_and_changes_them(machines
     stack.configure(machines={"m1": "old", "m2": "new", "m3": "new"})
     refused = project.run(PREVIEW)
     assert refused.code != 0
-    assert refused.text.count("main: this run may replace the machines of m2, m3") == 1
+    assert refused.text.partition("Diagnostics:")[2].count("main: this run may replace the machines of m2, m3") == 1
     assert "Traceback" not in refused.text
 
     stack.configure(machines={"m1": "old", "m2": "new", "m3": "old"})

@@ -1,6 +1,7 @@
 """Upgrades and destroys clusters that earlier releases created."""
 
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -8,7 +9,7 @@ import pytest
 
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import named, processes, set_members, voters
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.stack import PROJECT, Stack, kill_up_at
 from tests.released import SECOND, checkout
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
@@ -44,6 +45,8 @@ def test_a_cluster_of_the_first_release_needs_no_restart(cluster: Stack, machine
     preview = cluster.pulumi("preview")
     assert "restart m" not in preview  # changed scripts update each member without a restart
     assert "replace" not in preview
+    kill_up_at(cluster, "-preflight updating")  # only some resources have moved below the component
+    assert not re.search("replace|delete", cluster.pulumi("preview"))
     cluster.up()
     assert processes(machines, "m1", "m2", "m3") == before
     cluster.pulumi("preview", "--expect-no-changes")
