@@ -63,8 +63,9 @@ class OwnStack:
     def output(self, name: str) -> Any:
         return json.loads(self.project.succeed("pulumi stack output --json --show-secrets"))[name]
 
-    def writing(self):
-        members = dict(zip(("m1", "m2", "m3"), self.output("endpoints"), strict=True))
+    def writing(self, names: tuple[str, ...] = ("m1", "former-m2", "m3")):
+        """The writer expects that a member with one of these names keeps its address."""
+        members = dict(zip(names, self.output("endpoints"), strict=True))
         return writing_to(members, self.project.folder / ".clients" / self.name / "main/admin")
 
     def deleted(self) -> list[str]:
@@ -185,7 +186,7 @@ def test_machines_with_fixed_addresses_are_replaced_in_turn(machines: Machines, 
     for name in ("m1", "m2", "m3"):
         stack.provide(f"{name}-new", name)
     assert "m3 is replaced when its machine is created" in stack.project.succeed(PREVIEW)
-    with stack.writing():
+    with stack.writing(("m1", "m2", "m3")):
         stack.project.succeed(UP)
     assert sorted(stack.deleted()) == [f"m{number}-old: {UNINSTALLED}" for number in (1, 2, 3)]
     assert voters(machines) == ["m1", "m2", "m3"]
