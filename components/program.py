@@ -106,7 +106,7 @@ class Cluster(Component, ClusterOutputs):
         sentinel = protection.create_sentinel(resource_name, memory, self._part())
 
         # Hosts
-        hosts = ClusterHosts(late, sentinel=sentinel, opts=self._part())
+        hosts = ClusterHosts(late, memory, sentinel=sentinel, opts=self._part())
         installed = installations(spec, hosts.hosts, memory)
         checked_hosts = Preflight(spec, hosts.hosts, installed, opts=self._part()).hosts
         own_hosts = Ownership(spec, hosts.common_input, checked_hosts).hosts

@@ -14,6 +14,7 @@ from etcd_cluster.components.hosts.libvirt.machine import Machine
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
 from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import DesiredInput, common_input
 from etcd_cluster.config.spec import LibvirtMember, SshMember
 from etcd_cluster.remote.host import SshTarget
@@ -40,6 +41,7 @@ class ClusterHosts(Component):
     def __init__(
         self,
         late: LateSpec,
+        memory: Memory,
         *,
         sentinel: pulumi.Resource,
         opts: pulumi.ResourceOptions | None = None,
@@ -47,6 +49,7 @@ class ClusterHosts(Component):
         spec = late.spec
         super().__init__("etcd:hosts:Hosts", f"{spec.name}-hosts", opts)
         self._late = late
+        self._memory = memory
         self._spec = spec
         self._sentinel = sentinel
         self.hosts = {}
@@ -82,7 +85,9 @@ class ClusterHosts(Component):
             case LibvirtMember() as declared:
                 host = self._create_machine(member, declared).host
             case SshMember():
-                host = ExistingHost(member, self._late, self.common_input, opts=self.child()).host
+                host = ExistingHost(
+                    member, self._late, self._memory, self.common_input, opts=self.child()
+                ).host
         lifecycle = Lifecycle(
             f"{self._spec.name}-{member}-lifecycle",
             host,

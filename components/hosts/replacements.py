@@ -5,21 +5,16 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity
+from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity, recorded_member
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.stack import export
 
 
 def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, Mapping[str, Any]]:
     """The members that have an existing host since an earlier run, as `vacate` has them."""
-    members = {}
-    for name, declared in late.spec.members.items():
-        desired = memory.recorded_input(f"-{name}{export.VACATE}")
-        if desired and declared.kind == "ssh":
-            [members[name]] = desired["members"]
-    return members
+    names = [name for name, declared in late.spec.members.items() if declared.kind == "ssh"]
+    return {name: member for name in names if (member := recorded_member(name, memory))}
 
 
 async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
@@ -36,7 +31,7 @@ async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
     unknown = [name for name in recorded if not await _is_login_known(late, name)]
     replaced = set(unknown)
     for name, member in recorded.items():
-        if await machine_identity(late, name).future() != member["host_identity"]:
+        if await machine_identity(late, name, memory).future() != member["host_identity"]:
             replaced.add(name)
     if unknown and len(replaced) > 1:
         raise pulumi.RunError(blocked_text(late.spec.name, sorted(replaced), sorted(unknown)))

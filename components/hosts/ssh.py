@@ -1,17 +1,20 @@
 """An existing host: Pulumi creates no machine, and uninstalls etcd when the member leaves."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
+from typing import Any
 
 import pulumi
 
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.config.hosts import Jump
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.operations.stack import export
 from etcd_cluster.remote.host import JumpTarget, SshTarget
 
 LOGIN_KEYS = ("address", "ssh_address", "host_key")
@@ -26,16 +29,17 @@ class ExistingHost(Component):
         self,
         member: str,
         late: LateSpec,
+        memory: Memory,
         common: DesiredInput,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         spec = late.spec
         super().__init__("etcd:hosts:Existing", f"{spec.name}-{member}", opts)
-        target = ssh_target(member, late)
+        target = ssh_target(member, late, machine_identity(late, member, memory))
         desired = replace(common, members=[member_input(target)], on_leave=spec.on_leave)
         uninstall = local_command(
-            f"{spec.name}-{member}-vacate",
+            f"{spec.name}-{member}{export.VACATE}",
             stdin=desired.as_stdin(),
             delete=command_line("vacate", member),
             triggers=[target.identity],
@@ -53,7 +57,7 @@ class ExistingHost(Component):
         self.register_outputs({})
 
 
-def ssh_target(member: str, late: LateSpec) -> SshTarget:
+def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> SshTarget:
     """The host. Each value depends only on the Outputs that it is made of."""
     spec = late.spec
     declared = _declared(spec, member)
@@ -62,7 +66,6 @@ def ssh_target(member: str, late: LateSpec) -> SshTarget:
         places = [("members", member, key) for key in keys]
         return late.value(lambda known: read(_declared(known, member)), *places)
 
-    identity = machine_identity(late, member)
     rebuild = f" {declared.rebuild}" if declared.rebuild else ""
     return SshTarget(
         name=member,
@@ -79,15 +82,37 @@ def ssh_target(member: str, late: LateSpec) -> SshTarget:
     )
 
 
-def machine_identity(late: LateSpec, member: str) -> pulumi.Output[str]:
-    """The `machine_id`, or else the host key. Another one means another machine.
+def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Output[str]:
+    """Another text means another machine: the `machine_id`, or else the host key.
 
-    CRITICAL: without an ID, it depends on the addresses too. Through this dependency, the member
-    leaves before Pulumi deletes a machine whose host key another resource has made.
+    A resource that makes host keys gives the same one to the next machine. So without an ID, an
+    Output with another address than before also means another machine.
+
+    CRITICAL: for the same reason it then depends on the addresses. Through this dependency, the
+    member leaves before Pulumi deletes the machine.
     """
-    keys = LOGIN_KEYS if _declared(late.spec, member).machine_id is None else ("machine_id",)
-    places = [("members", member, key) for key in keys]
-    return late.value(lambda known: _declared(known, member).machine, *places)
+    has_id = _declared(late.spec, member).machine_id is not None
+    places = [("members", member, key) for key in (["machine_id"] if has_id else LOGIN_KEYS)]
+    recorded = recorded_member(member, memory)
+
+    def identity(spec: ClusterSpec) -> str:
+        declared = _declared(spec, member)
+        if has_id or not recorded:
+            return declared.machine
+        at_address = f"{declared.machine} at {declared.address}"
+        is_late = late.is_late(("members", member, "address"))
+        has_moved = is_late and recorded["address"] != str(declared.address)
+        if has_moved or recorded["host_identity"] == at_address:
+            return at_address
+        return declared.machine
+
+    return late.value(identity, *places)
+
+
+def recorded_member(member: str, memory: Memory) -> Mapping[str, Any]:
+    """The member as `vacate` has it since an earlier run; empty if it has no existing host."""
+    desired = memory.recorded_input(f"-{member}{export.VACATE}")
+    return next(iter(desired.get("members", ())), {})
 
 
 def _declared(spec: ClusterSpec, member: str) -> SshMember:

@@ -246,3 +246,16 @@ def test_the_memory_of_a_released_stack_moves_into_the_component(program) -> Non
     assert resources["events component"].outputs["etcd_cluster_profile"] == "kubernetes"
     assert resources["c-pki"].former_parent == "etcd-cluster-test"
     assert resources["events-pki"].former_parent == "events"
+
+
+def test_without_an_id_an_output_with_another_address_is_another_machine_once(program) -> None:
+    def run_at(address: str, before: Program) -> Program:
+        return program(f"HOSTS['m1']['address'] = made('vm', {address!r})", "cluster()", state=state_of(before))
+
+    written = program("cluster()")
+    same = run_at("192.0.2.21", written)
+    moved = run_at("192.0.2.99", same)
+    first, second, third, fourth = (
+        run["c-m1-membership"].inputs["triggers"] for run in (written, same, moved, run_at("192.0.2.99", moved))
+    )
+    assert first == second != third == fourth
