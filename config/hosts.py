@@ -62,7 +62,8 @@ class HypervisorSpec(Strict):
     nameservers: tuple[HostAddress, ...] = Field(
         default=(),
         description="The name servers of the VMs. "
-        "etcd needs none, but downloads by the VMs and time servers with a host name do.",
+        "etcd needs none, but downloads by the VMs, such as that of nftables, "
+        "and time servers with a host name do.",
     )
 
     @property

@@ -85,6 +85,9 @@ def check_programs(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iter
     for program in facts.lacks:
         if program == "curl" and pushed:
             continue
+        if program == "nft" and target.data_volume:
+            yield _missing_nft_of_vm(facts)
+            continue
         package, use = PROGRAMS[program]
         finding = warning if program == "openssl" else error
         yield finding(
@@ -97,6 +100,15 @@ def check_programs(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iter
             "if this host is a container, start it with the capability CAP_NET_ADMIN. "
             "Otherwise load the kernel module nf_tables",
         )
+
+
+def _missing_nft_of_vm(facts: Facts) -> Finding:
+    """`install` adds nftables to a new VM. It does not notice if the package is removed later."""
+    if facts.marks or facts.is_running:
+        package, use = PROGRAMS["nft"]
+        return error("programs", "nft is not installed", f"install the package {package}: {use}")
+    found = "nft is not installed: 'pulumi up' installs the package nftables with apt"
+    return Finding(check="programs", level="ok", found=found)
 
 
 def check_architecture(facts: Facts, hosts: Mapping[str, Facts]) -> Iterator[Finding]:

@@ -1,7 +1,11 @@
 # shellcheck shell=bash
-# DEVICE: the block device of the data directory, or empty. Safe to run again.
+# DEVICE: the block device of the data directory, which only VMs have. Safe to run again.
+source "$LIBRARY/nftables.sh"
+
 device=$1
 shift
+
+if [ -n "$device" ]; then install_nftables; fi
 
 # Purging Debian's package etcd-server deletes the user etcd, maybe while etcd runs. With the former
 # IDs, if they are still free, that process keeps the access to its files.

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SERVERS: the time servers for chrony, in one argument. If it is empty, the servers of an earlier
 # run are removed. Runs after prepare.sh. Safe to run again.
+source "$LIBRARY/packages.sh"
 source "$LIBRARY/time_servers.sh"
 
 servers=$1
@@ -12,9 +13,9 @@ install_chrony() {
   command -v apt-get >/dev/null ||
     fail "chrony is not installed, and this host has no apt. Install chrony, \
 or remove 'time' from the configuration"
-  local apt=(env DEBIAN_FRONTEND=noninteractive apt-get --quiet --quiet --yes)
-  "${apt[@]}" install chrony </dev/null &>/dev/null || { "${apt[@]}" update && "${apt[@]}" install chrony; } </dev/null >/dev/null ||
-    fail "apt could not install chrony: make the package mirror reachable, \
+  local reason
+  reason=$(install_package chrony) ||
+    fail "apt could not install chrony: $reason. Make the package mirror reachable, \
 install chrony yourself, or remove 'time' from the configuration"
 }
 

@@ -182,11 +182,20 @@ def test_the_table_has_a_row_for_each_finding() -> None:
 
 
 def test_a_missing_program_of_a_vm_belongs_into_its_image() -> None:
-    asked, seen = wanted(), look(lacks=("nft",))
+    asked, seen = wanted(), look(lacks=("ss",))
     virtual = asked.members[0].model_copy(update={"data_volume": True})
     for first, words in ((asked.members[0], "install the package"), (virtual, "use an image that has the package")):
         told = all_findings(asked.model_copy(update={"members": (first, *asked.members[1:])}), seen)
-        assert [one.fix.partition(" nftables")[0] for one in told if one.check == "programs"] == [words]
+        assert [one.fix.partition(" iproute2")[0] for one in told if one.check == "programs"] == [words]
+
+
+@pytest.mark.parametrize(("marks", "level"), [((), "ok"), (("identity.json",), "error")])
+def test_a_vm_may_lack_nftables_until_it_has_a_member(marks: tuple[str, ...], level: str) -> None:
+    asked = wanted()
+    virtual = asked.members[0].model_copy(update={"data_volume": True})
+    on_a_vm = asked.model_copy(update={"members": (virtual, *asked.members[1:])})
+    findings = all_findings(on_a_vm, look(lacks=("nft",), marks=marks))
+    assert [one.level for one in findings if one.check == "programs"] == [level]
 
 
 def test_a_host_without_a_route_gets_advice_about_its_address_and_not_about_the_login() -> None:

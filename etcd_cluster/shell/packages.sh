@@ -1,0 +1,31 @@
+# shellcheck shell=bash
+# Installs packages with apt, from the mirrors that the host has.
+
+APT_LOCK_SECONDS=300
+
+# After a boot, the timers of apt can have its locks. DPkg::Lock::Timeout does not apply to all.
+run_apt() { # ARGUMENTS...: prints the messages of apt-get
+  local output code end=$((SECONDS + APT_LOCK_SECONDS))
+  while true; do
+    code=0
+    output=$(
+      umask 022
+      LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get --quiet --quiet --yes "$@" </dev/null 2>&1
+    ) || code=$?
+    if ((code == 0 || SECONDS >= end)) || [[ $output != *"Could not get lock"* ]]; then break; fi
+    sleep 1
+  done
+  printf '%s\n' "$output"
+  return "$code"
+}
+
+install_package() { # NAME: if it fails, it prints the reason
+  local update install
+  if run_apt install "$1" >/dev/null; then return 0; fi
+  # One unreachable mirror is no reason to stop: another one can have the package.
+  update=$(run_apt update) || true
+  if install=$(run_apt install "$1"); then return 0; fi
+  grep -m 1 -oP '^(E: |W: (?=Failed to fetch))\K.*[^.]' <<<"$update"$'\n'"$install" ||
+    echo "apt-get printed no reason"
+  return 1
+}

@@ -1,0 +1,70 @@
+"""A VM installs nftables, with a fake apt. tests/vm/test_cloud_image.py has the real one."""
+
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.shell import library
+
+LOG = '#!/bin/bash\necho "${0##*/} ${*: -1}" >>"${0%/*}/log"\n'
+APT = f"""{LOG}cd "${{0%/*}}"
+if [[ -e locked ]]; then rm locked; echo 'E: Could not get lock /var/lib/apt/lists/lock.' >&2; exit 100; fi
+case $* in
+  *update) [[ -e offline ]] && echo "W: Failed to fetch http://mirror.test/InRelease  No route" >&2 || : >lists ;;
+  *) [[ -e lists ]] || {{ echo 'E: Unable to locate package nftables' >&2; exit 100; }} ;;
+esac
+"""
+
+
+@pytest.fixture
+def vm(tmp_path: Path) -> Path:
+    """The only directory on PATH. It has no nft."""
+    for program, text in {"apt-get": APT, "dpkg": LOG, "cloud-init": LOG, "sleep": LOG}.items():
+        (tmp_path / program).write_text(text)
+        (tmp_path / program).chmod(0o755)
+    for program in ("grep", "rm", "timeout", "uname"):
+        (tmp_path / program).symlink_to(str(shutil.which(program)))
+    return tmp_path
+
+
+def install(vm: Path) -> subprocess.CompletedProcess[str]:
+    script = library.script_text("nftables") + "install_nftables\n"
+    return subprocess.run(["/bin/bash", "-s"], input=script, capture_output=True, text=True, env={"PATH": str(vm)})
+
+
+def test_a_vm_installs_nftables_after_cloud_init_and_when_apt_is_not_locked(vm: Path) -> None:
+    (vm / "locked").touch()
+    assert install(vm).returncode == 0
+    assert (vm / "log").read_text().splitlines() == [
+        "cloud-init --wait",
+        "dpkg --pending",
+        "apt-get nftables",
+        "sleep 1",
+        "apt-get nftables",
+        "apt-get update",
+        "apt-get nftables",
+    ]
+
+
+def test_a_vm_whose_image_has_nftables_needs_no_mirror(vm: Path) -> None:
+    (vm / "nft").symlink_to(vm / "dpkg")
+    assert install(vm).returncode == 0
+    assert not (vm / "log").exists()
+
+
+def test_without_a_mirror_the_error_has_the_reason_of_apt_and_both_ways(vm: Path) -> None:
+    (vm / "offline").touch()
+    done = install(vm)
+    assert done.returncode == 1
+    assert "apt could not install nftables: Failed to fetch http://mirror.test/InRelease  No route. " in done.stderr
+    assert "'gateway' and 'nameservers'" in done.stderr
+    assert "an image that has nftables" in done.stderr
+
+
+def test_without_apt_the_error_asks_for_another_image(vm: Path) -> None:
+    (vm / "apt-get").unlink()
+    done = install(vm)
+    assert done.returncode == 1
+    assert "has no apt: set 'image' to an image that has nftables" in done.stderr
