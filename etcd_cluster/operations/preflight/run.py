@@ -25,6 +25,8 @@ from etcd_cluster.operations.stack.lock import stack_lock
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster, note_no_cluster
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 
+CLOUD_INIT_SECONDS = 180
+
 
 def run_preflight(desired: Desired, member: str | None, *, again: bool = False) -> str:
     """All findings as JSON; RefusalError with a table of the findings if one of them stops the run.
@@ -85,13 +87,20 @@ def _measured_values(findings: tuple[Finding, ...], names: set[str]) -> str:
 
 
 async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]:
-    """When each of these hosts answered, if it did so within limits.connect."""
+    """When each of these hosts answered, if it did so within limits.connect.
+
+    The visit after this makes one attempt to connect. So a VM must have restarted its sshd.
+    """
     targets = tuple(target for target in desired.members if target.name in names)
     answered_at: dict[str, float] = {}
     async with Connections(targets, desired.limits) as hosts:
 
         async def wait_for_host(name: str) -> None:
-            await hosts.run(name, Script("clock"))
+            if desired.target(name).data_volume:  # a VM
+                first_boot = Script("first_boot", {"WAIT_SECONDS": str(CLOUD_INIT_SECONDS)})
+                await hosts.run(name, first_boot, CLOUD_INIT_SECONDS + desired.limits.observe)
+            else:
+                await hosts.run(name, Script("clock"))
             answered_at[name] = time.time()
 
         await asyncio.gather(*map(wait_for_host, sorted(names)), return_exceptions=True)
