@@ -1,12 +1,18 @@
 """Runs commands for the dev stack and its VMs, as users do."""
 
+import functools
 import json
+import re
 import subprocess
 from contextlib import suppress
 from pathlib import Path
 
+from etcd_cluster.remote.artifacts import file_sha256
+from tests.vm.apparmor import allowed_files
+
 PROJECT = Path(__file__).parents[2]
 SECONDS = 1500
+POOL = "/var/lib/libvirt/images"
 VIRSH = ["./lab/run", "virsh", "--quiet", "--connect", "qemu:///system"]
 
 
@@ -72,8 +78,7 @@ def run_on(member: str, command: str) -> str:
 
 def delete_vm(member: str) -> None:
     """Deletes the VM of a member with all its disks."""
-    names = virsh("list", "--all", "--name").split()
-    [domain] = [name for name in names if name.split("-")[-2] == member]
+    domain = domain_of(member)
     virsh("destroy", domain)
     virsh("undefine", domain, "--remove-all-storage")
 
@@ -84,7 +89,7 @@ def member_ids() -> dict[str, int]:
 
 def volumes(member: str, *test: str) -> list[str]:
     """The volumes of a member's VM that match these tests of `find`."""
-    argv = ["./lab/run", "find", "/var/lib/libvirt/images", "-type", "f", "-name", f"dev-*-{member}-*", *test]
+    argv = ["./lab/run", "find", POOL, "-type", "f", "-name", f"dev-*-{member}-*", *test]
     return subprocess.run(argv, cwd=PROJECT, capture_output=True, text=True, check=True).stdout.split()
 
 
@@ -96,6 +101,23 @@ def exposed() -> list[str]:
 
 def domains() -> list[str]:
     return virsh("list", "--all", "--name").split()
+
+
+def domain_of(member: str) -> str:
+    [domain] = [name for name in domains() if name.split("-")[-2] == member]
+    return domain
+
+
+def allowed_volumes(member: str) -> dict[str, str]:
+    """What AppArmor would allow a VM at its next start, by the name of each volume without its stamp and digest."""
+    allowed = allowed_files(virsh("dumpxml", "--inactive", domain_of(member)), POOL, str(PROJECT / "lab/run"))
+    return {re.sub(r"^\w+-\w+-|(?<=-seed)-\w+$", "", name): access for name, access in allowed.items()}
+
+
+@functools.cache
+def base_volume(path: str, cluster: str = "dev") -> str:
+    """The name of the volume of this file of the image, without its stamp."""
+    return f"{cluster}-lab-{file_sha256(PROJECT / path)[:12]}"
 
 
 def keys_in_arguments() -> set[str]:

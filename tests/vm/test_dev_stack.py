@@ -16,7 +16,9 @@ from tests.vm.dev import (
     PROJECT,
     SECONDS,
     VIRSH,
+    allowed_volumes,
     attempt,
+    base_volume,
     configure,
     delete_vm,
     domains,
@@ -126,6 +128,16 @@ def test_other_accounts_of_the_hypervisor_cannot_read_disks_or_open_consoles() -
     assert "listen type='socket'" in virsh("dumpxml", next(name for name in domains() if "-m3-" in name))
 
 
+def assert_apparmor_allows_the_volumes_of(member: str) -> None:
+    image = (base_volume(f".cache/image/{file}") for file in ("debian-12.qcow2", "vmlinuz", "initrd.img"))
+    own = {f"{member}-root": "rwk", f"{member}-data": "rwk", f"{member}-seed": "rk"}
+    assert allowed_volumes(member) == own | dict(zip(image, ("rk", "r", "r"), strict=True))
+
+
+def test_apparmor_would_allow_a_new_vm_its_own_volumes_and_the_image() -> None:
+    assert_apparmor_allows_the_volumes_of("m3")
+
+
 def test_no_private_key_is_in_the_state_or_on_a_command_line(stack: set[str]) -> None:
     assert "PRIVATE KEY" not in pulumi("stack", "export")
     assert not stack
@@ -176,6 +188,8 @@ def resize_vms_and_keep_their_members(copied_image: Path, first: dict[str, str])
     after = machines()
     assert {name for name in before if before[name] != after[name]} == resized
     assert member_ids() == ids
+    for member in resized:
+        assert_apparmor_allows_the_volumes_of(member)
     assert is_complete()
 
 

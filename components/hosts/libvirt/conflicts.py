@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 
 import pulumi
 
+from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
 from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError, virsh
 
 
@@ -103,6 +104,7 @@ def domain_hooks(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
         name = str(inputs["name"])
         await remove_unrecorded(uri, name, str(inputs["description"]))
         await refuse_shared_mac(uri, name.removesuffix(f"-{member}-vm"), member, mac)
+        await warn_of_apparmor(uri, member)
 
     return pulumi.ResourceHookBinding(before_create=[hook])
 

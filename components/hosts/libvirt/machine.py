@@ -5,7 +5,7 @@ import pulumi_libvirt as libvirt
 import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component, in_turn
-from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, seed
+from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
@@ -194,16 +194,19 @@ class Machine(Component):
     ) -> libvirt.Domain:
         network = self.hypervisor.spec
         base = self.hypervisor.base
+        # The provider does not apply another network or bridge, and a VM reads its seed only when
+        # it boots. So these are in the description: another one replaces the domain.
+        description = pulumi.Output.concat(
+            f"etcd-cluster {self.member} of ",
+            self.hypervisor.prefix,
+            f" on {self._network}, told as {self._instance_id}",
+        )
         return libvirt.Domain(
             f"{self.name}-domain",
             name=self._name_on_hypervisor("vm"),
-            # The provider does not apply another network or bridge, and a VM reads its seed only
-            # when it boots. So these are in the description: another one replaces the domain.
-            description=pulumi.Output.concat(
-                f"etcd-cluster {self.member} of ",
-                self.hypervisor.prefix,
-                f" on {self._network}, told as {self._instance_id}",
-            ),
+            # CRITICAL: this dependency replaces the domain with its seed. `replace_with` would
+            # delete the domain before `shutdown` has stopped the member (Pulumi 3.250).
+            description=pulumi.Output.all(description, seed_volume.urn).apply(lambda both: both[0]),
             type=network.domain_type,
             cpu=libvirt.DomainCpuArgs(mode=CPU_MODE[network.domain_type]),
             vcpu=self.declared.vcpus or self.spec.machine.vcpus,
@@ -213,6 +216,7 @@ class Machine(Component):
                 libvirt.DomainDiskArgs(volume_id=root.id),
                 libvirt.DomainDiskArgs(volume_id=data.id),
             ],
+            xml=disks.disks_xml(root, data),
             cloudinit=seed_volume.id.apply(seed.cloudinit_input),
             kernel=base.kernel,
             initrd=base.initrd,
@@ -231,8 +235,7 @@ class Machine(Component):
             consoles=[libvirt.DomainConsoleArgs(type="pty", target_type="serial", target_port="0")],
             opts=self._options(
                 # None of these replaces a running VM. A VM that is replaced gets the new values.
-                ignore_changes=["cloudinit", "graphics"],
-                replace_with=[seed_volume],
+                ignore_changes=["cloudinit", "graphics", "xml"],
                 hooks=conflicts.domain_hooks(network.uri, self.member, self.declared.mac),
                 replace_on_changes=["kernel", "initrd", "networkInterfaces[*].mac"],
             ),
