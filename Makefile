@@ -72,7 +72,7 @@ test-engine: venv ## run the tests with real Pulumi and etcd on container machin
 	$(BIN)/pytest -n 3 --dist loadfile --no-loadscope-reorder -m "engine and not soak"
 
 test-vm: venv ## run the tests of the dev stack on VMs (root)
-	MAKEFLAGS= $(BIN)/pytest -m vm
+	MAKEFLAGS= $(BIN)/pytest -m "vm and not soak"
 
 # This only saves time. The engine tests build what is missing, for example if the end of the lab has stopped a build.
 engine-builds: without-machines
@@ -88,7 +88,7 @@ soak: venv ## walk random histories on container machines, and follow the advice
 	$(BIN)/python -m tests.soak $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES))
 	$(if $(SEED)$(MINUTES),,$(MAKE) --no-print-directory soak-scenarios)
 
-soak-scenarios: venv ## run the tests on container machines that are too long for CI (root)
+soak-scenarios: venv ## run the tests on container machines and VMs that are too long for CI (root)
 	$(BIN)/pytest -m soak
 
 ONLY ?= dev hosts roll large restore members machines

@@ -1,6 +1,7 @@
 """python -m tests.vm.enter MEMBER COMMAND [STACK]: runs a command on a VM. Start this program in the lab."""
 
 import asyncio
+import os
 import sys
 
 import asyncssh
@@ -9,8 +10,8 @@ from etcd_cluster.operations.ssh.auth import connect_options, login_keys
 from etcd_cluster.operations.stack import export
 
 
-async def _output(member: str, command: str, stack: str = "dev") -> str:
-    access = export.read_desired(stack).target(member).host
+async def _output(member: str, command: str, stack: str = "") -> str:
+    access = export.read_desired(stack or os.environ["STACK"]).target(member).host
     async with (
         login_keys(access) as offered,
         asyncssh.connect(**connect_options(access), client_keys=offered) as connection,

@@ -1,0 +1,29 @@
+# shellcheck shell=bash
+# Shared by the commands that create an image of Debian.
+
+# recipe DIRECTORY: prints the checksum of all files that define an image. If it changes, the image is outdated.
+recipe() { (cd "$1" && find . -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum | cut -d' ' -f1); }
+
+# sources CODENAME: prints the Debian mirrors of this machine's apt, as source lines. Prints nothing if apt has no lists.
+sources() {
+  # shellcheck disable=SC2016 # variables of apt, not of the shell
+  apt-get indextargets --format '$(ORIGIN)|$(CODENAME)|$(REPO_URI)|$(COMPONENT)' 'Created-By: Packages' |
+    awk -F'|' -v to="$1" '$1 == "Debian" && $2 !~ /backports/ && !seen[$0]++ {
+      sub(/^[a-z]+/, to, $2); print "deb", $3, $2, $4 }'
+}
+
+# bootstrap CODENAME ROOT PACKAGES OPTION...: installs Debian into the new directory ROOT, with the packages of the file
+# PACKAGES. The options are for mmdebstrap.
+bootstrap() {
+  local codename=$1 root=$2 packages=$3 apt_options=$2.apt.conf sources=$2.sources.list
+  shift 3
+  sources "$codename" >"$sources"
+  apt-config dump 'Acquire' | grep -iE '::(http|https)(::|$)|proxy|Check-(Valid-Until|Date)' >"$apt_options" || true
+  # In a separate mount namespace: otherwise, a process that reads this directory can prevent the unmount of its /proc.
+  unshare --mount mmdebstrap --quiet --mode=root --variant=minbase --format=directory \
+    --include="$(paste -sd, "$packages")" \
+    --aptopt="$apt_options" \
+    --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' \
+    --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/info/*' \
+    "$@" "$codename" "$root" "$([[ -s $sources ]] && printf '%s' "$sources")"
+}
