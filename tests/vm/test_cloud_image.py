@@ -59,6 +59,8 @@ def describe(size: int, nameservers: list[str], **more: Any) -> None:
     config = yaml.safe_load((PROJECT / "Pulumi.dev.yaml").read_text())["config"]
     accelerator = (PROJECT / ".lab/accelerator").read_text().strip()
     config["etcd-cluster:hypervisors"]["lab"] |= {"accelerator": accelerator, "nameservers": nameservers}
+    # A rebuilt VM has this time for the rest of cloud-init and for apt, which are slow under emulation.
+    config["etcd-cluster:limits"]["step"] = "900s"
     members = {
         f"c{n}": {"kind": "libvirt", "hypervisor": "lab", "address": f"10.77.0.{n + 14}", "mac": f"52:54:00:77:0c:0{n}"}
         for n in range(1, size + 1)
