@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Iterator
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from weakref import WeakKeyDictionary
 
@@ -14,6 +15,8 @@ from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.subject import advice_for
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -33,8 +36,7 @@ _clusters_of_plugin: list[LateSpec] = []
 
 def add_cluster(late: LateSpec) -> list[LateSpec]:
     """Returns the clusters that the program has created before; RunError if one has this name."""
-    stack = pulumi.runtime.get_root_resource()
-    clusters = _clusters_of_stacks.setdefault(stack, []) if stack else _clusters_of_plugin
+    clusters = _clusters_of_program()
     name = late.spec.name
     if any(other.spec.name == name for other in clusters):
         raise pulumi.RunError(
@@ -43,6 +45,16 @@ def add_cluster(late: LateSpec) -> list[LateSpec]:
         )
     clusters.append(late)
     return clusters[:-1]
+
+
+def own_advice(desired: Desired) -> AbstractContextManager[None]:
+    """In this context, command lines are for this cluster of the program."""
+    return advice_for(desired, has_neighbours=len(_clusters_of_program()) > 1)
+
+
+def _clusters_of_program() -> list[LateSpec]:
+    stack = pulumi.runtime.get_root_resource()
+    return _clusters_of_stacks.setdefault(stack, []) if stack else _clusters_of_plugin
 
 
 async def refuse_shared_hosts(late: LateSpec, earlier: list[LateSpec], memory: Memory) -> None:

@@ -16,11 +16,16 @@ from etcd_cluster.components.stack_state import (
     UnreadableStackError,
     last_outputs,
     own_name,
+    resource_name,
 )
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.stack_names import backend_name, is_outputs_file
 from etcd_cluster.operations.commands.shared.histories import whole_history
+from etcd_cluster.operations.commands.shared.other_stacks import (
+    counterpart_in_export,
+    read_counterpart,
+)
 from etcd_cluster.operations.environments import gate
 from etcd_cluster.operations.environments.history import (
     OUTPUT,
@@ -33,8 +38,8 @@ from etcd_cluster.operations.environments.history_gaps import completed_history
 from etcd_cluster.operations.environments.profiles import effective_history
 from etcd_cluster.operations.environments.values import PROFILE, PROFILE_KEYS, comparable_values
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack.export import ROLLOUT
-from etcd_cluster.operations.stack.outputs import read_outputs_file
+from etcd_cluster.operations.stack.clusters import RecordedCluster
+from etcd_cluster.operations.stack.export import ROLLOUT, export_stack
 from etcd_cluster.operations.stack.project import promotion_circle
 
 # The output with each reason that was written with a change, by time.
@@ -75,10 +80,17 @@ def _is_unused(reason: str, last: Mapping[str, Any]) -> bool:
 def _own_history(memory: Memory) -> History:
     history: History = memory.last.get(OUTPUT) or {}
     try:
-        return whole_history(_backend_name(pulumi.get_stack()), history)
+        return whole_history(_backend_name(pulumi.get_stack()), memory.cluster, history)
     except OperationError:
         # pulumi may not be on PATH. The engine has the state too, but without its times.
-        return completed_history(history, list(memory.resources.values()), datetime.now(UTC))
+        return completed_history(history, _own_resources(memory), datetime.now(UTC))
+
+
+def _own_resources(memory: Memory) -> list[Mapping[str, Any]]:
+    """The engine names no parents, but the name of each resource begins with its cluster."""
+    prefix = f"{memory.cluster}-"
+    resources = memory.resources.items()
+    return [resource for urn, resource in resources if resource_name(urn).startswith(prefix)]
 
 
 def check_changes(spec: ClusterSpec, memory: Memory) -> None:
@@ -96,7 +108,7 @@ def check_changes(spec: ClusterSpec, memory: Memory) -> None:
             f"{promotion.reason}{lines}"
         )
         return
-    reasons = _reasons_to_wait(promotion, changes)
+    reasons = _reasons_to_wait(promotion, changes, memory)
     if reasons and changes:
         raise pulumi.RunError(
             gate.refusal_text(pulumi.get_stack(), promotion.source, reasons, promotion.reason)
@@ -154,23 +166,25 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memo
     return not on_hosts or spec.restored_cluster in on_hosts
 
 
-def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change]) -> list[str]:
+def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change], memory: Memory) -> list[str]:
     """Why the changes have to wait. Without changes, why the next one would have to."""
     other = promotion.source
-    if stacks := promotion_circle(own_name(), other):
+    # The files of stacks describe only stack clusters.
+    if memory.is_stack_cluster and (stacks := promotion_circle(own_name(), other)):
         order = " waits for ".join(stacks)
         problem = f"promotion.from makes a circle, in which no stack can change first: {order}"
         return [f"{problem}; remove promotion from one of these stacks"]
     try:
-        history = history_from_outputs(other, _outputs_of_source(other))
+        source = _source_cluster(other, memory, has_changes=bool(changes))
+        history = history_from_outputs(other, source.memory)
         if any(change.key in {PROFILE, *PROFILE_KEYS} for change in changes):
-            history = whole_history(_backend_name(other), history)
+            history = whole_history(_backend_name(other), source.name, history)
     except OperationError as error:
         return [str(error)]
     if reasons := gate.reasons_to_wait(changes, promotion, history, datetime.now(UTC)):
         return reasons
     if changes and not is_outputs_file(other):
-        return _health_issues(other)
+        return _health_issues(other, source.name)
     return []
 
 
@@ -178,9 +192,28 @@ def _backend_name(stack: str) -> str:
     return stack if is_outputs_file(stack) else backend_name(stack, own_name())
 
 
-def _outputs_of_source(other: str) -> Mapping[str, Any]:
+def _source_cluster(other: str, memory: Memory, *, has_changes: bool) -> RecordedCluster:
+    """The cluster that this one follows.
+
+    With another passphrase, the engine returns only the outputs of that stack, and so only the
+    memory of its stack cluster. The program `pulumi` shows all clusters, but is slower.
+    """
+    own = RecordedCluster(name=memory.cluster, is_stack_cluster=memory.is_stack_cluster)
     if is_outputs_file(other):
-        return read_outputs_file(other)
+        return read_counterpart(other, own)
+    stack_cluster = RecordedCluster(name="", memory=_stack_outputs(other))
+    if own.is_stack_cluster and OUTPUT in stack_cluster.memory and not has_changes:
+        return stack_cluster
+    try:
+        exported = export_stack(_backend_name(other), secrets=False)
+    except OperationError:
+        if own.is_stack_cluster:  # pulumi may not be on PATH
+            return stack_cluster
+        raise
+    return counterpart_in_export(other, exported, own)
+
+
+def _stack_outputs(other: str) -> Mapping[str, Any]:
     try:
         return last_outputs(other)
     except UnreadableStackError as error:
@@ -191,11 +224,11 @@ def _outputs_of_source(other: str) -> Mapping[str, Any]:
         ) from None
 
 
-def _health_issues(other: str) -> list[str]:
+def _health_issues(other: str, cluster: str) -> list[str]:
     """The members of the other stack that are unhealthy now; none if its hosts are unreachable."""
     from etcd_cluster.components.cluster import probe  # noqa: PLC0415  slow to import
 
-    issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), ""))
+    issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), cluster))
     if why_unchecked:
         pulumi.log.info(f"the members of {other} were not checked: {why_unchecked}")
     return issues

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 
 import pulumi
 
+from etcd_cluster.components.neighbours import own_advice
 from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.stack import export, no_cluster
@@ -75,7 +76,9 @@ class Ownership:
         if refusal:
             # A cluster of this stack can have another token, for example after a restore by hand.
             cluster_id = await asyncio.to_thread(export.read_cluster_id, desired)
-            refusal = refuse_foreign(seen, desired.model_copy(update={"known_cluster": cluster_id}))
+            known = desired.model_copy(update={"known_cluster": cluster_id})
+            with own_advice(desired):
+                refusal = refuse_foreign(seen, known)
         if refusal:
             pulumi.log.error(f"refused: {refusal}")
         unreachable = frozenset(host.name for host in seen.unreachable)

@@ -10,6 +10,7 @@ import pulumi
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
+from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import Rotation
@@ -39,6 +40,7 @@ def in_use_after_run(
 ) -> dict[str, ExpiryByGeneration]:
     """The certificates in use. Prints a warning for each client whose copies are not replaced."""
     trust = phase.trust("client")
+    folder = str(cluster_folders(spec).clients)
     in_use = {}
     for client, not_after in current.items():
         if not_after is None:
@@ -51,7 +53,7 @@ def in_use_after_run(
         in_use[client] = copies_in_use(before, end, trust, confirmed_day)
         # Copies of the former authority need all three files. The rotation prints that.
         end_of_copies = in_use[client][trust.signs]
-        if warning := old_copies_warning(client, end_of_copies, end, pulumi.get_stack()):
+        if warning := old_copies_warning(client, end_of_copies, end, folder):
             pulumi.log.warn(str(warning))
     return in_use
 

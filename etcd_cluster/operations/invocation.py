@@ -2,29 +2,20 @@
 
 from collections.abc import Sequence
 from contextvars import ContextVar
-from typing import NamedTuple
 
 from etcd_cluster.config.stack_names import typed_name
 
 PROGRAM = "etcd-cluster"
 CLUSTER_OPTION = "--cluster"
 
-
-class AdviceSubject(NamedTuple):
-    """What advice has to know about its cluster."""
-
-    cluster: str = ""  # for --cluster; empty if its stack shows which cluster is meant
-    is_in_program: bool = False  # its keys are arguments, and not in the file of the stack
-
-
-# A command sets it when it has read its input. A Pulumi program can have several clusters, and
-# sets it for the tasks of each. So no function that words advice has to pass it on.
-SUBJECT = ContextVar("subject", default=AdviceSubject())  # noqa: B039  a tuple
+# The value of --cluster in advice, so that no function that words advice has to pass it on.
+# A command sets it when it has read its input, and a Pulumi program for each check of a cluster.
+SUBJECT = ContextVar("subject", default="")
 
 
 def with_cluster_option(arguments: Sequence[str]) -> tuple[str, ...]:
     """The arguments of a command for the current subject."""
-    cluster = SUBJECT.get().cluster
+    cluster = SUBJECT.get()
     if not cluster or CLUSTER_OPTION in arguments:
         return tuple(arguments)
     return (*arguments, CLUSTER_OPTION, cluster)

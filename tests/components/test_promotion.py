@@ -15,6 +15,7 @@ from etcd_cluster.components import promotion
 from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.environments.history import timestamp
 from etcd_cluster.operations.environments.values import comparable_values
+from etcd_cluster.operations.errors import OperationError
 from tests.components.stacks import RELEASE, existing, memory
 from tests.config.fixtures import FakeFiles, base
 from tests.program import Program, run
@@ -25,6 +26,14 @@ CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1"), "promotion
 CHANGED = CONFIG | {"release": RELEASE | {"version": "3.6.17"}}
 ROLLOUT = "urn:pulumi:test::etcd-cluster::etcd:cluster:Cluster$command:local:Command::c-rollout"
 HISTORY = {"release": {"2026-12-01T08:00:00Z": "3.6.16-7c2a1f8e"}}
+
+
+@pytest.fixture(autouse=True)
+def without_pulumi(monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(*_: object, **__: object) -> None:
+        raise OperationError("pulumi is not on PATH")
+
+    monkeypatch.setattr(promotion, "export_stack", fail)
 
 
 def last(outputs: dict[str, Any], config: dict[str, Any] = CHANGED) -> Program:

@@ -15,11 +15,11 @@ from etcd_cluster.operations.commands.shared.declaration import (
     StackOption,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.histories import OTHER_STACK_HELP, whole_history
+from etcd_cluster.operations.commands.shared.histories import OTHER_STACK_HELP, required_history
+from etcd_cluster.operations.commands.shared.other_stacks import read_counterpart, read_own_cluster
 from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.environments.history import (
     OUTPUT,
-    history_from_outputs,
     running_values,
 )
 from etcd_cluster.operations.environments.profiles import effective_values
@@ -31,9 +31,9 @@ from etcd_cluster.operations.environments.values import (
 )
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.current_config import read_without_secrets
 from etcd_cluster.operations.stack.default_profile import default_profile
-from etcd_cluster.operations.stack.outputs import read_outputs
 
 DIFFERENT = 4  # the exit code
 
@@ -57,8 +57,9 @@ def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
     stack, other = in_one_organization(options.stack, options.other)
     if stack == other:
         raise InvalidInputError(f"--stack and --with name the same stack, {options.stack}")
-    values = effective_values(_read_values(stack))
-    other_values = effective_values(_read_values(other))
+    own = read_own_cluster(stack, options.cluster)
+    values = effective_values(_read_values(stack, own))
+    other_values = effective_values(_read_values(other, read_counterpart(other, own)))
     keys = differing_keys(values, other_values)
     code = DIFFERENT if keys else 0
     if options.json:
@@ -77,12 +78,11 @@ def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
     return Answer(draw_table(f"{both} differ:", ("key", options.stack, options.other), rows), code)
 
 
-def _read_values(stack: str) -> Mapping[str, str]:
-    """What the stack runs. If that was not recorded, its configuration."""
-    outputs = read_outputs(stack)
-    if OUTPUT in outputs or is_outputs_file(stack):
-        history = whole_history(stack, history_from_outputs(stack, outputs))
-        return running_values(history)
+def _read_values(stack: str, cluster: RecordedCluster) -> Mapping[str, str]:
+    """What the cluster runs. If that was not recorded, its configuration."""
+    outputs = cluster.memory
+    if OUTPUT in outputs or is_outputs_file(stack) or cluster.is_in_program:
+        return running_values(required_history(stack, cluster))
     print_progress(f"{stack} has not recorded what it runs, so its configuration is compared")
     try:
         spec = parse(read_without_secrets(stack), stack=stack)

@@ -6,6 +6,7 @@ from argparse import ArgumentParser
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from pathlib import Path
 
 from pydantic import ValidationError
 
@@ -15,6 +16,7 @@ from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.schema import NAMESPACE, Configuration
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.config.stack_names import in_one_organization, is_outputs_file
+from etcd_cluster.operations.commands.shared.argument_changes import argument_changes
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -22,23 +24,29 @@ from etcd_cluster.operations.commands.shared.declaration import (
     StackOption,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.histories import OTHER_STACK_HELP, whole_history
+from etcd_cluster.operations.commands.shared.histories import (
+    OTHER_STACK_HELP,
+    required_history,
+    whole_history,
+)
+from etcd_cluster.operations.commands.shared.other_stacks import read_counterpart, read_own_cluster
 from etcd_cluster.operations.environments import config_changes, gate
 from etcd_cluster.operations.environments.edit import NotEditableError, edit_yaml
 from etcd_cluster.operations.environments.history import (
     OUTPUT,
     History,
-    history_from_outputs,
     running_values,
 )
 from etcd_cluster.operations.environments.values import DEFAULT, PROFILE, PROFILE_KEYS
-from etcd_cluster.operations.errors import InvalidInputError, OperationError
+from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.invocation import CLUSTER_OPTION
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack import text_file
+from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.current_config import read_without_secrets
 from etcd_cluster.operations.stack.default_profile import default_profile
-from etcd_cluster.operations.stack.outputs import read_outputs
 from etcd_cluster.operations.stack.project import configuration_file, read_yaml_mapping
+from etcd_cluster.operations.state.fixes import Pulumi, way
 
 PROMOTED = ("release", "settings")
 
@@ -64,28 +72,33 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     stack, source = in_one_organization(options.stack, options.source)
     if stack == source:
         raise InvalidInputError(f"--from and --to name the same stack, {stack}")
-    path = configuration_file(stack)
-    history = whole_history(source, history_from_outputs(source, read_outputs(source)))
-    if not path.exists():
-        raise OperationError(
-            f"{path} does not exist. Correct --to, or create the stack: pulumi stack init {stack}"
-        )
+    own = _read_own_cluster(stack, options.cluster)
+    other = read_counterpart(source, own)
+    history = required_history(source, other)
+    if own.is_in_program:
+        return _advise_on_arguments(options, stack, own, history)
+    path = _existing_file(stack)
     text, encoding = text_file.read_text_file(path)
     configuration = _read_configuration(stack)
     promotion = _parse_promotion(stack, configuration)
     written = read_yaml_mapping(path).get("config") or {}
 
     exceptions = promotion.exceptions if promotion else ()
+    cluster_option = f" {CLUSTER_OPTION} {own.name}" if own.has_neighbours else ""
     for key, place in _encrypted_places(written, image=options.image).items():
         print_progress(
             f"{path.name}: {place} is encrypted, so {key} was not changed. To see what differs, "
-            f"run 'etcd-cluster compare --stack {stack} --with {source}'. "
+            f"run 'etcd-cluster compare{cluster_option} --stack {stack} --with {source}'. "
             f"Then change {key} yourself"
         )
         exceptions = (*exceptions, key)
 
     running = running_values(history)
-    changes = _find_changes(stack, configuration, source, running, exceptions, image=options.image)
+    has_file = not (is_outputs_file(source) or other.is_in_program)
+    source_configuration = _read_configuration(source) if has_file else {}
+    changes = _find_changes(
+        own, configuration, source_configuration, running, exceptions, image=options.image
+    )
     written_keys = {key.partition(":")[2] for key in written}
     changes = config_changes.with_inherited(changes, configuration, written_keys)
     new_text = _text_with_changes(path.name, text, changes)
@@ -95,7 +108,7 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     reasons_to_wait: list[str] = []
     if promotion and in_one_organization(promotion.source, stack)[0] == source:
         promotion = promotion.model_copy(update={"exceptions": exceptions})
-        reasons_to_wait = _reasons_to_wait(stack, promotion, history)
+        reasons_to_wait = _reasons_to_wait(stack, own, promotion, history)
     text_file.replace_text_file(path, new_text, encoding)
     print_progress(
         f"{path.name} was changed. "
@@ -106,6 +119,40 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     if options.json:
         return Answer(json.dumps(changes, indent=2))
     return Answer(_difference(path.name, text, new_text))
+
+
+def _read_own_cluster(stack: str, typed: str) -> RecordedCluster:
+    try:
+        return read_own_cluster(stack, typed)
+    except (InvalidInputError, RefusalError):
+        raise
+    except OperationError:
+        _existing_file(stack)  # this has the better error for a wrong name
+        raise
+
+
+def _existing_file(stack: str) -> Path:
+    path = configuration_file(stack)
+    if not path.exists():
+        raise OperationError(
+            f"{path} does not exist. Correct --to, or create the stack: pulumi stack init {stack}"
+        )
+    return path
+
+
+def _advise_on_arguments(
+    options: PromoteOptions, stack: str, own: RecordedCluster, source_history: History
+) -> Answer:
+    """RefusalError with the arguments to change, unless the cluster runs these values already."""
+    runs = running_values(required_history(stack, own))
+    actions = argument_changes(runs, running_values(source_history), image=options.image)
+    if not actions:
+        return Answer("{}" if options.json else f"nothing to promote: {own.name} runs these values")
+    preview = Pulumi(arguments=("preview", "--stack", stack))
+    raise RefusalError(
+        f"no file was changed, because the keys of {own.name} are arguments in the program.",
+        way(*actions, preview, note="Leave out the keys in promotion.except."),
+    )
 
 
 def _read_configuration(stack: str) -> Mapping[str, object]:
@@ -125,10 +172,10 @@ def _parse_promotion(stack: str, configuration: Mapping[str, object]) -> Promoti
         ) from None
 
 
-def _next_profile(stack: str, configuration: Mapping[str, object]) -> str | None:
+def _next_profile(own: RecordedCluster, configuration: Mapping[str, object]) -> str | None:
     """The profile that the next run of the stack has."""
     written = configuration.get(PROFILE)
-    return str(written) if written else default_profile(read_outputs(stack))
+    return str(written) if written else default_profile(own.memory)
 
 
 def _encrypted_places(written: Mapping[str, object], *, image: bool) -> dict[str, str]:
@@ -148,9 +195,9 @@ def _secure_places(key: str, value: object) -> Iterator[str]:
 
 
 def _find_changes(
-    stack: str,
+    own: RecordedCluster,
     configuration: Mapping[str, object],
-    source: str,
+    source_configuration: Mapping[str, object],
     running: Mapping[str, str],
     exceptions: tuple[str, ...],
     *,
@@ -158,8 +205,7 @@ def _find_changes(
 ) -> config_changes.ConfigChanges:
     """What must change in the configuration of the stack, so that it runs what the source runs."""
     needs_profile = {PROFILE, *PROFILE_KEYS} & running.keys()
-    profile = _next_profile(stack, configuration) if needs_profile else None
-    source_configuration = {} if is_outputs_file(source) else _read_configuration(source)
+    profile = _next_profile(own, configuration) if needs_profile else None
     files = LocalFiles()
     draft = parse_draft(configuration, files=files, secrets=frozenset())
     source_draft = parse_draft(source_configuration, files=files, secrets=frozenset())
@@ -199,9 +245,11 @@ def _difference(name: str, text: str, new_text: str) -> str:
     return "\n".join(lines)
 
 
-def _reasons_to_wait(stack: str, promotion: Promotion, source_history: History) -> list[str]:
+def _reasons_to_wait(
+    stack: str, own: RecordedCluster, promotion: Promotion, source_history: History
+) -> list[str]:
     """The changes that `pulumi preview` will refuse, and until when."""
-    history = whole_history(stack, read_outputs(stack).get(OUTPUT) or {})
+    history = whole_history(stack, own.name, own.memory.get(OUTPUT) or {})
     if not history:
         return []
     values = config_changes.promoted_values(running_values(source_history), promotion.exceptions)

@@ -34,6 +34,7 @@ def history_from_outputs(stack: str, outputs: Mapping[str, Any]) -> History:
     if is_outputs_file(stack):
         raise OperationError(
             f"the file {stack} does not have a valid output {OUTPUT}; "
+            f"export the attribute {OUTPUT} under this name if its program uses Cluster, "
             "run 'pulumi up' for its stack, then write the file again"
         )
     if outputs.get("cluster_id"):

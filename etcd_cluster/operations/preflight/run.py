@@ -21,7 +21,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import local_notes
 from etcd_cluster.operations.stack.cache import STARTED_AT, WAIT_SECONDS, WAITING, SharedResult
-from etcd_cluster.operations.stack.lock import stack_lock
+from etcd_cluster.operations.stack.lock import lock_name, stack_lock
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster, note_no_cluster
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 
@@ -117,16 +117,16 @@ def is_visit_outdated(visit: HostVisit, began: float, answered_at: dict[str, flo
 def _shared_visit(desired: Desired, gathered_by: str, answered_at: dict[str, float]) -> HostVisit:
     """The facts of all hosts, shared by the commands of all members that run at the same time."""
     topic = _note_topic(desired)
-    with stack_lock(f"{desired.stack} preflight", "preflight", WAIT_SECONDS, WAITING):
+    with stack_lock(f"{lock_name(desired)} preflight", "preflight", WAIT_SECONDS, WAITING):
         visit = _read_visit(topic)
         if visit is not None and not is_visit_outdated(visit, STARTED_AT, answered_at):
             return visit
         visit = asyncio.run(_make_visit(desired, gathered_by))
         if visit.has_no_cluster:
             host_keys = {target.name: target.host.host_key for target in desired.members}
-            note_no_cluster(desired.stack, host_keys)
+            note_no_cluster(lock_name(desired), host_keys)
         else:
-            forget_no_cluster(desired.stack)
+            forget_no_cluster(lock_name(desired))
         local_notes.write_note(topic, visit.model_dump_json())
         return visit
 
@@ -135,7 +135,7 @@ def _note_topic(desired: Desired) -> str:
     """The same for all commands whose desired state leads to the same facts."""
     relevant = desired.model_copy(update={"limits": DesiredLimits(), "known_cluster": ""})
     digest = hashlib.sha256(relevant.model_dump_json().encode()).hexdigest()[:16]
-    return f"{desired.stack} preflight {digest}"
+    return f"{lock_name(desired)} preflight {digest}"
 
 
 def _read_visit(topic: str) -> HostVisit | None:

@@ -6,10 +6,11 @@ After a failed first run of a later version, that cluster has resources in both 
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from etcd_cluster.operations.errors import InvalidInputError, RefusalError
+from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.invocation import CLUSTER_OPTION
 from etcd_cluster.operations.state.fixes import Again, way
 from etcd_cluster.operations.state.names import known_spelling
 
@@ -22,6 +23,7 @@ ROOT = "::pulumi:pulumi:Stack::"
 COMMAND = "etcd:cluster:Cluster$command:local:Command::"
 STASH = "pulumi:index:Stash"
 ROLLOUT = "-rollout"
+FROM_ARGUMENTS = "from_arguments"  # in the memory of a stack cluster that a program describes
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -33,6 +35,11 @@ class RecordedCluster:
     memory: Mapping[str, Any] = field(default_factory=dict)  # what its last whole run recorded
     is_stack_cluster: bool = True
     has_neighbours: bool = False  # its stack has other clusters
+
+    @property
+    def is_in_program(self) -> bool:
+        """Whether its keys are arguments, so that the file of the stack does not describe it."""
+        return not self.is_stack_cluster or bool(self.memory.get(FROM_ARGUMENTS))
 
 
 def recorded_clusters(resources: Sequence[Resource]) -> dict[str, RecordedCluster]:
@@ -64,20 +71,51 @@ def find_cluster(resources: Sequence[Resource], name: str) -> RecordedCluster:
 def choose_cluster(stack: str, resources: Sequence[Resource], typed: str) -> RecordedCluster:
     """The cluster that a person has named, or the only one; OperationError if that is not clear."""
     clusters = recorded_clusters(resources)
-    if not clusters:
-        return RecordedCluster(name=typed, resources=resources, memory=_memory(resources))
+    return named_cluster(stack, clusters, typed) if clusters else no_cluster(resources, typed)
+
+
+def no_cluster(resources: Sequence[Resource], name: str = "") -> RecordedCluster:
+    """Stands for the cluster of a stack that has none yet."""
+    return RecordedCluster(name=name, resources=resources, memory=_memory(resources))
+
+
+def named_cluster(
+    stack: str, clusters: Mapping[str, RecordedCluster], typed: str
+) -> RecordedCluster:
+    """The one of these clusters that a person means. A cluster without a name has every name."""
+    name = known_spelling(typed, clusters) if typed else min(clusters)
+    if "" in clusters:
+        return clusters.get(name) or replace(clusters[""], name=typed)
     names = ", ".join(clusters)
     if not typed and len(clusters) > 1:
         raise RefusalError(
             f"the stack {stack} has several clusters: {names}.",
-            way(Again(add=("--cluster", "NAME"))),
+            way(Again(add=(CLUSTER_OPTION, "NAME"))),
         )
-    name = known_spelling(typed, clusters) if typed else min(clusters)
     if name not in clusters:
         raise InvalidInputError(
             f"{typed} is not a cluster of the stack {stack}. Use one of these names: {names}"
         )
     return clusters[name]
+
+
+def counterpart(
+    stack: str, clusters: Mapping[str, RecordedCluster], own: RecordedCluster
+) -> RecordedCluster:
+    """The one of these clusters with which a cluster of another stack is compared."""
+    if own.name in clusters:
+        return clusters[own.name]
+    for cluster in clusters.values():
+        # Two stack clusters stay a pair when one of their stacks gets another cluster.
+        if len(clusters) == 1 or (cluster.is_stack_cluster and own.is_stack_cluster):
+            return cluster
+    if not own.name:
+        return named_cluster(stack, clusters, "")
+    names = ", ".join(filter(None, clusters))
+    raise OperationError(
+        f"{stack} has no cluster {own.name}, but several others: {names}; "
+        f"name a stack that has a cluster {own.name}, or only one cluster"
+    )
 
 
 def _group_by_component(resources: Sequence[Resource]) -> dict[str, list[Resource]]:

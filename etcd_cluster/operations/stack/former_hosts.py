@@ -6,9 +6,14 @@
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import RecordedCluster
-from etcd_cluster.operations.stack.logins import with_configured_login
+from etcd_cluster.operations.stack.logins import (
+    read_current_spec,
+    with_configured_login,
+    with_recorded_login,
+)
 from etcd_cluster.operations.stack.previous_output import previous_value
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.subject import is_in_program
 
 
 def former_members(desired: Desired) -> tuple[DesiredMember, ...]:
@@ -25,10 +30,7 @@ def former_members(desired: Desired) -> tuple[DesiredMember, ...]:
     members = read_other_members(desired)
     if not members:
         return ()
-    # The schema of the configuration is slow to import.
-    from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415
-
-    spec = read_spec(desired.stack, desired.cluster)
+    spec = read_current_spec(desired)
     if spec is None:
         return members
     return tuple(with_configured_login(member, spec) for member in members)
@@ -38,9 +40,31 @@ def read_other_members(desired: Desired) -> tuple[DesiredMember, ...]:
     """The recorded members that this desired state lacks; none if the stack cannot be read."""
     try:
         cluster = export.own_cluster(desired, export.export_stack(desired.stack))
-        return other_recorded_members(set(desired.names), cluster)
+        members = other_recorded_members(set(desired.names), cluster)
+        return with_program_logins(desired, members, cluster)
     except OperationError:
         return ()
+
+
+def with_program_logins(
+    desired: Desired, members: tuple[DesiredMember, ...], cluster: RecordedCluster
+) -> tuple[DesiredMember, ...]:
+    """The members with the newest logins in the state, if a program describes their cluster."""
+    if not is_in_program(desired):
+        return members
+    records = _members_on_existing_hosts(cluster)
+    return tuple(with_recorded_login(member, records) for member in members)
+
+
+def _members_on_existing_hosts(cluster: RecordedCluster) -> list[DesiredMember]:
+    """Each with its login, the newest record last. A run records these before all else."""
+    commands = [
+        resource
+        for resource in cluster.resources
+        if export.EXISTING_HOST in resource["urn"] and resource["urn"].endswith(export.VACATE)
+    ]
+    commands.sort(key=export.modified_at)
+    return [export.recorded_desired(command).members[0] for command in commands]
 
 
 def other_recorded_members(names: set[str], cluster: RecordedCluster) -> tuple[DesiredMember, ...]:

@@ -1,14 +1,44 @@
 """The logins of recorded members, with the values of the current configuration.
 
+If the keys of a cluster are arguments in a program, the state has the newest values that exist.
+
 The schema of the configuration is slow to import, so this module does not import it at run time.
 """
 
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from etcd_cluster.operations.state.desired import DesiredMember, SshAccess
+from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAccess
+from etcd_cluster.operations.state.subject import is_in_program
 
 if TYPE_CHECKING:
     from etcd_cluster.config.spec import ClusterSpec
+
+
+def read_current_spec(desired: Desired) -> "ClusterSpec | None":
+    """The configuration in the file of the stack; None if that does not describe this cluster."""
+    if is_in_program(desired):
+        return None
+    from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415
+
+    return read_spec(desired.stack, desired.cluster)
+
+
+def with_recorded_login(member: DesiredMember, records: Sequence[DesiredMember]) -> DesiredMember:
+    """The member with the newest login to its machine. `records` ends with the newest one.
+
+    No run updates the record of a member that has left the program. But all existing hosts have
+    one private key, so that of the newest record counts.
+    """
+    if member.data_volume or not records:
+        return member
+    login = member.host
+    for record in records:
+        if record.name == member.name and record.host.host_key == login.host_key:
+            login = record.host
+    key = {"private_key": records[-1].host.private_key}
+    jump = login.jump and login.jump.model_copy(update=key)
+    return member.model_copy(update={"host": login.model_copy(update={**key, "jump": jump})})
 
 
 def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:

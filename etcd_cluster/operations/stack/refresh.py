@@ -10,23 +10,30 @@ from pydantic import SecretStr
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.former_hosts import read_other_members
-from etcd_cluster.operations.stack.logins import with_configured_host_key, with_configured_login
+from etcd_cluster.operations.stack.former_hosts import read_other_members, with_program_logins
+from etcd_cluster.operations.stack.logins import (
+    read_current_spec,
+    with_configured_host_key,
+    with_configured_login,
+)
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.subject import is_in_program
 
 if TYPE_CHECKING:
     from etcd_cluster.config.spec import ClusterSpec
 
 
 def refresh_logins(desired: Desired, name: str) -> Desired:
-    """The desired state with what the configuration has now. The stack is not read."""
-    spec = _read_spec(desired)
+    """The desired state with what the configuration has now."""
+    if is_in_program(desired):
+        return _with_program_logins(desired)
+    spec = read_current_spec(desired)
     return desired if spec is None else with_configuration(desired, name, spec)
 
 
 def refresh_for_leave(desired: Desired, name: str) -> Desired:
     """The desired state with current logins, and with the host keys of reinstalled hosts."""
-    spec = _read_spec(desired)
+    spec = read_current_spec(desired)
     desired = _refresh_from_stack(desired, name, all_members=False)
     if spec is None:
         return desired
@@ -36,7 +43,7 @@ def refresh_for_leave(desired: Desired, name: str) -> Desired:
 
 def refresh_all_members(desired: Desired, name: str, *, keep_own_login: bool = False) -> Desired:
     """The desired state of one member, with current logins and with all other members."""
-    spec = _read_spec(desired)
+    spec = read_current_spec(desired)
     desired = _refresh_from_stack(desired, name, all_members=True, keep_own_login=keep_own_login)
     return desired if spec is None else with_configuration(desired, name, spec)
 
@@ -47,12 +54,14 @@ def refresh_for_restore(desired: Desired) -> tuple[Desired, tuple[DesiredMember,
     A run that was refused may have recorded fewer members.
     Those that are in the configuration again are members.
     """
+    if is_in_program(desired):
+        desired = _with_program_logins(desired)
     names = {member.name for member in desired.members}
     addresses = {member.address for member in desired.members}
     others = read_other_members(desired)
     # A record with the address of a member is that member under a former name.
     everyone = desired.with_members(other for other in others if other.address not in addresses)
-    spec = _read_spec(desired)
+    spec = read_current_spec(desired)
     unconfigured: tuple[str, ...] = ()
     if spec:
         everyone = _with_configured_host_keys(everyone, "", spec)
@@ -68,11 +77,14 @@ def _unconfigured_members(desired: Desired, spec: "ClusterSpec") -> tuple[str, .
     return tuple(member.name for member in desired.members if member.name not in spec.members)
 
 
-def _read_spec(desired: Desired) -> "ClusterSpec | None":
-    # The schema of the configuration is slow to import.
-    from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415
-
-    return read_spec(desired.stack, desired.cluster)
+def _with_program_logins(desired: Desired) -> Desired:
+    """The desired state with the newest logins; the same if the stack cannot be read."""
+    try:
+        cluster = export.own_cluster(desired, export.export_stack(desired.stack))
+    except OperationError:
+        return desired
+    members = with_program_logins(desired, desired.members, cluster)
+    return desired.model_copy(update={"members": members})
 
 
 def _refresh_from_stack(
@@ -129,7 +141,8 @@ def with_newest_state(
     """
     own = desired.target(name)
     vm_deleted = _is_vm_deleted(own, exported)
-    newest = export.newest_desired(export.own_cluster(desired, exported))
+    cluster = export.own_cluster(desired, exported)
+    newest = export.newest_desired(cluster)
     if newest is None:
         return desired.model_copy(update={"vm_deleted": vm_deleted})
     if all_members:
@@ -142,6 +155,8 @@ def with_newest_state(
             _with_newest_login(member, newest, same_host_key=member is own)
             for member in desired.members
         )
+    if not keep_own_login:
+        members = with_program_logins(desired, members, cluster)
     return desired.model_copy(
         update={"members": members, "known_cluster": newest.known_cluster, "vm_deleted": vm_deleted}
     )

@@ -57,7 +57,7 @@ def iso_date(time: datetime) -> str:
 
 
 def old_copies_warning(
-    client: str, copies: datetime, current: datetime, stack: str
+    client: str, copies: datetime, current: datetime, clients_folder: str
 ) -> ExpiryWarning | None:
     """The warning from the renewal of a certificate until the confirmation."""
     if iso_date(copies) >= iso_date(current):
@@ -67,10 +67,9 @@ def old_copies_warning(
         f"but copies of the former one are valid only until {iso_date(copies)}. "
         "After that, their clients cannot connect"
     )
-    folder = f".clients/{stack.rpartition('/')[2]}/{client}"
     replace = ByHand(
         task="replace_copies",
-        words=f"replace all copies of client.crt and client.key from {folder}",
+        words=f"replace all copies of client.crt and client.key from {clients_folder}/{client}",
     )
     confirm = SetKey(key=f"{CONFIRMATION_KEY}.{client}", value=iso_date(current))
     fix = (way(replace, confirm, UP, note=ON_API_SERVERS),)
@@ -79,12 +78,15 @@ def old_copies_warning(
 
 def expiry_warnings(desired: Desired, clock: float) -> tuple[ExpiryWarning, ...]:
     """A warning for each client whose certificate is due for renewal, or newer than its copies."""
+    folder = f".clients/{desired.stack.rpartition('/')[2]}"
+    if desired.by_name:
+        folder += f"/{desired.cluster}"
     warnings = []
     for client, end in sorted(desired.clients.items()):
         copies_end = desired.client_copies.get(client, end)
         if clock >= (end - desired.renew_clients).timestamp():
             warnings.append(_renewal_warning(client, end))
-        elif warning := old_copies_warning(client, copies_end, end, desired.stack):
+        elif warning := old_copies_warning(client, copies_end, end, folder):
             warnings.append(warning)
     return tuple(warnings)
 

@@ -18,6 +18,14 @@ from etcd_cluster.operations.state.fixes import (
 )
 from etcd_cluster.operations.state.observed import Observation
 
+# For a cluster whose keys are arguments in a program.
+RECORD_LOGIN = way(
+    Pulumi(arguments=("up", "--skip-preview")),
+    AGAIN,
+    when="the program has a newer login than the last run had",
+    note="Without quorum, Pulumi records the login and then refuses to go on.",
+)
+
 
 def unreachable_fix(
     seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True

@@ -11,8 +11,9 @@ import yaml
 from etcd_cluster.config.parse import decode_config
 from etcd_cluster.operations.commands import promote
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack.outputs import read_outputs
+from etcd_cluster.operations.stack import export
 from tests.operations.commands.calls import answer_of
+from tests.operations.stack.two_clusters import stack as exported
 
 OLD, NEW = "ab" * 32, "cd" * 32
 RUNS = {
@@ -31,6 +32,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (tmp_path / "staging.json").write_text(json.dumps({"healthy_since": history}))
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(promote, "read_without_secrets", lambda stack: readable(tmp_path / f"Pulumi.{stack}.yaml"))
+    monkeypatch.setattr(export, "export_stack", lambda *_, **__: exported())
     return tmp_path
 
 
@@ -77,7 +79,7 @@ def test_a_key_that_was_not_copied_is_not_refused(
     project: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     own = {"healthy_since": {"release": {"2026-12-01T08:00:00Z": "3.6.16-aaaaaaaa"}}}
-    monkeypatch.setattr(promote, "read_outputs", lambda source: own if source == "production" else read_outputs(source))
+    monkeypatch.setattr(export, "export_stack", lambda *_, **__: exported(**own))
     promotion = "etcd-cluster:promotion: {from: staging.json, healthy_for: 9999d}"
     promoted(project, f"config:\n  etcd-cluster:release: {{secure: v1:abc}}\n  {promotion}\n")
     printed = capsys.readouterr().err

@@ -4,6 +4,8 @@ import os
 
 import pytest
 
+from etcd_cluster.operations.commands.shared import inputs
+from tests.operations.walk import engine, stack
 from tests.operations.walk.states import seen_states
 from tests.operations.walk.walk import walk
 
@@ -20,3 +22,14 @@ def test_no_command_breaks_a_law_and_the_advice_leads_out_of_every_state(capsys:
     with capsys.disabled():
         print(f"\n{len(SEEDS)} walks, {len(seen_states)} states, {len(solved)} ways out")  # noqa: T201
     assert len(solved) >= len(SEEDS), "the walks end too early"
+
+
+@pytest.mark.slow
+def test_the_laws_hold_for_a_cluster_whose_keys_are_arguments_in_a_program(monkeypatch: pytest.MonkeyPatch) -> None:
+    common = stack.common
+    for module in (stack, engine):
+        monkeypatch.setattr(module, "common", lambda state: common(state) | {"by_name": True})
+    monkeypatch.setattr(inputs, "cluster_to_name", lambda *_, **__: "")  # the administrator types no --cluster
+    solved = set()
+    for seed in SEEDS[: max(1, len(SEEDS) // 8)]:
+        walk(seed, solved)

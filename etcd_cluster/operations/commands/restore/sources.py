@@ -37,6 +37,8 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, Way, way
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.subject import is_in_program
+from etcd_cluster.operations.state.unreachable import RECORD_LOGIN
 
 ID = re.compile(f"{LATEST}|[0-9a-f]{{1,64}}")  # of a backup
 _CORRECT_OR_CHOOSE = (
@@ -134,7 +136,8 @@ async def _from_store(
         backups, login = await _read_store(names, desired.store_login.get_secret_value(), hosts)
     except OperationError as error:
         other_ways = _ways_without_store(seen, "the store cannot be repaired")
-        raise OperationError(f"{error.problem}\n", *error.fix, *other_ways) from None
+        record_login = [RECORD_LOGIN] if is_in_program(desired) and not seen.has_quorum else []
+        raise OperationError(f"{error.problem}\n", *record_login, *error.fix, *other_ways) from None
     backup = _choose_backup(typed, backups, desired, seen)
     short_id = backup.id[:SHORT_ID_LENGTH]
     return SnapshotSource(

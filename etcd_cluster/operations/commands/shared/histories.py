@@ -3,22 +3,28 @@
 from datetime import UTC, datetime
 
 from etcd_cluster.config.stack_names import is_outputs_file
-from etcd_cluster.operations.environments.history import History
+from etcd_cluster.operations.environments.history import History, history_from_outputs
 from etcd_cluster.operations.environments.history_gaps import completed_history, doubtful_keys
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.clusters import RecordedCluster, choose_cluster, find_cluster
 
 OTHER_STACK_HELP = (
     "the other stack, or a .json file with its outputs (`pulumi stack output --json`)"
 )
 
 
-def whole_history(source: str, recorded: History) -> History:
-    """The history that this stack has recorded, with what only its state shows.
+def whole_history(source: str, cluster: str, recorded: History) -> History:
+    """The history that this cluster has recorded, with what only the state of its stack shows.
 
     A file of outputs has no state. OperationError if the state is needed and cannot be read.
     """
     if is_outputs_file(source) or not doubtful_keys(recorded):
         return recorded
-    state = export.export_stack(source, secrets=False)
-    resources = state.get("deployment", {}).get("resources") or []
-    return completed_history(recorded, resources, datetime.now(UTC))
+    resources = export.stack_resources(export.export_stack(source, secrets=False))
+    own = find_cluster(resources, cluster) if cluster else choose_cluster(source, resources, "")
+    return completed_history(recorded, own.resources, datetime.now(UTC))
+
+
+def required_history(source: str, cluster: RecordedCluster) -> History:
+    """The whole history of this cluster; OperationError if it has none."""
+    return whole_history(source, cluster.name, history_from_outputs(source, cluster.memory))

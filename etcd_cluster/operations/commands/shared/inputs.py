@@ -4,11 +4,12 @@ from functools import partial
 
 from etcd_cluster.operations.commands.shared.declaration import Options
 from etcd_cluster.operations.errors import InvalidInputError
-from etcd_cluster.operations.invocation import SUBJECT, AdviceSubject
+from etcd_cluster.operations.invocation import SUBJECT
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.previous_output import previous_text
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import known_spelling
+from etcd_cluster.operations.state.subject import cluster_to_name
 
 
 def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
@@ -25,8 +26,7 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
     else:
         desired = _parse_stdin(stdin)
         _check_cluster(desired, options.cluster)
-    is_named = desired.by_name or has_neighbours
-    SUBJECT.set(AdviceSubject(desired.cluster if is_named else "", desired.by_name))
+    SUBJECT.set(cluster_to_name(desired, has_neighbours=has_neighbours))
     return options.with_member_names(partial(_member_name, desired)), desired
 
 

@@ -22,6 +22,7 @@ from etcd_cluster.operations.state.fixes import (
     Again,
     BringBack,
     ByHand,
+    Fix,
     SwitchOff,
     add_again_action,
     way,
@@ -29,7 +30,8 @@ from etcd_cluster.operations.state.fixes import (
 from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import RestoreRecord
-from etcd_cluster.operations.state.unreachable import bring_back_way
+from etcd_cluster.operations.state.subject import is_in_program
+from etcd_cluster.operations.state.unreachable import RECORD_LOGIN, bring_back_way
 
 BY_HAND_PAGE = manual_page("recovery-by-hand")
 
@@ -145,9 +147,24 @@ def refuse_unreachable_hosts(
         f"and these are unreachable: {seen.unreachable_text}. "
         "If they return later with their old data, "
         "they can become a second cluster that accepts writes.",
-        bring_back_way(seen, desired),
+        *_ways_to_reach(seen, desired, lost),
         way(_again_with_lost(seen.why_unreachable, lost), when="they are lost for good"),
     )
+
+
+def _ways_to_reach(seen: Observation, desired: Desired, lost: Collection[str]) -> Fix:
+    """A restore cannot read a program, and without quorum a preview ends `pulumi up`."""
+    if not is_in_program(desired):
+        return (bring_back_way(seen, desired),)
+    reinstalled = [host.name for host in seen.unreachable if host.has_other_host_key]
+    if reinstalled and seen.hosts:
+        note = "Their members join after the restore."
+        when = f"you have reinstalled {comma_list(reinstalled)}"
+        return (way(_again_with_lost(reinstalled, lost), when=when, note=note),)
+    ways = [bring_back_way(seen, desired)]
+    if any(host.refused for host in seen.unreachable):
+        ways.append(RECORD_LOGIN)
+    return tuple(ways)
 
 
 def _again_with_lost(names: Iterable[str], lost: Collection[str]) -> Again:

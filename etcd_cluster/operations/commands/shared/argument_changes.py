@@ -1,0 +1,51 @@
+"""The changes of a program's arguments that make its cluster run what another one runs. Pure."""
+
+from collections.abc import Mapping
+
+from etcd_cluster.operations.environments.config_changes import promoted_values
+from etcd_cluster.operations.environments.profiles import effective_values, profile_value
+from etcd_cluster.operations.environments.values import (
+    PROFILE,
+    PROFILE_KEYS,
+    RELEASE,
+    RELEASE_SHA256,
+    SETTINGS,
+    differing_keys,
+    release_version,
+)
+from etcd_cluster.operations.state.fixes import Action, ByHand, RemoveKey, SetKey
+
+
+def argument_changes(
+    runs: Mapping[str, str], other_runs: Mapping[str, str], *, image: bool
+) -> list[Action]:
+    """What `promote` would write into a file. Both mappings have the values that a cluster runs."""
+    keys = differing_keys(effective_values(runs), effective_values(other_runs))
+    actions = _release_changes(other_runs) if RELEASE in keys else []
+    wanted = promoted_values(other_runs, ())
+    for key in keys:
+        if not key.startswith(SETTINGS):
+            continue
+        if key in wanted:
+            actions.append(SetKey(key=key, value=wanted[key]))
+        elif not _is_of_profile(key, runs):
+            actions.append(RemoveKey(key=key))
+    if image and any(key.startswith("image.") for key in keys):
+        actions.append(ByHand(task="copy_image", words="copy `image` from the other cluster"))
+    return actions
+
+
+def _release_changes(other_runs: Mapping[str, str]) -> list[Action]:
+    version = release_version(other_runs[RELEASE])
+    actions: list[Action] = [SetKey(key="release.version", value=version)]
+    if sha256 := other_runs.get(RELEASE_SHA256):
+        actions.append(SetKey(key=RELEASE_SHA256, value=sha256))
+    words = "write the directory, archive or url of this release"
+    return [*actions, ByHand(task="set_release_source", words=words)]
+
+
+def _is_of_profile(key: str, runs: Mapping[str, str]) -> bool:
+    """Such a value stays, because the profile is not copied."""
+    if key not in PROFILE_KEYS:
+        return False
+    return effective_values(runs)[key] == profile_value(key, runs.get(PROFILE))

@@ -1,0 +1,69 @@
+"""What a cluster has recorded, from its backend or from a file of `pulumi stack output --json`.
+
+None of this needs the passphrase of the stack.
+"""
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from etcd_cluster.config.stack_names import is_outputs_file
+from etcd_cluster.operations.environments.history import OUTPUT
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack import clusters, export
+from etcd_cluster.operations.stack.clusters import RecordedCluster
+from etcd_cluster.operations.stack.text_file import read_text_file
+
+NAMED_OUTPUT = f"{OUTPUT}_"  # a program with several clusters exports it with each name behind it
+
+
+def read_own_cluster(source: str, typed: str) -> RecordedCluster:
+    """The cluster that a person has named, or the only one, in this stack or in this file."""
+    if is_outputs_file(source):
+        return clusters.named_cluster(source, _clusters_in_file(source), typed)
+    return export.read_cluster(source, typed, secrets=False)
+
+
+def read_counterpart(source: str, own: RecordedCluster) -> RecordedCluster:
+    """The cluster in this stack or file that corresponds to one of another stack."""
+    if is_outputs_file(source):
+        return clusters.counterpart(source, _clusters_in_file(source), own)
+    return counterpart_in_export(source, export.export_stack(source, secrets=False), own)
+
+
+def counterpart_in_export(
+    source: str, exported: dict[str, Any], own: RecordedCluster
+) -> RecordedCluster:
+    """The same, in the output of `pulumi stack export`."""
+    resources = export.stack_resources(exported)
+    candidates = clusters.recorded_clusters(resources) or {"": clusters.no_cluster(resources)}
+    return clusters.counterpart(source, candidates, own)
+
+
+def _clusters_in_file(name: str) -> dict[str, RecordedCluster]:
+    """The cluster of the plain output has no name."""
+    outputs = _read_outputs_file(name)
+    found = {}
+    for key, history in outputs.items():
+        if key.startswith(NAMED_OUTPUT):
+            cluster = key.removeprefix(NAMED_OUTPUT)
+            memory = {OUTPUT: history}
+            found[cluster] = RecordedCluster(name=cluster, memory=memory, is_stack_cluster=False)
+    if OUTPUT in outputs or not found:
+        found[""] = RecordedCluster(name="", memory=outputs)
+    return found
+
+
+def _read_outputs_file(name: str) -> Mapping[str, Any]:
+    try:
+        text, _ = read_text_file(Path(name))
+        content = json.loads(text.removeprefix("\ufeff"))
+    except ValueError:
+        content = None
+    if not isinstance(content, dict):
+        raise OperationError(
+            f"{name} does not have the outputs of a stack as JSON. "
+            f"Write it where the stack can be reached: pulumi stack output --json > {name}"
+        )
+    return content
