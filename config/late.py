@@ -7,6 +7,7 @@ from typing import Any
 
 from pydantic import BaseModel
 
+from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.parse import ALWAYS_HIDDEN, parse
 from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
@@ -69,10 +70,18 @@ def parse_arguments(
         arguments = _with_value(arguments, place, value)
     for number, place in enumerate(unknown, 1):
         arguments = _with_value(arguments, place, _stand_in(place, number, arguments))
-    spec = parse(arguments, arguments_of=title, secrets={*ALWAYS_HIDDEN, *secrets})
+    try:
+        spec = parse(arguments, arguments_of=title, secrets={*ALWAYS_HIDDEN, *secrets})
+    except InvalidConfigError as error:
+        raise InvalidConfigError(title, list(map(_without_command, error.violations))) from None
     for place in unknown:
         spec = _with_value(spec, place, LateValue())
     return spec
+
+
+def _without_command(violation: Violation) -> Violation:
+    """A fix can end with the command that sets its key. That would not change an argument."""
+    return replace(violation, fix=violation.fix.partition(": `pulumi config set ")[0])
 
 
 def _stand_in(place: Place, number: int, arguments: Mapping[str, Any]) -> str:

@@ -12,12 +12,14 @@ import pulumi
 import pytest
 
 from etcd_cluster.components import promotion
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.environments.history import timestamp
 from etcd_cluster.operations.environments.values import comparable_values
 from etcd_cluster.operations.errors import OperationError
 from tests.components.stacks import RELEASE, existing, memory
 from tests.config.fixtures import FakeFiles, base
+from tests.operations.stack import two_clusters
 from tests.program import Program, run
 
 pytestmark = pytest.mark.slow
@@ -164,3 +166,21 @@ def recorded(last: dict[str, Any], rollout: dict[str, Any] | None = None, **chan
         return {name: await output.future() for name, output in own.outputs.items()}
 
     return asyncio.run(run())
+
+
+def test_a_cluster_follows_the_one_of_its_name_and_not_the_outputs_of_that_stack(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    of_stack = {"healthy_since": {"release": {}}}
+    staging = two_clusters.stack(
+        two_clusters.released(two_clusters.wanted("main", by_name=False)),
+        two_clusters.component(two_clusters.wanted("events"), healthy_since=HISTORY),
+        **of_stack,
+    )
+    monkeypatch.setattr(promotion, "own_name", lambda: "organization/p/production")
+    monkeypatch.setattr(promotion, "last_outputs", lambda _: of_stack)
+    events = Memory(cluster="events", is_stack_cluster=False, last={}, resources={})
+    with pytest.raises(OperationError, match="not on PATH"):
+        promotion._source_cluster("staging", events, has_changes=True)
+    monkeypatch.setattr(promotion, "export_stack", lambda _, *, secrets: {} if secrets else staging)
+    assert promotion._source_cluster("staging", events, has_changes=True).memory["healthy_since"] == HISTORY
