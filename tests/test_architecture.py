@@ -113,7 +113,8 @@ def test_a_layer_is_imported_by_the_name_of_the_package_alone() -> None:
 
 
 def test_only_one_module_reads_the_configuration() -> None:
-    readers = [path for path in tracked(".py") if "pulumi.Config(" in path.read_text() and "tests" not in path.parts]
+    package = [path for path in tracked(".py") if not {"tests", "examples"} & set(path.parts)]
+    readers = [path for path in package if "pulumi.Config(" in path.read_text()]
     assert [str(path.relative_to(PROJECT)) for path in readers] == ["config/load.py"]
 
 

@@ -15,7 +15,7 @@ def pauses(place: Path, seconds: int) -> int:
     for name, text in {"systemctl": SYSTEMCTL, "sleep": SLEEP}.items():
         (place / name).write_text(text)
         (place / name).chmod(0o755)
-    script = Script("first_boot", {"WAIT_SECONDS": str(seconds)}).text
+    script = Script("first_boot", {"STAGE": "cloud-config.service", "WAIT_SECONDS": str(seconds)}).text
     subprocess.run(["bash", "-s"], input=script, text=True, check=True, env={"PATH": f"{place}:/usr/bin:/bin"})
     return len((place / "slept").read_text())
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Waits until cloud-init has configured this VM, for at most WAIT_SECONDS. It restarts sshd at the
-# first boot, some seconds after sshd has accepted the first login.
+# Waits for the stage of cloud-init that the unit STAGE runs, for at most WAIT_SECONDS. At the first
+# boot, cloud-init restarts sshd some seconds after sshd has accepted the first login.
 while ((SECONDS < WAIT_SECONDS)); do
-  [[ -n "$(systemctl list-jobs --no-legend cloud-config.service)" ]] || break
+  [[ -n "$(systemctl list-jobs --no-legend "$STAGE")" ]] || break
   sleep 1
 done
