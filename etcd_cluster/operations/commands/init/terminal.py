@@ -1,6 +1,7 @@
 """Questions to the person who runs `init`, and texts that fit a terminal."""
 
 import getpass
+import re
 import sys
 import textwrap
 
@@ -8,19 +9,22 @@ from etcd_cluster.operations.errors import StoppedError
 
 WIDTH = 100  # columns
 ERROR_PREFIX = len("000.0s  init refused: ")  # what the program prints before an error
+QUOTED = re.compile(r"(?<!\w)'[^']{1,80}'(?!\w)")
 NOT_WRITTEN = "nothing was written"
 
 
 def wrap_line(line: str, first: str = "", later: str = "") -> str:
-    """The line in several, with these beginnings. Paths, URLs and options stay whole."""
-    return textwrap.fill(
-        line,
+    """The line in several, with these beginnings. Paths and quoted commands stay whole."""
+    joined = QUOTED.sub(lambda quoted: quoted[0].replace(" ", "\0"), line)
+    wrapped = textwrap.fill(
+        joined,
         WIDTH,
         initial_indent=first,
         subsequent_indent=later,
         break_long_words=False,
         break_on_hyphens=False,
     )
+    return wrapped.replace("\0", " ")
 
 
 def wrap_text(text: str) -> str:
