@@ -1,6 +1,6 @@
 """A small language host for Python.
 
-Pulumi starts it to run a program in a virtual environment that exists already.
+Pulumi starts it to run a program or a plugin in a virtual environment that exists already.
 """
 
 # ruff: noqa: ARG002, N802 - gRPC defines these names and signatures
@@ -8,7 +8,9 @@ Pulumi starts it to run a program in a virtual environment that exists already.
 import gc
 import os
 import runpy
+import selectors
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -18,6 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from importlib import metadata
 from pathlib import Path
 from types import TracebackType
+from typing import NoReturn
 
 import grpc
 from pulumi import RunError
@@ -28,6 +31,9 @@ from pulumi.runtime.proto import language_pb2_grpc, plugin_pb2
 UNLIMITED = [("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1)]
 PARENT_POLL_SECONDS = 0.5
 MISTAKEN = "Program failed with an unhandled exception:"
+THREADS = 16  # each running plugin holds one
+
+plugins: list[subprocess.Popen[bytes]] = []
 
 
 class LanguageHost(LanguageServer):
@@ -93,6 +99,53 @@ class LanguageHost(LanguageServer):
             return messages.RunResponse(error="program exited with non-zero exit code: 1")
         return messages.RunResponse(bail=bool(response.error))
 
+    def RunPlugin(
+        self, request: messages.RunPluginRequest, context: grpc.ServicerContext
+    ) -> Iterator[messages.RunPluginResponse]:
+        """Return the output of a plugin, then its exit code. It ends with the request."""
+        try:
+            plugin = start_plugin(request)
+        except FileNotFoundError as missing:
+            problem = f"{missing.filename} does not exist: create the environment of the plugin"
+            context.abort(grpc.StatusCode.FAILED_PRECONDITION, problem)
+        plugins.append(plugin)
+        if not context.add_callback(plugin.kill):
+            plugin.kill()
+        yield from plugin_output(plugin)
+        yield messages.RunPluginResponse(exitcode=plugin.wait())
+
+
+def start_plugin(request: messages.RunPluginRequest) -> subprocess.Popen[bytes]:
+    """Start the folder of the plugin in its own virtual environment, as the official host does."""
+    options = dict(request.info.options.items())
+    virtualenv = Path(request.info.root_directory, str(options.get("virtualenv", "venv")))
+    activated = {"PATH": f"{virtualenv}/bin:{os.environ['PATH']}", "VIRTUAL_ENV": str(virtualenv)}
+    requested = dict(variable.split("=", 1) for variable in request.env)
+    return subprocess.Popen(
+        [virtualenv / "bin/python", request.info.program_directory, *request.args],
+        cwd=request.pwd or None,
+        env=os.environ | activated | requested,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    )
+
+
+def plugin_output(plugin: subprocess.Popen[bytes]) -> Iterator[messages.RunPluginResponse]:
+    """Return what the plugin prints, as soon as it does."""
+    with selectors.DefaultSelector() as selector:
+        for name in ("stdout", "stderr"):
+            selector.register(getattr(plugin, name), selectors.EVENT_READ, name)
+        while selector.get_map():
+            for stream, _ in selector.select():
+                printed = os.read(stream.fd, 65536)
+                if not printed:
+                    selector.unregister(stream.fileobj)
+                elif stream.data == "stdout":
+                    yield messages.RunPluginResponse(stdout=printed)
+                else:
+                    yield messages.RunPluginResponse(stderr=printed)
+
 
 def entry_point(request: messages.RunRequest) -> Path:
     """Return the absolute path of the entry point, or of its `__main__.py` if it is a directory."""
@@ -147,11 +200,18 @@ def forget_modules_under(directory: Path) -> None:
             del sys.modules[name]
 
 
+def leave(code: int) -> NoReturn:
+    """Exit at once, and leave no plugin behind."""
+    for plugin in plugins:
+        plugin.kill()
+    os._exit(code)
+
+
 def leave_with_parent(parent: int) -> None:
     """Exit when the engine has ended: a killed engine cannot ask this host to exit."""
     while os.getppid() == parent:
         time.sleep(PARENT_POLL_SECONDS)
-    os._exit(1)
+    leave(1)
 
 
 def main() -> None:
@@ -160,9 +220,9 @@ def main() -> None:
     gc.disable()
     # The engine stops plugins with SIGINT, and waits 5 s.
     for farewell in (signal.SIGINT, signal.SIGTERM):
-        signal.signal(farewell, lambda *_: os._exit(0))
+        signal.signal(farewell, lambda *_: leave(0))
     threading.Thread(target=leave_with_parent, args=(os.getppid(),), daemon=True).start()
-    server = grpc.server(ThreadPoolExecutor(max_workers=4), options=UNLIMITED)
+    server = grpc.server(ThreadPoolExecutor(max_workers=THREADS), options=UNLIMITED)
     language_pb2_grpc.add_LanguageRuntimeServicer_to_server(LanguageHost(), server)
     port = server.add_insecure_port("127.0.0.1:0")
     server.start()
