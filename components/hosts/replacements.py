@@ -10,6 +10,11 @@ from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.operations.invocation import manual_page
 
+ONLY_UPDATED = (
+    "If the machines are only updated, and keep their addresses and host keys, "
+    "run 'pulumi up --skip-preview'"
+)
+
 
 def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, Mapping[str, Any]]:
     """The members that have an existing host since an earlier run, as `vacate` has them."""
@@ -22,6 +27,7 @@ async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
 
     A member joins with the addresses and host keys of all members. If one of them comes from a
     machine that is replaced too, this machine waits until the first member has joined.
+    In a plugin, IDs do not help: the engine calls it only when it has the values of all machines.
     """
     if not pulumi.runtime.is_dry_run() or not late.is_late(("members",)):
         return
@@ -30,9 +36,15 @@ async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
     recorded = recorded_hosts(late, memory)
     unknown = [name for name in recorded if not await _is_login_known(late, name)]
     replaced = set(unknown)
+    has_unknown_machine = False
     for name, member in recorded.items():
-        if await machine_identity(late, name, memory).future() != member["host_identity"]:
+        identity = await machine_identity(late, name, memory).future()
+        has_unknown_machine |= identity is None
+        if identity != member["host_identity"]:
             replaced.add(name)
+    is_plugin = pulumi.runtime.get_root_resource() is None
+    if is_plugin and (unknown or has_unknown_machine) and len(replaced) > 1:
+        raise pulumi.RunError(blocked_plugin_text(late.spec.name, sorted(replaced)))
     if unknown and len(replaced) > 1:
         raise pulumi.RunError(blocked_text(late.spec.name, sorted(replaced), sorted(unknown)))
 
@@ -50,7 +62,15 @@ def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
         f"host key of another one is unknown ({', '.join(unknown)}). Nothing was changed.\n"
         "Change one machine in each run. To replace several in one run, give the machines fixed "
         "addresses and host keys, and the members a machine_id "
-        f"({manual_page('component')}).\n"
-        "If the machines are only updated, and keep their addresses and host keys, "
-        "run 'pulumi up --skip-preview'"
+        f"({manual_page('component')}).\n{ONLY_UPDATED}"
+    )
+
+
+def blocked_plugin_text(cluster: str, replaced: list[str]) -> str:
+    """The refusal for a program in another language, which has only one way."""
+    return (
+        f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
+        "Members are replaced one at a time, but Pulumi replaces all machines before the plugin "
+        "can let a member join. Nothing was changed.\n"
+        f"Change one machine in each run.\n{ONLY_UPDATED}"
     )

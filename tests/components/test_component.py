@@ -224,6 +224,15 @@ def test_machines_with_ids_and_fixed_addresses_can_be_replaced_in_one_run(progra
     assert program(*ids, state=state_of(program("cluster()")))["c-rollout"]
 
 
+def test_in_the_plugin_only_one_machine_with_an_id_can_be_replaced_in_a_run(program, refusal) -> None:
+    state = state_of(program("cluster()"))
+    plugin = ("pulumi.runtime.settings.set_root_resource(None)", "HOSTS['m1']['machine_id'] = unknown('m1')")
+    program(*plugin, "cluster()", state=state)
+    text = refusal(*plugin, "HOSTS['m3']['machine_id'] = unknown('m3')", "cluster()", state=state)
+    assert re.match(r"c: this run may replace the machines of m1, m3\..*one machine in each run", text, re.DOTALL)
+    assert "machine_id" not in text
+
+
 def test_cluster_goes_on_with_the_resources_and_the_files_of_an_etcd_cluster(tmp_path: Path, program) -> None:
     config = {"name": "c", "release": RELEASE, "members": HOSTS}
     before = run(config, program=own_program(tmp_path, "EtcdCluster().export()"))

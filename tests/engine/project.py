@@ -17,15 +17,20 @@ PIP = (sys.executable, "-m", "pip", "--quiet", "--disable-pip-version-check")
 OFFLINE = ("--no-deps", "--no-index")
 
 
-def build_wheel(folder: Path) -> Path:
-    """Builds the wheel from a copy of the checkout in this folder, because a build writes beside its sources."""
+def copy_checkout(source: Path) -> Path:
+    """Copies the files that a clone has into this folder. A build writes beside its sources."""
     git = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     names = subprocess.run(git, cwd=PROJECT, capture_output=True, text=True, check=True).stdout
-    source = folder / "source"
     for name in names.rstrip("\0").split("\0"):
         if os.path.lexists(PROJECT / name):  # git also lists deleted files
             (source / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(PROJECT / name, source / name, follow_symlinks=False)
+    return source
+
+
+def build_wheel(folder: Path) -> Path:
+    """Builds the wheel from a copy of the checkout in this folder."""
+    source = copy_checkout(folder / "source")
     subprocess.run([*PIP, "wheel", *OFFLINE, "--no-build-isolation", "--wheel-dir", folder, source], check=True)
     [wheel] = folder.glob("*.whl")
     return wheel

@@ -1,0 +1,143 @@
+"""The schema of the plugin, from which Pulumi generates the SDKs of other languages.
+
+The arguments follow from config/schema.py, and the outputs from `ClusterOutputs`. Their names stay
+as the manual and the errors write them. The SDK's own analyzer would rename them, and it cannot
+read unions.
+"""
+
+import ast
+import inspect
+from collections.abc import Sequence
+from itertools import pairwise
+from typing import Any, Literal, get_args, get_origin
+
+from pydantic import BaseModel
+from pydantic.fields import FieldInfo
+
+from etcd_cluster.components.cluster_outputs import ClusterOutputs
+from etcd_cluster.config.late import may_be_late
+from etcd_cluster.config.schema import NAMESPACE, Configuration
+from etcd_cluster.config.schema_walk import bare_type, is_model, keys_of, kind_of, variants
+from etcd_cluster.operations.stack.export import COMPONENT
+from etcd_cluster.version import VERSION
+
+Schema = dict[str, Any]
+Keys = tuple[str, ...]  # from the top of the configuration
+ANY_NAME = "*"  # in Keys, the name of an entry in a mapping
+SSH_MEMBER = {"members": {ANY_NAME: {"kind": "ssh"}}}
+
+
+def package_schema() -> Schema:
+    """The schema of the package, with `Cluster` as its only resource."""
+    types: Schema = {}
+    arguments = _object([Configuration], (), types)
+    outputs = _outputs()
+    cluster = {
+        "isComponent": True,
+        "description": "A TLS-secured etcd cluster on VMs or existing hosts.",
+        "inputProperties": arguments["properties"],
+        "requiredInputs": [key for key in arguments["required"] if key != "name"],
+        "properties": outputs,
+        "required": list(outputs),
+    }
+    return {
+        "name": NAMESPACE,
+        "version": VERSION,
+        "resources": {COMPONENT: cluster},
+        "types": types,
+        "language": {name: {"respectSchemaVersion": True} for name in ("go", "nodejs", "python")},
+    }
+
+
+def _object(models: Sequence[type[BaseModel]], keys: Keys, types: Schema) -> Schema:
+    """One type with the keys of all these variants, because Go has no unions."""
+    fields_by_key: dict[str, list[FieldInfo]] = {}
+    for model in models:
+        for key, field in keys_of(model).items():
+            fields_by_key.setdefault(key, []).append(field)
+    properties = {}
+    required = []
+    for key, fields in fields_by_key.items():
+        properties[key] = _property(fields, (*keys, key), types)
+        if sum(field.is_required() for field in fields) == len(models):
+            required.append(key)
+    return {"type": "object", "properties": properties, "required": required}
+
+
+def _property(fields: list[FieldInfo], keys: Keys, types: Schema) -> Schema:
+    """Text, if the variants have different types: the configuration reads numbers from text."""
+    first, *others = [_field_type(field, keys, types) for field in fields]
+    common = first if all(other == first for other in others) else _type(str, keys, types)
+    descriptions = dict.fromkeys(map(_description, fields))
+    return {**common, "description": "\n\n".join(descriptions)}
+
+
+def _description(field: FieldInfo) -> str:
+    annotation = bare_type(field.annotation)
+    if get_origin(annotation) is tuple:
+        annotation = bare_type(get_args(annotation)[0])
+    if get_origin(annotation) is not Literal:
+        return field.description or ""
+    choices = ", ".join(f"`{choice}`" for choice in get_args(annotation))
+    return f"{field.description} Values: {choices}."
+
+
+def _field_type(field: FieldInfo, keys: Keys, types: Schema) -> Schema:
+    kind = kind_of(field)
+    has_unit = kind is not None and kind.write is not str
+    return _type(str if has_unit else field.annotation, keys, types)
+
+
+def _type(annotation: object, keys: Keys, types: Schema) -> Schema:
+    """The type of an argument. It adds the objects that it refers to to `types`.
+
+    CRITICAL: every mapping is plain. If `members` were one Output, each member would depend on the
+    machines of all, and all would leave when one machine is replaced.
+    """
+    annotation = bare_type(annotation)
+    models = [annotation] if is_model(annotation) else list(variants(annotation).values())
+    plain = {"plain": not may_be_late(keys, SSH_MEMBER)}
+    if models:
+        token = f"{NAMESPACE}:index:{_type_name(keys)}"
+        types[token] = _object(models, keys, types)
+        return {"$ref": f"#/types/{token}", **plain}
+    if get_origin(annotation) is dict:
+        entry = _type(get_args(annotation)[1], (*keys, ANY_NAME), types)
+        return {"type": "object", "additionalProperties": entry, **plain}
+    if get_origin(annotation) is tuple:
+        return {"type": "array", "items": _type(get_args(annotation)[0], keys, types), **plain}
+    names: dict[object, str] = {bool: "boolean", int: "integer"}
+    return {"type": names.get(annotation, "string"), **plain}
+
+
+def _type_name(keys: Keys) -> str:
+    """`MemberJump` for members.*.jump. Programs have these names, so no class name is used."""
+    path = "_".join(keys).replace(f"s_{ANY_NAME}", "")
+    return path.title().replace("_", "")
+
+
+def _outputs() -> Schema:
+    descriptions = _attribute_docstrings(ClusterOutputs)
+    return {
+        name: {**_output_type(get_args(output)[0]), "description": descriptions[name]}
+        for name, output in inspect.get_annotations(ClusterOutputs).items()
+    }
+
+
+def _output_type(annotation: object) -> Schema:
+    if get_origin(annotation) is dict:
+        return {"type": "object", "additionalProperties": _output_type(get_args(annotation)[1])}
+    if get_origin(annotation) is list:
+        return {"type": "array", "items": _output_type(get_args(annotation)[0])}
+    return {"type": "string"} if annotation is str else {"$ref": "pulumi.json#/Any"}
+
+
+def _attribute_docstrings(owner: type) -> dict[str, str]:
+    """Python does not keep the text below an attribute, so it is read from the source."""
+    definition = ast.parse(inspect.getsource(owner)).body[0]
+    docstrings = {}
+    for pair in pairwise(ast.iter_child_nodes(definition)):
+        match pair:
+            case ast.AnnAssign(target=ast.Name(name)), ast.Expr(ast.Constant(str(text))):
+                docstrings[name] = text
+    return docstrings

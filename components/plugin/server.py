@@ -1,0 +1,92 @@
+"""Creates a `Cluster` for a program in another language, when the engine asks for it."""
+
+import argparse
+import asyncio
+import inspect
+import json
+import sys
+from typing import Any
+
+import grpc
+import pulumi
+from pulumi.provider import ConstructResult, Provider
+from pulumi.provider.server import ProviderServicer
+from pulumi.runtime import proto
+from pulumi.runtime.proto.provider_pb2_grpc import add_ResourceProviderServicer_to_server
+from pulumi.runtime.stack import wait_for_rpcs
+
+from etcd_cluster.components.cluster_outputs import ClusterOutputs
+from etcd_cluster.components.plugin.schema import package_schema
+from etcd_cluster.components.program import Cluster
+from etcd_cluster.components.tracebacks import end_without_traceback
+from etcd_cluster.operations.stack.export import COMPONENT
+from etcd_cluster.version import VERSION
+
+
+class ClusterProvider(Provider):
+    """The provider of the package `etcd-cluster`."""
+
+    def __init__(self) -> None:
+        super().__init__(VERSION, json.dumps(package_schema()))
+
+    def construct(
+        self,
+        name: str,
+        resource_type: str,
+        inputs: pulumi.Inputs,
+        options: pulumi.ResourceOptions | None = None,
+    ) -> ConstructResult:
+        """Each Output in `inputs` stays at its place, and so keeps its own dependency."""
+        if resource_type != COMPONENT:
+            raise pulumi.RunError(f"this plugin has no {resource_type}. Write {COMPONENT}")
+        cluster = Cluster(name, options, **with_integers(inputs))
+        outputs = {key: getattr(cluster, key) for key in inspect.get_annotations(ClusterOutputs)}
+        return ConstructResult(cluster.urn, outputs)
+
+
+def with_integers(value: object) -> Any:  # noqa: ANN401  the same form as `value`
+    """The value with its whole numbers as integers. The engine sends each number as a float."""
+    if isinstance(value, dict):
+        return {key: with_integers(inner) for key, inner in value.items()}
+    if isinstance(value, list):
+        return [with_integers(inner) for inner in value]
+    return int(value) if isinstance(value, float) and value.is_integer() else value
+
+
+class ClusterServicer(ProviderServicer):
+    """The server of the SDK, but a cluster ends as it does in a Python program."""
+
+    async def Construct(  # noqa: N802  gRPC defines this name
+        self, request: proto.ConstructRequest, context: grpc.aio.ServicerContext
+    ) -> proto.ConstructResponse:
+        """Waits for every `apply`, and reports a RunError without a traceback.
+
+        The SDK waits only for resources and outputs. A preview would succeed although it refuses
+        the change, and `pulumi up` although the files of clients were not written.
+        """
+        try:
+            response = await super().Construct(request, context)
+            await wait_for_rpcs()
+        except pulumi.RunError as error:
+            await context.abort(grpc.StatusCode.INVALID_ARGUMENT, str(error))
+        return response
+
+
+async def serve(engine: str) -> None:
+    """Serves the engine on a loopback port. The first line of the output is its number."""
+    server = grpc.aio.server()
+    add_ResourceProviderServicer_to_server(ClusterServicer(ClusterProvider(), [], engine), server)
+    port = server.add_insecure_port("127.0.0.1:0")
+    await server.start()
+    sys.stdout.write(f"{port}\n")
+    sys.stdout.flush()
+    await server.wait_for_termination()
+
+
+def main() -> None:
+    """Runs until the engine ends this process."""
+    parser = argparse.ArgumentParser(description="A plugin of Pulumi. Pulumi starts it.")
+    parser.add_argument("engine", help="the address of the engine")
+    arguments, _ = parser.parse_known_args()
+    end_without_traceback()
+    asyncio.run(serve(arguments.engine))

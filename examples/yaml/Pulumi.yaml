@@ -1,0 +1,30 @@
+# A cluster in Pulumi YAML. docs/component.md explains it. Write your own addresses and host keys, then run:
+#   pulumi install
+#   pulumi config set --secret private_key < KEYFILE
+#   pulumi up
+name: etcd-in-yaml
+description: An etcd cluster on three existing hosts
+runtime: yaml
+packages:
+  etcd-cluster: ../../plugin
+config:
+  private_key: {type: string, secret: true}
+resources:
+  main:
+    type: etcd-cluster:Cluster
+    properties: # the keys of docs/configuration.md
+      release:
+        version: 3.6.18
+        directory: releases/3.6.18 # with etcd, etcdctl, etcdutl and SHA256SUMS
+      members: # an address or a host key can also be the output of another resource, such as ${vm.address}
+        m1: {kind: ssh, address: 192.0.2.11, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
+        m2: {kind: ssh, address: 192.0.2.12, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDlIW4qOEWSIU91uQRCjHEcMjeo7AULrJRUp0o6lNzDc}
+        m3: {kind: ssh, address: 192.0.2.13, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMNdMGWQRzJEq5IEWwxmv1XWhfQapmOpdEPl6kRUDmDU}
+      ssh:
+        private_key: ${private_key}
+      settings:
+        quota: 4GiB
+        snapshot_count: 20000
+outputs:
+  endpoints: ${main.endpoints}
+  kubeadm_external_etcd: ${main.kubeadm_external_etcd}
