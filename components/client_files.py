@@ -1,7 +1,5 @@
 """The credentials of clients as private files on this machine."""
 
-import re
-import shlex
 import shutil
 from collections.abc import Collection, Mapping
 from functools import partial
@@ -10,41 +8,62 @@ from pathlib import Path
 import pulumi
 
 from etcd_cluster.components import operation, private_files
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.private_files import WriteGate
-from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.stack import client_directories, export, recovery_files
+from etcd_cluster.operations.stack.client_directories import (
+    CA,
+    CERTIFICATE,
+    KEY,
+    ClientFiles,
+    authority_digests,
+)
 from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.version import VERSION
 
-CA, CERTIFICATE, KEY = FILES = ("ca.crt", "client.crt", "client.key")
-PEM = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
+REMOVAL = "-client-files"
 
 
 def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
     """Removes the files of all clients but these. Other files stay."""
     for directory in folder.glob("*/"):
         if directory.name not in clients:
-            for name in FILES:
-                (directory / name).unlink(missing_ok=True)
-            if not any(directory.iterdir()):
-                directory.rmdir()
+            client_directories.remove_client(directory)
+
+
+def files_of_all_runs(
+    folders: Folders, signer: KeyPair, memory: Memory
+) -> pulumi.Output[ClientFiles]:
+    """Where this run and all earlier ones have written files, and which authorities signed."""
+    recorded = memory.recorded_input(REMOVAL)
+    # Releases before 0.3.0 have recorded the name of the stack only for their other commands.
+    last_name = memory.recorded_input(export.ROLLOUT).get("stack", folders.stack)
+    stacks = {folders.stack, last_name.rpartition("/")[2], *recorded.get("stacks", ())}
+
+    def with_authorities(certificate: str) -> ClientFiles:
+        authorities = authority_digests(certificate).union(recorded.get("authorities", ()))
+        return ClientFiles(
+            cluster=folders.cluster,
+            stacks=tuple(sorted(stacks)),
+            authorities=tuple(sorted(authorities)),
+        )
+
+    return signer.certificate.apply(with_authorities)
 
 
 def remove_with_stack(
-    cluster: str, folders: Folders, opts: pulumi.ResourceOptions
+    cluster: str, files: pulumi.Output[ClientFiles], opts: pulumi.ResourceOptions
 ) -> pulumi.Resource:
-    """Makes `pulumi destroy` remove the files of all clients. `opts` lets it wait for the rollout.
+    """Makes `pulumi destroy` remove the files of all clients, or fail if it cannot run commands.
 
-    A stack that was refused has written no files, and those with its name belong to another stack.
+    `opts` makes it depend on all others, so Pulumi deletes it first. A stack that was refused has
+    written no files, and does not get this resource.
     """
-    folder = shlex.quote(str(folders.clients))
-    names = " -o ".join(f"-name {name}" for name in FILES)
-    # The files of other clusters of this stack are deeper.
-    delete_files = f"find {folder} -maxdepth 2 -type f \\( {names} \\) -delete"
-    delete_directories = f"find {folder} -type d -empty -delete"
     return operation.local_command(
-        f"{cluster}-client-files",
-        stdin="",
-        delete=f"[ ! -d {folder} ] || {{ {delete_files} && {delete_directories}; }}",
+        f"{cluster}{REMOVAL}",
+        stdin=files.apply(ClientFiles.model_dump_json),
+        delete=operation.command_line("pre-destroy", pulumi.get_stack(), VERSION),
         opts=opts,
     )
 
@@ -81,20 +100,17 @@ def write_after_gate(
 
 def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
     """The directories of clients that have a key, and trust none of these certificates."""
-    own_certificates = set(PEM.findall(own_authorities))
-    foreign = []
-    for directory in sorted(key.parent for key in folder.glob(f"*/{KEY}")):
-        trusted = PEM.findall(private_files.read_file(directory / CA))
-        if own_certificates.isdisjoint(trusted):
-            foreign.append(directory)
-    return foreign
+    own = authority_digests(own_authorities)
+    directories = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
+    with private_files.explained_errors():
+        return [one for one in directories if not client_directories.trusts_any(one, own)]
 
 
 def _write_clients(
     folders: Folders, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]
 ) -> None:
     if foreign:  # with a lost state, they are the only copy
-        archive = recovery_files.dated_path(folders.recovery, "clients")
+        archive = recovery_files.dated_path(folders.recovery, client_directories.ARCHIVE)
         recovery_files.create_private_folder(archive)
         for client in foreign:
             shutil.move(client, archive)

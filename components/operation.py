@@ -77,7 +77,7 @@ def local_command(
     """
     note_installation()
     # In a checkout, released stacks have no interpreter and need none while the program runs. An
-    # update would run their guards and preflights, which fail while a member is down.
+    # update would only run their guards and preflights again.
     ignored = ["interpreter"] if delete is None and _is_in_checkout() else None
     own_options = pulumi.ResourceOptions(delete_before_replace=True, ignore_changes=ignored)
     return command.local.Command(

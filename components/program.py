@@ -7,6 +7,7 @@ import pulumi
 
 from etcd_cluster.components import (
     client_files,
+    former_names,
     long_output,
     neighbours,
     promotion,
@@ -130,12 +131,13 @@ class Cluster(Component, ClusterOutputs):
 
         # What `pulumi destroy` does, from last to first
         folders = cluster_folders(spec)
-        removal = client_files.remove_with_stack(spec.name, folders, self._part(running))
+        files = client_files.files_of_all_runs(folders, pki.issuers.client.signs, memory)
         everything: protection.Resources = [sentinel, hosts, hosts.complete, pki]
-        everything += [*members.values(), running, removal]
-        last_backup = back_up_on_destroy(late, hosts, password, self._part(*everything))
-        first_deleted = [last_backup] if last_backup else everything
-        protection.protect_data(spec, self._part(*first_deleted), is_wanted=bool(self._protect))
+        everything += [*members.values(), running]
+        removal = client_files.remove_with_stack(spec.name, files, self._part(*everything))
+        last_backup = back_up_on_destroy(late, hosts, password, self._part(removal))
+        first_deleted = last_backup or removal
+        protection.protect_data(spec, self._part(first_deleted), is_wanted=bool(self._protect))
 
         # Files on this machine
         gate = WriteGate(has_cluster="cluster_id" in memory.last, cluster_id=running.cluster_id)
@@ -144,6 +146,7 @@ class Cluster(Component, ClusterOutputs):
             folders, pki.issuers.client.trusted, pki.clients, gate, former_ca=former_ca
         )
         recovery_sheet.write_after_gate(late, password, gate)
+        former_names.clear_former_folders(late, files, password, gate)
 
         # Outputs
         self._parts = ClusterParts(hosts, pki, members, running, password, directories)

@@ -16,8 +16,8 @@ from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.stack.recovery_files import PAGE
 
-PAGE = "recovery.md"
 TEMPLATE = Path(__file__).with_suffix(".md")
 SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
 
@@ -66,8 +66,22 @@ def write_page(folder: Path, text: str, password: str) -> None:
 
 def _has_another_password(folder: Path, password: str) -> bool:
     former = private_files.read_file(folder / PAGE)
+    return bool(former) and not has_password(former, password)
+
+
+def has_password(page: str, password: str) -> bool:
+    """Whether this text of a page has the password."""
     # The pages of 0.2.0 have the password between backticks.
-    return bool(former) and f"`{password}`" not in former and f"\n{password}\n" not in former
+    return f"`{password}`" in page or f"\n{password}\n" in page
+
+
+def is_own_page(page: str, spec: ClusterSpec, password: str) -> bool:
+    """Whether this is a page of this cluster. Another one can have the same `backup.password`."""
+    return has_password(page, password) and any(member in page for member in _members(spec))
+
+
+def _members(spec: ClusterSpec) -> list[str]:
+    return [f"{member.name} ({member.address})" for member in spec.etcd_members]
 
 
 def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> str:
@@ -78,7 +92,7 @@ def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) 
         stack=stack,
         version=spec.version,
         minor=spec.version.minor,
-        members=", ".join(f"{member.name} ({member.address})" for member in spec.etcd_members),
+        members=", ".join(_members(spec)),
         repository=shlex.quote(repository(backup.store)),
         password=password,
         login=_login_steps(backup),

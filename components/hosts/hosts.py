@@ -17,11 +17,8 @@ from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import DesiredInput, common_input
 from etcd_cluster.config.spec import LibvirtMember, SshMember
+from etcd_cluster.operations.stack.renamed import token_prefix
 from etcd_cluster.remote.host import SshTarget
-
-# The characters of the operator key's fingerprint that names on a hypervisor have. They distinguish
-# clusters with the same name.
-STAMP_LENGTH = 8
 
 
 class ClusterHosts(Component):
@@ -58,8 +55,8 @@ class ClusterHosts(Component):
         self.operator = tls.PrivateKey(
             f"{spec.name}-operator-key", algorithm="ED25519", opts=self.child()
         )
-        stamp = self.operator.public_key_fingerprint_sha256.apply(_stamp)
-        self._prefix = pulumi.Output.concat(spec.name, "-", stamp)
+        fingerprint = self.operator.public_key_fingerprint_sha256
+        self._prefix = fingerprint.apply(partial(token_prefix, spec.name))
         self.common_input = replace(common_input(spec), founder=self._prefix)
         self._hypervisors = {name: self._create_hypervisor(name) for name in spec.used_hypervisors}
         self._machines: dict[str, list[Machine]] = {name: [] for name in self._hypervisors}
@@ -129,8 +126,3 @@ class ClusterHosts(Component):
             close = partial(volumes.close_volumes, self._spec.hypervisors[hypervisor].uri)
             files = [file for machine in machines for file in machine.volumes]
             _: pulumi.Output[None] = pulumi.Output.all(*files).apply(close)
-
-
-def _stamp(fingerprint: str) -> str:
-    digest = fingerprint.removeprefix("SHA256:").lower()
-    return "".join(filter(str.isalnum, digest))[:STAMP_LENGTH]

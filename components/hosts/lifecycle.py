@@ -45,7 +45,7 @@ class Lifecycle(Component):
             stdin=stdin,
             create=pulumi.Output.from_input(host.identity).apply(_echo_command),
             update=command_line("guard", host.name),
-            # The machine: if it is the same as before and has no cluster, guard does not wait.
+            # The machine: if it is the same as before, guard does not wait.
             remembers=True,
             opts=self.child(),
         )

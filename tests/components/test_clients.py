@@ -68,21 +68,6 @@ def test_the_files_of_a_removed_client_are_deleted_but_other_files_stay(
     assert sorted(left) == ["admin/ca.crt", "admin/client.crt", "admin/client.key", "backup/notes"]
 
 
-def test_a_destroy_deletes_the_files_of_all_clients(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, on_hosts: Program
-) -> None:
-    monkeypatch.chdir(tmp_path)
-    remove = on_hosts["c-client-files"].inputs["delete"]
-    assert subprocess.run(["sh", "-c", remove], capture_output=True).returncode == 0, "fails without files"
-    directories = [tmp_path / ".clients" / stack / "admin" for stack in ("test", "other")]
-    for directory in directories:
-        directory.mkdir(parents=True)
-        (directory / "client.key").write_text("key")
-    assert subprocess.run(["sh", "-c", remove], capture_output=True).stderr == b""
-    assert [directory.exists() for directory in directories] == [False, True]
-    assert not (tmp_path / ".clients/test").exists()
-
-
 def test_git_ignores_the_files_in_a_project_without_a_gitignore(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
     subprocess.run(["git", "init", "--quiet"], check=True)

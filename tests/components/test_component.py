@@ -163,7 +163,7 @@ def test_each_cluster_has_its_own_memory_and_files(program) -> None:
     assert "c-client-authority-g2" in resources
     assert resources["c component"].outputs["authorities"]["phase"] == "trust"
     assert "authorities" not in resources["events component"].outputs
-    assert "find .clients/test/events " in resources["events-client-files"].inputs["delete"]
+    assert json.loads(resources["events-client-files"].inputs["stdin"])["cluster"] == "events"
 
 
 def test_a_cluster_changes_nothing_outside_of_itself(program) -> None:

@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, S3, existing, own_program
 from tests.program import Program, run
 
@@ -42,3 +43,11 @@ def test_the_last_backup_comes_before_every_other_deletion(tmp_path: Path, backu
 
 def test_without_backups_there_is_no_such_resource(on_hosts: Program) -> None:
     assert "c-last-backup" not in on_hosts
+
+
+def test_without_backups_the_first_deletion_shows_that_commands_start(on_hosts: Program) -> None:
+    first, protection = "c-client-files", "c-machine.protect_data"
+    real = {name for name, one in on_hosts.items() if not one.type.startswith(("etcd:", "etcd-cluster:"))}
+    assert before(on_hosts, first) >= real - {first, protection}
+    assert first in on_hosts[protection].depends_on
+    assert on_hosts[first].inputs["delete"].endswith(f" pre-destroy test {VERSION}")

@@ -70,4 +70,4 @@ def test_the_warning_of_a_refresh_has_the_vms_and_a_safe_command(capsys) -> None
 def test_a_refused_destroy_keeps_the_seed_of_an_earlier_release_which_the_vm_needs_at_each_boot() -> None:
     program = run(VIRTUAL | {"members": virtual("m1", "m2", "m3")}, FORMER)
     # The volume and the CloudInitDisk have the same name.
-    assert program["c-machine.protect_data"].depends_on.count("c-m3-seed") == 2
+    assert program["c-client-files"].depends_on.count("c-m3-seed") == 2

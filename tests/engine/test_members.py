@@ -20,7 +20,7 @@ from tests.engine.members import (
     set_members,
     voters,
 )
-from tests.engine.stack import Stack
+from tests.engine.stack import PROJECT, Stack
 from tests.engine.writes import Report, writing
 
 JOINS = (
@@ -185,6 +185,27 @@ def refuse_a_configuration_without_a_current_member(cluster: Stack, machines: Ma
         assert voters(machines) == ["m1", "m2", "m4"]
 
 
+def remove_a_member_of_a_renamed_stack_and_destroy_it(cluster: Stack, machines: Machines) -> None:
+    name = cluster.name
+    rename(cluster, f"{name}-renamed")
+    set_members(cluster, machines, {"m1": {"rebuild": 1}, "m2": {"rebuild": 1}})
+    cluster.configure({"allow": ["even_size"]})
+    cluster.up()
+    assert voters(machines) == ["m1", "m2"]
+    assert (PROJECT / ".clients" / cluster.name / "admin/client.key").exists()
+    assert not (PROJECT / ".clients" / name).exists()
+    rename(cluster, name)
+    cluster.pulumi("destroy", "--yes", "--skip-preview")
+    assert machines.run("m1", "ls /opt/etcd") == "data\n"
+    assert not list(PROJECT.glob(f".clients/{name}-renamed"))
+
+
+def rename(stack: Stack, name: str) -> None:
+    former, stack.name = stack.name, name
+    stack.run("stack", "rm", "--force", "--yes", "--preserve-config")  # a killed test run may have left it
+    stack.pulumi("stack", "rename", "--stack", former, name)
+
+
 def replace_the_running_leader(cluster: Stack, machines: Machines) -> None:
     former = leader(machines)
     staying = sorted({"m1", "m2", "m3"} - {former})
@@ -207,6 +228,7 @@ def test_members_are_added_replaced_and_rebuilt_as_in_the_preview(cluster: Stack
     rebuild_two_members_one_at_a_time(cluster, machines)
     undo_a_failed_rename(cluster, machines)
     refuse_a_configuration_without_a_current_member(cluster, machines)
+    remove_a_member_of_a_renamed_stack_and_destroy_it(cluster, machines)
 
 
 @pytest.mark.soak

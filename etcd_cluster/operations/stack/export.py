@@ -1,6 +1,7 @@
 """Reads the desired state and the cluster ID from `pulumi stack export`."""
 
 import json
+import re
 import subprocess
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
@@ -146,7 +147,17 @@ def desired_state_commands(resources: Sequence[Resource]) -> list[Resource]:
 
 def recorded_desired(command: Resource) -> Desired:
     """The desired state that this command last ran with."""
-    return parse_desired(_plain_text(command["inputs"]["stdin"]))
+    return with_stack_of(parse_desired(_plain_text(command["inputs"]["stdin"])), command["urn"])
+
+
+def with_stack_of(desired: Desired, urn: str) -> Desired:
+    """The desired state with the stack in this URN: `pulumi stack rename` changes only URNs."""
+    organization, is_full_name, _ = desired.stack.partition("/")
+    names = re.match(r"urn:pulumi:(?P<stack>.+?)::(?P<project>.+?)::", urn)
+    if not is_full_name or not names:
+        return desired
+    stack = f"{organization}/{names['project']}/{names['stack']}"
+    return desired.model_copy(update={"stack": stack})
 
 
 def _is_command(resource: Resource, *endings: str) -> bool:

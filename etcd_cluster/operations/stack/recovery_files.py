@@ -13,6 +13,7 @@ from typing import BinaryIO
 
 from etcd_cluster.operations.errors import OperationError
 
+PAGE = "recovery.md"
 CHECKSUM_BYTES = 32  # a snapshot ends with the SHA-256 of everything before
 DAMAGED = "the snapshot was damaged on its way to this machine. Run the command again"
 

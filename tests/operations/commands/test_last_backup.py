@@ -13,6 +13,7 @@ from pydantic import SecretStr
 from etcd_cluster.operations.commands.backups import last_backup
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.commands.backup_hosts import NEW, connections
@@ -163,5 +164,15 @@ def test_a_snapshot_that_was_damaged_on_the_way_leaves_no_file(damage: Damage, t
         yield sent[40:]
 
     with pytest.raises(OperationError, match="was damaged on its way"):
-        asyncio.run(recovery_files.save_snapshot(recovery_files.recovery_folder("o/p/s") / "c.db", parts()))
+        asyncio.run(recovery_files.save_snapshot(Folders("o/p/s").recovery / "c.db", parts()))
     assert [path.name for path in tmp_path.rglob("*") if path.is_file()] == [".gitignore"]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("etcdctl")
+def test_the_page_of_a_renamed_stack_does_not_stay_under_the_former_name(end) -> None:
+    own = Folders(WANTED.stack).recovery.name
+    for stack, text in {own: "the password", "former": "the password", "other": "another password"}.items():
+        Path(".recovery", stack).mkdir(parents=True)
+        Path(".recovery", stack, "recovery.md").write_text(text)
+    assert {path.parent.name for path in end(hosts()) if path.name == "recovery.md"} == {own, "other"}

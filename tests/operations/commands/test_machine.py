@@ -120,6 +120,13 @@ def test_guard_does_not_wait_for_members_that_were_down_before() -> None:
     assert waited(place, "m2") == '{"host_identity": "one"}'
 
 
+def test_guard_of_the_same_machine_does_not_block_the_run_that_removes_a_failed_member() -> None:
+    place = running(3)
+    down(place, "m3")
+    wanted = place.wanted.model_copy(update={"known_cluster": "c1", "last_machine": "one"})
+    assert asyncio.run(wait_for_member("m2", wanted, place)) == '{"host_identity": "one"}'
+
+
 def test_guard_waits_for_members_that_were_healthy_before() -> None:
     place = running(5)
     place.wanted = desired(5, revision())

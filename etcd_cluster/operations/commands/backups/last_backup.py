@@ -6,6 +6,7 @@ any more.
 
 import os
 from argparse import ArgumentParser
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
@@ -143,7 +144,14 @@ async def _save_in_store(names: list[str], seen: Observation, hosts: Hosts) -> s
 
 def _save_page(path: Path, desired: Desired) -> str:
     """Keeps the recovery page: the stack has the password of the backups, and is deleted next."""
-    recovery_files.save_page(path, desired.recovery_page.get_secret_value())
+    text = desired.recovery_page.get_secret_value()
+    recovery_files.save_page(path, text)
+    # After `pulumi stack rename` without `pulumi up`, the page is still under the former name.
+    every_stack = Folders.of("*", desired.cluster, by_name=desired.by_name).recovery
+    for page in Path().glob(f"{every_stack}/{recovery_files.PAGE}"):
+        with suppress(OSError):
+            if page.parent != path.parent and page.read_bytes() == text.encode():
+                page.unlink()
     return f"the password of the backup store, and the steps to restore a backup, are in {path}"
 
 
@@ -176,6 +184,7 @@ COMMAND = Subcommand(
     action=OnHosts(
         _save_data,
         waits_for_boot=True,
+        runs_on_delete=True,
         refresh=lambda _, desired: refresh_logins(desired, ""),
     ),
 )

@@ -40,10 +40,13 @@ async def wait_for_member(name: str, desired: Desired, hosts: Hosts) -> str:
     joined the cluster, unless the stack has no cluster yet: a bootstrap comes after all guards.
     """
     machine = desired.target(name).host_identity
-    is_new_machine = machine != desired.last_machine
-    if is_new_machine:
-        require_all_members(desired)
-    awaited = is_new_machine and bool(desired.known_cluster)
+    result = json.dumps({"host_identity": machine})
+    if machine and machine == desired.last_machine:
+        # Another input has changed, such as the name of the stack. To wait would block the run
+        # that repairs or removes a failed member.
+        return result
+    require_all_members(desired)
+    awaited = bool(desired.known_cluster)
     before = await _read_health_before(name, desired, hosts) if awaited else HealthBefore()
     own_host = with_only_members(desired, name)
     observations: list[Observation] = []
@@ -58,7 +61,7 @@ async def wait_for_member(name: str, desired: Desired, hosts: Hosts) -> str:
     # Each stage has its own limit: the machine boots, the files are installed, the member joins.
     await wait_until(find_issues, hosts, desired.limits, "step", limit_per_issue=True)
     print_progress(_result_text(observations[-1][name]))
-    return json.dumps({"host_identity": machine})
+    return result
 
 
 async def _read_health_before(name: str, desired: Desired, hosts: Hosts) -> HealthBefore:

@@ -35,6 +35,7 @@ COMMAND = Subcommand(
     action=OnHosts(
         for_member(leave_cluster),
         locks_stack=True,
+        runs_on_delete=True,
         refresh=lambda options, desired: refresh_for_leave(desired, options.member),
     ),
     changes_cluster=True,

@@ -120,6 +120,7 @@ COMMAND = Subcommand(
         for_member(stop_member),
         locks_stack=True,
         waits_for_boot=True,
+        runs_on_delete=True,
         refresh=lambda options, desired: refresh_all_members(desired, options.member),
     ),
     changes_cluster=True,

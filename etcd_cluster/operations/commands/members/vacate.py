@@ -96,6 +96,7 @@ COMMAND = Subcommand(
     action=OnHosts(
         for_member(uninstall_etcd),
         waits_for_boot=True,
+        runs_on_delete=True,
         refresh=lambda options, desired: refresh_logins(desired, options.member),
     ),
     changes_cluster=True,

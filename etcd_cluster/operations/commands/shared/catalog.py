@@ -31,6 +31,7 @@ MODULES = {  # in the order of --help
     "vacate": "members.vacate",
     "guard": "members.guard",
     "last-backup": "backups.last_backup",
+    "pre-destroy": "pre_destroy",
     "run-etcdctl": "run_etcdctl",
 }
 

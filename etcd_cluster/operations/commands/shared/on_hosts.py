@@ -16,6 +16,7 @@ from etcd_cluster.operations.commands.shared.inputs import read_input
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
+from etcd_cluster.operations.stack.renamed import with_current_stack
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 
@@ -26,6 +27,8 @@ class OnHosts(Generic[Options]):
     work: Callable[[Options, Desired, Hosts], Awaitable[Answer]]
     locks_stack: bool = False  # one change at a time. A dry run takes no lock
     waits_for_boot: bool = False  # otherwise a host that does not answer at once is unreachable
+    # Pulumi runs it to delete a resource, so the stack may have another name than in its input.
+    runs_on_delete: bool = False
     # Updates a desired state that Pulumi recorded long ago.
     refresh: Callable[[Options, Desired], Desired] | None = None
     # Finds hosts that the work needs besides those of the desired members.
@@ -34,6 +37,8 @@ class OnHosts(Generic[Options]):
     def __call__(self, options: Options, stdin: str) -> Answer:
         """The answer of the work; OperationError if it fails."""
         options, desired = read_input(options, stdin)
+        if self.runs_on_delete and not options.stack:
+            desired = with_current_stack(desired)
 
         def run_work() -> Answer:
             return asyncio.run(self._connect_and_work(options, desired))

@@ -1,0 +1,95 @@
+"""`pre-destroy`: the first step of `pulumi destroy` that deletes something.
+
+Pulumi deletes the authorities long before it uninstalls etcd. If this machine cannot run the
+commands for that, this one fails while the stack is still complete.
+"""
+
+import sys
+from argparse import ArgumentParser
+from dataclasses import dataclass
+from importlib import import_module
+
+from pydantic import ValidationError
+
+from etcd_cluster.operations.commands.shared.catalog import load_command
+from etcd_cluster.operations.commands.shared.declaration import (
+    NO_RESULT,
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.errors import InvalidInputError, OperationError
+from etcd_cluster.operations.stack import version
+from etcd_cluster.operations.stack.client_directories import ClientFiles, remove_own_clients
+from etcd_cluster.operations.stack.folders import Folders
+
+# `vacate` imports them only when it needs them.
+LATE_IMPORTS = ("ssh.library", "stack.current_config")
+AGAIN = "then run 'pulumi destroy' again"
+
+
+@dataclass(frozen=True, kw_only=True)
+class PreDestroyOptions(CommandOptions):
+    """The options of `pre-destroy`."""
+
+    name: str
+    recorded_by: str
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares the stack and the version. Every later version must keep them."""
+        parser.add_argument("name", metavar="STACK", help="the name of the stack, for messages")
+        parser.add_argument(
+            "recorded_by", metavar="VERSION", help="the version that has changed the stack last"
+        )
+
+
+def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
+    """Checks this installation, then removes the keys of the cluster from this machine."""
+    if refusal := version.version_refusal(options.name, {version.OUTPUT: options.recorded_by}):
+        raise refusal
+    _import_later_commands()
+    files = _read_input()
+    try:
+        for stack in files.stacks:
+            remove_own_clients(Folders(stack, files.cluster), files.authorities)
+    except OSError as error:
+        raise OperationError(
+            f"{error.filename} cannot be deleted on this machine: {error.strerror}. "
+            f"Repair this, {AGAIN}"
+        ) from None
+    return NO_RESULT
+
+
+def _import_later_commands() -> None:
+    try:
+        load_command("vacate")
+        for module in LATE_IMPORTS:
+            import_module(f"etcd_cluster.operations.{module}")
+    except ImportError as error:
+        raise OperationError(
+            f"the installation in {sys.prefix} is not complete: {error}. "
+            f"Run 'pulumi install', {AGAIN}"
+        ) from None
+
+
+def _read_input() -> ClientFiles:
+    stdin = sys.stdin.read() if sys.stdin and not sys.stdin.isatty() else ""
+    try:
+        return ClientFiles.model_validate_json(stdin)
+    except ValidationError:
+        raise InvalidInputError(
+            "only Pulumi has the input of this command. Run 'pulumi destroy'"
+        ) from None
+
+
+COMMAND = Subcommand(
+    name="pre-destroy",
+    group=CommandGroup.PULUMI,
+    summary="check that this machine can destroy the cluster, and delete the files of clients",
+    example="production 0.3.0",
+    options=PreDestroyOptions,
+    action=pre_destroy,
+    stack_option=None,
+)

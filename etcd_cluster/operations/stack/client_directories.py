@@ -1,0 +1,62 @@
+"""The directories of clients on the operator's machine, and which cluster they belong to."""
+
+import hashlib
+import re
+from collections.abc import Collection
+from contextlib import suppress
+from pathlib import Path
+
+from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.state.desired import Record
+
+CA, CERTIFICATE, KEY = FILES = ("ca.crt", "client.crt", "client.key")
+ARCHIVE = "clients"  # in `.recovery`, with a date: keys that were in the way of another stack
+PEM = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
+DIGITS = 16
+
+
+class ClientFiles(Record):
+    """Where the machines of a team may have keys of a cluster. The input of `pre-destroy`.
+
+    It keeps the values of earlier runs, because a colleague's files can be of any age.
+    """
+
+    cluster: str  # as in Folders
+    stacks: tuple[str, ...]  # every name that the stack has had
+    authorities: tuple[str, ...]  # the digests of all that have signed for clients
+
+
+def authority_digests(certificates: str) -> set[str]:
+    """A short name for each certificate in this text."""
+    return {hashlib.sha256(pem.encode()).hexdigest()[:DIGITS] for pem in PEM.findall(certificates)}
+
+
+def trusts_any(directory: Path, authorities: Collection[str]) -> bool:
+    """Whether this client trusts one of the authorities with these digests."""
+    path = directory / CA
+    trusted = path.read_text(errors="replace") if path.exists() else ""
+    return not authority_digests(trusted).isdisjoint(authorities)
+
+
+def remove_client(directory: Path) -> None:
+    """Removes the files of this client. Other files stay."""
+    for name in reversed(FILES):  # until the end, the authority shows whose they are
+        (directory / name).unlink(missing_ok=True)
+    if not any(directory.iterdir()):
+        directory.rmdir()
+
+
+def remove_own_clients(folders: Folders, authorities: Collection[str]) -> None:
+    """Removes the clients of these authorities. Another stack can have the same folders by now."""
+    for folder in (folders.clients, *folders.recovery.glob(f"{ARCHIVE}-*/")):
+        for directory in sorted(folder.glob("*/")):
+            if trusts_any(directory, authorities):
+                remove_client(directory)
+        remove_if_empty(folder)
+
+
+def remove_if_empty(folder: Path) -> None:
+    """Removes a folder below `.clients` or `.recovery`, and its parents, if they are empty."""
+    with suppress(OSError):
+        for directory in (folder, *folder.parents[:-2]):
+            directory.rmdir()

@@ -1,0 +1,61 @@
+"""Finds the stack of a recorded desired state, which `pulumi stack rename` does not update.
+
+Pulumi does not tell a command its stack, and another stack can have the former name by now.
+"""
+
+import json
+import subprocess
+from collections.abc import Iterator
+from contextlib import suppress
+
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.desired import Desired
+
+# The characters of the operator key's fingerprint that tokens and names on a hypervisor have. They
+# distinguish clusters with the same name.
+STAMP_LENGTH = 8
+
+
+def token_prefix(cluster: str, fingerprint: str) -> str:
+    """What only the cluster with this operator key has, under every name of its stack."""
+    digest = fingerprint.removeprefix("SHA256:").lower()
+    stamp = "".join(filter(str.isalnum, digest))[:STAMP_LENGTH]
+    return f"{cluster}-{stamp}"
+
+
+def with_current_stack(desired: Desired) -> Desired:
+    """The desired state with the name that its stack has now; unchanged if none is found."""
+    if not desired.token_prefix:
+        return desired
+    for candidate in _candidates(desired.stack):
+        with suppress(OperationError):
+            if urn := _operator_key_urn(candidate, desired):
+                return export.with_stack_of(desired, urn)
+    return desired
+
+
+def _candidates(recorded: str) -> Iterator[str]:
+    """Only a renamed stack needs the list of stacks."""
+    yield recorded
+    yield from read_stack_names()
+
+
+def read_stack_names() -> list[str]:
+    """The stacks of this project, the selected one first; empty if they cannot be listed."""
+    argv = ["pulumi", "stack", "ls", "--json", "--non-interactive"]
+    try:
+        process = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+        stacks = json.loads(process.stdout)
+    except (OSError, ValueError):
+        return []
+    return [stack["name"] for stack in sorted(stacks, key=lambda stack: not stack.get("current"))]
+
+
+def _operator_key_urn(stack: str, desired: Desired) -> str:
+    """Empty if this stack does not have the cluster. Pulumi deletes the key after all commands."""
+    for resource in export.stack_resources(export.export_stack(stack, secrets=False)):
+        fingerprint = (resource.get("outputs") or {}).get("publicKeyFingerprintSha256")
+        if token_prefix(desired.cluster, str(fingerprint)) == desired.token_prefix:
+            return str(resource["urn"])
+    return ""

@@ -1,0 +1,59 @@
+"""What the real engine does with our commands on another machine, and after `pulumi stack rename`."""
+
+import json
+import shutil
+
+import pytest
+
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.renamed import with_current_stack
+from etcd_cluster.operations.state.desired import Desired
+from tests.toolchain.stack import CHECKOUT, Stack
+
+PROGRAM = """
+    import json
+    import pulumi
+    import pulumi_tls as tls
+    from etcd_cluster.components import client_files, operation
+    from etcd_cluster.operations.stack.client_directories import ClientFiles
+    from etcd_cluster.operations.stack.renamed import token_prefix
+
+    key = tls.PrivateKey("key", algorithm="ED25519")
+    prefix = key.public_key_fingerprint_sha256.apply(lambda fingerprint: token_prefix("c", fingerprint))
+    desired = {"cluster": "c", "stack": f"organization/test/{pulumi.get_stack()}", "members": []}
+    stdin = prefix.apply(lambda known: json.dumps(desired | {"founder": known}))
+    rollout = operation.local_command("c-rollout", stdin=stdin)
+    files = pulumi.Output.from_input(ClientFiles(cluster="", stacks=(), authorities=()))
+    client_files.remove_with_stack("c", files, pulumi.ResourceOptions(depends_on=[rollout]))
+"""
+
+
+def test_a_fresh_clone_without_an_installation_deletes_nothing(stack: Stack) -> None:
+    stack.program(PROGRAM)
+    stack.up()
+    before = set(stack.resources())
+    shutil.rmtree(stack.directory / ".cache")
+    stack.environment |= {"PYTHONPATH": "", "VIRTUAL_ENV": ""}
+    refused = stack.run("destroy", "--yes", "--skip-preview", succeeds=False)
+    assert "etcd-cluster was not found: run 'pulumi install' and 'pulumi preview'" in refused.text
+    assert set(stack.resources()) == before
+    stack.environment["VIRTUAL_ENV"] = str(CHECKOUT / ".venv")
+    stack.destroy()
+    assert not stack.resources()
+
+
+def test_a_recorded_input_finds_its_renamed_stack(stack: Stack, monkeypatch: pytest.MonkeyPatch) -> None:
+    stack.program(PROGRAM)
+    stack.up()
+    command = stack.resources()["c-rollout"]
+    recorded = Desired.model_validate(json.loads(command["inputs"]["stdin"]))
+    monkeypatch.chdir(stack.directory)
+    for name, value in stack.environment.items():
+        monkeypatch.setenv(name, value)
+    assert with_current_stack(recorded) == recorded
+    stack.run("stack", "rename", "new")
+    assert export.recorded_desired(stack.resources()["c-rollout"]).stack == "organization/test/new"
+    assert with_current_stack(recorded).stack == "organization/test/new"
+    stack.run("stack", "init", "test")
+    stack.up()
+    assert with_current_stack(recorded).stack == "organization/test/new", "another stack has the former name"
