@@ -14,8 +14,15 @@ Result = TypeVar("Result")
 class Component(pulumi.ComponentResource):
     """A component. Stacks have recorded its type token: another one replaces all its resources."""
 
-    def __init__(self, token: str, name: str, opts: pulumi.ResourceOptions | None = None) -> None:
-        super().__init__(token, name, None, opts)
+    def __init__(
+        self,
+        token: str,
+        name: str,
+        opts: pulumi.ResourceOptions | None = None,
+        *,
+        shown: pulumi.Inputs | None = None,  # a preview prints their changes
+    ) -> None:
+        super().__init__(token, name, shown, opts)
 
     def child(self, **options: Any) -> pulumi.ResourceOptions:  # noqa: ANN401  any option
         """Resource options for a child of this component."""

@@ -13,8 +13,10 @@ from etcd_cluster.components.etcdctl import etcdctl_output
 from etcd_cluster.components.late_spec import LateSpec, read_arguments
 from etcd_cluster.components.memory import read_memory
 from etcd_cluster.components.monitoring import prometheus_outputs
+from etcd_cluster.components.next_steps import next_steps
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.program import OUTPUTS_AS_ARGUMENTS, Cluster
+from etcd_cluster.components.stack_outputs import StackOutputs
 from etcd_cluster.components.tracebacks import end_without_traceback
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
@@ -36,8 +38,13 @@ class StackComponent(Cluster):
         name = late.spec.name
         memory = read_memory(name, name, wants_stack=True)
         self.parts = self._create(name, late, memory, pulumi.ResourceOptions())
+        self.stack_outputs = StackOutputs(
+            prints_plan=late.spec.probe and pulumi.runtime.is_dry_run(),
+            is_first_run=not memory.last,
+            cluster_id=self.parts.running.cluster_id,
+        )
         for output, value in memory.outputs.items():
-            pulumi.export(output, value)
+            self.stack_outputs.export(output, value)
 
 
 class EtcdCluster:
@@ -64,13 +71,17 @@ class EtcdCluster:
     # Outputs for Prometheus, by name; empty unless members serve metrics on their addresses.
     monitoring: dict[str, Any]
     backup_password: pulumi.Output[str] | None  # of the restic repository; None without `backup`
+    # What exists, and what to do next. Pulumi sorts outputs by name, so a run ends with this one.
+    what_next: pulumi.Output[list[str]]
 
     def __init__(self, **arguments: Unpack[EtcdClusterArgs]) -> None:
         _refuse_second_cluster()
         end_without_traceback()
         _warn_inside_apply()
         late = _read_plain_arguments(arguments) if arguments else _read_configuration()
-        parts = StackComponent(late).parts
+        component = StackComponent(late)
+        self._stack_outputs = component.stack_outputs
+        parts = component.parts
         spec = late.spec
         self.cluster_id = parts.running.cluster_id
         self.waiting = parts.running.waiting
@@ -85,28 +96,31 @@ class EtcdCluster:
         self.backup_password = parts.password if spec.backup else None
         self.monitoring = prometheus_outputs(spec)
         self.certificates = parts.expiries
+        self.what_next = self.cluster_id.apply(lambda _: next_steps(spec))
 
     def export(self) -> None:
         """Makes all of this the outputs of the stack, under the names of the attributes."""
+        export = self._stack_outputs.export
         admin = self.clients[ADMIN]
         clients = {name: pair.files for name, pair in self.clients.items()}
-        pulumi.export("cluster_id", self.cluster_id)
-        pulumi.export("waiting", self.waiting)
-        pulumi.export("endpoints", self.endpoints)
-        pulumi.export("members", self.members)
-        pulumi.export("ca_certificate", self.ca_certificate)
-        pulumi.export("admin_certificate", admin.certificate)
-        pulumi.export("admin_key", admin.key)
-        pulumi.export("operator_key", self.operator_key)
-        pulumi.export("clients", clients)
-        pulumi.export("kubeadm_external_etcd", self.kubeadm_external_etcd)
-        pulumi.export("control_plane", self.control_plane)
-        pulumi.export("etcdctl", self.etcdctl)
-        pulumi.export("certificates", self.certificates)
+        export("cluster_id", self.cluster_id)
+        export("waiting", self.waiting)
+        export("endpoints", self.endpoints)
+        export("members", self.members)
+        export("ca_certificate", self.ca_certificate)
+        export("admin_certificate", admin.certificate)
+        export("admin_key", admin.key)
+        export("operator_key", self.operator_key)
+        export("clients", clients)
+        export("kubeadm_external_etcd", self.kubeadm_external_etcd)
+        export("control_plane", self.control_plane)
+        export("etcdctl", self.etcdctl)
+        export("certificates", self.certificates)
+        export("what_next", self.what_next)
         if self.backup_password is not None:
-            pulumi.export("backup_password", self.backup_password)
+            export("backup_password", self.backup_password)
         for name, value in self.monitoring.items():
-            pulumi.export(name, value)
+            export(name, value)
 
 
 def _refuse_second_cluster() -> None:

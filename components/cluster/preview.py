@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 import pulumi
 
 from etcd_cluster.components.operation_input import DesiredInput
+from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.state.desired import Desired
 
 if TYPE_CHECKING:
@@ -33,15 +34,24 @@ class ClusterCheck:
         self._recorded = recorded
         self._probe = probe
         self._result: asyncio.Future[ProbeResult | None] | None = None
+        self._future_hosts: list[str] = []  # all members, if none of their hosts can be checked
         self.has_changed_membership = False  # then this run also changes the input of the rollout
         self.has_rolled_out = False
 
     async def result(self) -> "ProbeResult | None":
         """What the hosts report; None if no host exists yet, or after a warning."""
         if self._result is None:
-            check = _probe_existing_hosts(self._desired, self._recorded)
-            self._result = asyncio.ensure_future(check)
+            self._result = asyncio.ensure_future(self._probe_existing_hosts())
         return await self._result
+
+    async def _probe_existing_hosts(self) -> "ProbeResult | None":
+        resolved, existing, recreated = await _resolve_hosts(self._desired, self._recorded)
+        if not existing:
+            self._future_hosts = sorted(recreated)
+            return None
+        from etcd_cluster.components.cluster.probe import probe_hosts  # noqa: PLC0415
+
+        return await probe_hosts(Desired.model_validate(resolved), existing, recreated)
 
     def print_preview(
         self,
@@ -61,6 +71,9 @@ class ClusterCheck:
                 from etcd_cluster.components.cluster.probe import print_preview  # noqa: PLC0415
 
                 print_preview(result, cluster_id, joining_members, installing_members)
+            elif self._future_hosts:
+                cluster = self._desired.cluster
+                pulumi.log.info(_unchecked_text(cluster, self._future_hosts, is_new=not cluster_id))
 
         values = pulumi.Output.all(_with_placeholders(known_cluster), joining, installing)
         _: pulumi.Output[None] = values.apply(print_result)
@@ -111,7 +124,10 @@ def new_mark() -> dict[str, str]:
     return {"ETCD_CLUSTER_RUN": str(time.time_ns())}
 
 
-async def _probe_existing_hosts(desired: DesiredInput, recorded: Recorded) -> "ProbeResult | None":
+async def _resolve_hosts(
+    desired: DesiredInput, recorded: Recorded
+) -> tuple[dict[str, Any], set[str], set[str]]:
+    """The desired state, the members whose hosts exist, and those that get a new machine."""
     with_placeholders = _with_placeholders(desired.as_dict())
     resolved = await pulumi.Output.from_input(with_placeholders).future() or {}
     existing: set[str] = set()
@@ -126,16 +142,18 @@ async def _probe_existing_hosts(desired: DesiredInput, recorded: Recorded) -> "P
             existing.add(name)
         if not has_login or _has_placeholder(member["host_identity"]):
             recreated.add(name)
-    if not existing:
-        pulumi.log.info(
-            f"{desired.cluster}: this preview cannot check the hosts of "
-            f"{', '.join(sorted(recreated))}, because this run creates them or their logins. "
-            "'pulumi up' checks them before it installs anything"
-        )
-        return None
-    from etcd_cluster.components.cluster.probe import probe_hosts  # noqa: PLC0415
+    return resolved, existing, recreated
 
-    return await probe_hosts(Desired.model_validate(resolved), existing, recreated)
+
+def _unchecked_text(cluster: str, members: Sequence[str], *, is_new: bool) -> str:
+    names = ", ".join(members)
+    lines = [
+        f"{cluster}: this preview cannot check the hosts of {names}.",
+        "This run creates them or their logins, and checks them before it installs anything.",
+    ]
+    if is_new:
+        lines += plan_lines(f"wait for the hosts of {names}, then bootstrap a new cluster on them")
+    return "\n".join(lines)
 
 
 def _with_placeholders(value: object) -> Any:  # noqa: ANN401  the same type as `value`

@@ -9,6 +9,7 @@ import pulumi
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.ownership import refuse_hosts
+from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.steps import Pause, Refusal
@@ -172,13 +173,14 @@ def print_preview(
 
 
 def _print_plan(expected: Preview, installation: str) -> None:
-    """`installation` is the step before those of the plan; empty if there is none."""
+    """`installation` is the step before those of the plan; empty if there is none.
+
+    The plan comes last, where people look for it.
+    """
     if expected.refusal and installation:
-        pulumi.log.warn(
-            f"{expected.state}\nplan: {installation}; "
-            "after that, 'pulumi up' checks the cluster again. "
-            f"Now it would be refused: {expected.refusal}"
-        )
+        refusal = f"Without the missing files, 'pulumi up' would be refused: {expected.refusal}"
+        lines = plan_lines(f"{installation}, then check the cluster again")
+        pulumi.log.warn(_join_texts("\n", expected.state, refusal, *lines))
     elif expected.refusal:
         raise pulumi.RunError(f"{expected.state}\nrefused: {expected.refusal}")
     elif expected.blind:
@@ -191,7 +193,7 @@ def _print_plan(expected: Preview, installation: str) -> None:
         steps = _join_texts(", then ", installation, expected.steps)
         if installation and expected.steps == NOTHING_TO_CHANGE:
             steps = installation
-        pulumi.log.info(_join_texts("\n", expected.state, f"plan: {steps}", expected.advice))
+        pulumi.log.info(_join_texts("\n", expected.state, expected.advice, *plan_lines(steps)))
 
 
 def _join_texts(separator: str, *texts: str) -> str:

@@ -56,18 +56,21 @@ class MemberFiles(Component):
         spec = late.spec
         member = spec.member_on_its_host(host.name)
         name = f"{spec.name}-{member.name}"
-        super().__init__("etcd:members:MemberFiles", f"{name}-files", opts)
-
-        def upload(part: str, store: str) -> Software:
-            return Software(
-                f"{name}-{part}", host, store, shared.uploads, installed, opts=self.child()
-            )
 
         def render_settings(known: ClusterSpec) -> dict[str, str]:
             etcd_member = known.etcd_member(host.name)
             return files.settings_files(spec.etcd_settings, etcd_member, spec.version)
 
         settings = late.value(render_settings, ("members", host.name, "address"))
+        # Not in the command line of `install`: Pulumi prints that line above every error.
+        shown = {files.CONFIG: settings.apply(lambda own: own[files.CONFIG])}
+        super().__init__("etcd:members:MemberFiles", f"{name}-files", opts, shown=shown)
+
+        def upload(part: str, store: str) -> Software:
+            return Software(
+                f"{name}-{part}", host, store, shared.uploads, installed, opts=self.child()
+            )
+
         credentials = Credentials(
             f"{name}-credentials",
             host.name,
@@ -159,10 +162,10 @@ def install_script(
     download_url = "" if uploaded else str(release.url)
 
     def text(own_files: Mapping[str, str], expiry: ExpiryByClient) -> str:
-        common_files = {name: text for name, text in own_files.items() if name != files.CONFIG}
         return commands.script_text(
             *parts,
-            COMMON=pack_public(common_files),
+            BINARY_SUMS="\n".join(checksums),
+            SETTINGS_BUNDLE=pack_public(own_files),
             **timers.timer_bundles(spec, member, expiry),
             **backups.variables,
         )
@@ -177,10 +180,8 @@ def install_script(
             uploaded,
             release.sha256 or "",
             str(release.version),
-            "\n".join(checksums),
             *backups.arguments,
             settings.apply(lambda own: str(paths.SETTINGS / files.settings_digest(own))),
-            settings.apply(lambda own: pack_public({files.CONFIG: own[files.CONFIG]})),
             str(paths.CREDENTIALS),
         ],
         stdin=pulumi.Output.concat(download_url, "\n", backups.stdin, credentials),

@@ -13,6 +13,7 @@ from typing import Any
 
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions, Subcommand
+from etcd_cluster.operations.commands.shared.failures import reason_first
 from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal, read_selected_stack
 from etcd_cluster.operations.detach import detach
@@ -65,7 +66,8 @@ def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
         return command.action(options, "")
     if not is_terminal():
         stdin = sys.stdin.read() if sys.stdin else ""
-        return command.action(options, stdin)
+        with reason_first(options, stdin):
+            return command.action(options, stdin)
     stack = read_selected_stack()
     if command.changes_cluster:
         print_progress(f"using the selected stack: {stack}")

@@ -34,6 +34,11 @@ def print_progress(message: str, *, last: bool = False) -> None:
         sys.stderr.flush()
 
 
+def has_printed_progress() -> bool:
+    """Whether this process has printed a progress line."""
+    return _printed > 0
+
+
 def bounded_text(text: str) -> str:
     """The text without the end of very long lines, and without its middle if it is very long."""
     lines = map(_bounded_line, text.split("\n"))

@@ -17,7 +17,7 @@ def test_a_member_has_its_host_name_in_resources_certificates_settings_and_comma
         request = program[f"c-{name}-credentials-server-request"].inputs
         assert request["subject"]["commonName"] == name
         assert request["dnsNames"] == sorted(["localhost", name])
-        assert f'name: "{name}"' in program[f"c-{name}-install"].inputs["create"]
+        assert f'name: "{name}"' in program[f"c-{name}-files"].inputs["etcd.yml"]
         assert f" join {name} " in program[f"c-{name}-membership"].inputs["create"]
     rollout = json.loads(program["c-rollout"].inputs["stdin"]["value"])
     assert [member["name"] for member in rollout["members"]] == sorted(NAMES)

@@ -131,7 +131,22 @@ def test_a_refusal_does_not_stop_the_preview_if_up_installs_lost_files_first(
     with pytest.raises(pulumi.RunError, match="refused"):
         probe.print_preview(looked, "c1", [])
     probe.print_preview(looked, "c1", [], ["m2"])
-    assert "plan: install the missing files on m2; after that" in capsys.readouterr().err
+    printed = capsys.readouterr().err
+    assert "Without the missing files, 'pulumi up' would be refused: " in printed
+    assert printed.endswith("\nplan: install the missing files on m2\n      then check the cluster again\n")
+
+
+def test_a_preview_ends_with_the_plan_in_one_step_a_line(capsys: pytest.CaptureFixture[str]) -> None:
+    seen, wanted = confirmed()
+    other = with_settings(wanted, "other")
+    probe.print_preview(probe.ProbeResult(desired=other, recreated=frozenset(), observation=seen), "c1", [])
+    assert capsys.readouterr().err.splitlines()[1:] == [
+        "plan: restart m2",
+        "      then restart m3",
+        "      then move leadership from m1 to m2",
+        "      then restart m1",
+        "      one member restarts at a time, and the cluster keeps its quorum (2 of 3)",
+    ]
 
 
 def test_an_unreachable_host_is_only_a_warning(capsys: pytest.CaptureFixture[str]) -> None:

@@ -67,10 +67,14 @@ def test_the_url_of_a_release_is_only_in_secret_inputs_because_it_can_have_a_tok
 
 
 def test_settings_are_not_secret_and_do_not_contain_other_members(on_hosts: Program) -> None:
-    text = on_hosts["c-m1-install"].inputs["create"]
+    text = on_hosts["c-m1-files"].inputs["etcd.yml"]
     assert "192.0.2.21" in text
     assert "192.0.2.22" not in text
-    assert "initial-" not in text.split("==> etcd.yml")[1].split("==>")[0]
+    assert "initial-" not in text
+
+
+def test_the_command_line_that_pulumi_prints_above_an_error_of_install_is_short(on_hosts: Program) -> None:
+    assert len(on_hosts["c-m1-install"].inputs["create"]) < 250
 
 
 def _plain(value: Any) -> Any:

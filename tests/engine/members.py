@@ -16,6 +16,7 @@ EXAMPLES = PROJECT / "examples" / "members"
 FILES = "--cacert /opt/etcd/ssl/client-ca.crt --cert /opt/etcd/ssl/tools.crt --key /opt/etcd/ssl/tools.key"
 ETCDCTL = f"/opt/etcd/current/bin/etcdctl {FILES} --endpoints https://127.0.0.1:2379 -w json"
 HOST_STEPS = ("update the firewall ", "archive the data ", "remove the former ")
+PLAN_LINES = re.compile(r"^    plan: (.+\n(?: {10}\S.*\n)*)", re.MULTILINE)  # under Diagnostics
 STEP = re.compile(r"\d+\.\ds  ((?:add|promote|record|remove|start) m.+)")
 
 
@@ -88,7 +89,10 @@ def serials(machines: Machines, *names: str) -> dict[str, list[int]]:
 
 
 def plan(output: str) -> str:
-    """The plan in the output of `pulumi preview` or `pulumi up`."""
+    """The plan in the output of `pulumi preview` or `pulumi up`, in one line as the progress of `up` has it."""
+    if found := PLAN_LINES.search(output):
+        first, *others = (line.strip() for line in found[1].splitlines())
+        return first + "".join(f"{',' if line.startswith('then ') else ';'} {line}" for line in others)
     return next(line.partition("plan: ")[2].strip() for line in output.splitlines() if "plan: " in line)
 
 

@@ -18,7 +18,10 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     first = stack.pulumi("preview")
     assert "verdict: no cluster yet" in first
     assert "plan: bootstrap a new cluster on m1, m2, m3" in first
-    stack.up()
+    assert "      then record m1, m2, m3 after a health check\n\nResources:" in first
+    messages, _, outputs = stack.up().rpartition("\nResources:")[0].partition("\nOutputs:")
+    assert "The cluster verdict runs etcd on m1, m2, m3\n" in messages.partition("\nDiagnostics:")[2]
+    assert "Check it: etcd-cluster status --stack verdict" in "".join(outputs.splitlines()[-6:])
     yield stack
     stack.forget()
 
@@ -34,6 +37,7 @@ def test_preview_and_up_print_the_same_plan(cluster: Stack) -> None:
     output = cluster.pulumi("preview")
     assert plan(output).count("restart m") == 3
     assert plan(output).endswith("; one member restarts at a time, and the cluster keeps its quorum (2 of 3)")
+    assert "keeps its quorum (2 of 3)\n\nResources:" in output
     assert plan(cluster.up()) == plan(output)
 
 

@@ -19,7 +19,7 @@ def save_a_snapshot(machines: Machines, file: Path) -> None:
 
 def install_etcd_as_advised(stack: Stack, machines: Machines) -> str:
     """Returns the command for the restore, which the refusal of this run prints."""
-    assert "run 'pulumi up'." in stack.attempt_operation("status").stdout
+    assert "run 'pulumi up'." in " ".join(stack.attempt_operation("status").stdout.split())
     previewed = stack.run("up", "--yes")
     assert previewed.code != 0, previewed.text
     advice = "If all data of the members are lost for good, run 'pulumi up --skip-preview'."

@@ -146,7 +146,7 @@ def test_a_snapshot_with_authentication_is_refused_with_the_option_that_restores
     machines.run("m1", ENABLE_AUTHENTICATION)
     status = stack.attempt_operation("status")
     assert status.returncode == 4
-    assert "get 'permission denied': m1-tools, m2-tools, m3-tools" in status.stdout
+    assert "get 'permission denied': m1-tools, m2-tools, m3-tools" in " ".join(status.stdout.split())
     machines.run("m1", "gzip /srv/shared/auth.db")
     file = str(PROJECT / ".lab/machines" / machines.name / "shared/auth.db.gz")
 

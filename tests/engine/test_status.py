@@ -29,6 +29,7 @@ def test_status_shows_the_state_of_each_healthy_member(cluster: Stack) -> None:
     done = cluster.operation("status")
     assert "3 of 3 members healthy" in done.stdout
     assert "plan: nothing to change" in done.stdout
+    assert max(map(len, done.stdout.splitlines())) <= 100
     assert "PRIVATE KEY" not in done.stdout + done.stderr
     by_name = members(cluster)
     assert [member["leader"] for member in by_name.values()].count(True) == 1
@@ -51,6 +52,7 @@ def test_status_shows_a_stopped_member_and_the_plan(cluster: Stack, machines: Ma
     done = cluster.attempt_operation("status")
     assert done.returncode == 4
     assert "2 of 3 members healthy" in done.stdout
+    assert max(map(len, done.stdout.splitlines())) <= 100
     assert "plan: start m2 (not running)" in done.stdout
     assert "start m2" in cluster.attempt_operation("plan").stdout
     logs = cluster.attempt_operation("logs", "m2", "--lines", "5")

@@ -36,11 +36,13 @@ def run(
     host: Path, script: str, arguments: list[str], stdin: str, **variables: str
 ) -> subprocess.CompletedProcess[str]:
     listed = '\nprintf "%s\\n" "${INSTALLED[@]}" >/opt/etcd/installed'  # as store.sh does
-    whole = (script_text("release.sh", script, **variables) + listed).replace("/opt/etcd", f"{host}/etcd")
+    whole = (script_text("release.sh", script, BINARY_SUMS="", **variables) + listed).replace(
+        "/opt/etcd", f"{host}/etcd"
+    )
     argv = ["bash", "-c", whole.replace("/etc/systemd/system", f"{host}/units"), "test", f"{host}/etcd/releases/etcd"]
     environment = {"PATH": f"{host}/bin:/usr/bin:/bin"}
     return subprocess.run(
-        [*argv, "", "", "", "", *arguments], input=f"\n{stdin}", capture_output=True, text=True, env=environment
+        [*argv, "", "", "", *arguments], input=f"\n{stdin}", capture_output=True, text=True, env=environment
     )
 
 

@@ -11,18 +11,19 @@ from etcd_cluster.remote.shell_input import shell_input
 CREDENTIALS = {"peer.crt": File(content="public\n"), "peer.key": File(content="secret\n", mode="0600")}
 
 
-def store(bundle: str, destination: Path, stdin: str, common: str = "") -> subprocess.CompletedProcess[str]:
-    """Unpacks both bundles at the destination, and standard input into `credentials` in the same directory."""
+def store(bundle: str, destination: Path, stdin: str) -> subprocess.CompletedProcess[str]:
+    """Unpacks the bundle at the destination, and standard input into `credentials` in the same directory."""
     credentials = destination.parent / "credentials"
     credentials.mkdir(parents=True, exist_ok=True)
-    script = script_text("store.sh", COMMON=common).replace("chown -R", ": chown -R")  # the tests may run without root
+    script = script_text("store.sh", SETTINGS_BUNDLE=bundle)
+    script = script.replace("chown -R", ": chown -R")  # the tests may run without root
     script = script.replace("/opt/etcd/", f"{destination.parent}/")
-    argv = ["bash", "-s", "--", str(destination), bundle, str(credentials)]
+    argv = ["bash", "-s", "--", str(destination), str(credentials)]
     return subprocess.run(argv, input=shell_input(script, stdin), text=True, capture_output=True)
 
 
-def unpacked(bundle: str, destination: Path, common: str = "") -> Path:
-    done = store(bundle, destination, f"fingerprint\n{pack(CREDENTIALS)}", common)
+def unpacked(bundle: str, destination: Path) -> Path:
+    done = store(bundle, destination, f"fingerprint\n{pack(CREDENTIALS)}")
     assert done.returncode == 0, done.stderr
     return destination
 
@@ -35,7 +36,7 @@ def test_the_shell_unpacks_the_same_files_that_were_packed(tmp_path: Path) -> No
         "check/lib": File(content="one\n"),
         "check/status": File(content="two\n", mode="0755"),
     }
-    there, files = unpacked(pack(own), tmp_path / "settings", pack(common)), own | common
+    there, files = unpacked(pack(own | common), tmp_path / "settings"), own | common
     sums = (there / ".sums").read_text()
     assert sorted(line.split()[1] for line in sums.splitlines()) == sorted(files)
     subprocess.run(["sha256sum", "--check", "--quiet", ".sums"], cwd=there, check=True)

@@ -36,12 +36,12 @@ def store(tmp_path: Path) -> Path:
 
 
 def install(store: Path, source: Path, sha256: str = "", checksums: str = "") -> subprocess.CompletedProcess[str]:
-    given = [str(store), str(source), sha256, "3.6.16", checksums.rstrip("\n")]
-    return run(given, url="")
+    given = [str(store), str(source), sha256, "3.6.16"]
+    return run(given, url="", sums=checksums.rstrip("\n"))
 
 
-def run(given: list[str], *, url: str, path: str = "/usr/bin:/bin") -> subprocess.CompletedProcess[str]:
-    argv = ["bash", "-c", script_text("release.sh"), "etcd-cluster", *given]
+def run(given: list[str], *, url: str, sums: str = "", path: str = "/usr/bin:/bin") -> subprocess.CompletedProcess[str]:
+    argv = ["bash", "-c", script_text("release.sh", BINARY_SUMS=sums), "etcd-cluster", *given]
     return subprocess.run(argv, input=f"{url}\n", capture_output=True, text=True, env={"PATH": path})
 
 
@@ -140,7 +140,7 @@ def test_a_url_with_a_token_is_in_no_argument_and_no_message(tmp_path: Path, sto
     url, curl = 'https://example.org/secret/etcd.tar.gz?token="s3cret\\', tmp_path / "curl"
     curl.write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/arguments\ncat >{tmp_path}/configuration\nexit 22\n')
     curl.chmod(0o755)
-    done = run([str(store), "", "a" * 64, "3.6.16", ""], url=url, path=f"{tmp_path}:/usr/bin:/bin")
+    done = run([str(store), "", "a" * 64, "3.6.16"], url=url, path=f"{tmp_path}:/usr/bin:/bin")
     assert "could not download https://example.org/.../etcd.tar.gz; nothing was changed" in done.stderr
     assert "secret" not in (tmp_path / "arguments").read_text() + done.stderr
     escaped = url.replace("\\", "\\\\").replace('"', '\\"')

@@ -1,15 +1,15 @@
 # shellcheck shell=bash
-# Installs a release. Arguments: DESTINATION UPLOAD SHA256 VERSION CHECKSUMS. Runs after prepare.sh.
+# Installs a release. Arguments: DESTINATION UPLOAD SHA256 VERSION. Runs after prepare.sh.
 # UPLOAD is a file on this host, which is removed in the end. If it is empty, the first line on
 # standard input is the URL of the release. SHA256 is the checksum of the archive. If it is empty,
-# CHECKSUMS has one checksum for each binary.
+# the variable BINARY_SUMS has one checksum for each binary.
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/download.sh"
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/stores.sh"
 
-destination=$1 uploaded=$2 wanted=$3 version=$4 checksums=$5
-shift 5
+destination=$1 uploaded=$2 wanted=$3 version=$4
+shift 4
 
 # Reads the URL from standard input. The URL may contain a token. So messages name only its host and
 # file.
@@ -94,10 +94,10 @@ if ! is_complete "$destination"; then
     fail "could not unpack $source; nothing was changed"
   pick "$STAGING/unpacked"
   rm -rf "$STAGING/archive" "$STAGING/unpacked"
-  [ -z "$checksums" ] || [ "$(staged_checksums)" = "$checksums" ] ||
+  [ -z "$BINARY_SUMS" ] || [ "$(staged_checksums)" = "$BINARY_SUMS" ] ||
     fail "the uploaded binaries have other checksums than those of the release; nothing was changed"
   verify
   chmod 0755 "$STAGING"
-  publish_store "$destination" "$checksums"
+  publish_store "$destination" "$BINARY_SUMS"
 fi
 [ -z "$uploaded" ] || rm -rf "$uploaded"

@@ -1,8 +1,7 @@
 # shellcheck shell=bash
-# Installs settings and credentials. Arguments: the directory for the settings, the bundle with
-# etcd.yml, and the parent directory for the credentials. COMMON is the bundle of the other
-# settings. Standard input has the name of the directory for the credentials, then their bundle.
-# Runs last.
+# Installs settings and credentials. Arguments: the directory for the settings, and the parent
+# directory for the credentials. SETTINGS_BUNDLE has the files of the settings. Standard input has
+# the name of the directory for the credentials, then their bundle. Runs last.
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/stores.sh"
 
@@ -21,9 +20,9 @@ store() {
   publish_store "$1"
 }
 
-store "$1" 0755 root:root <<<"$COMMON${2%$'\n'}"
+store "$1" 0755 root:root <<<"${SETTINGS_BUNDLE%$'\n'}"
 IFS= read -r name || fail "the credentials did not arrive; the running member was not changed"
-store "$3/$name" 0750 etcd:etcd
-shift 3
+store "$2/$name" 0750 etcd:etcd
+shift 2
 printf '%s\n' "${INSTALLED[@]}" >/opt/etcd/installed.new
 mv -fT /opt/etcd/installed.new /opt/etcd/installed

@@ -5,7 +5,7 @@ import json
 
 from etcd_cluster.operations.commands.status.inspection import parse_inspection
 from etcd_cluster.operations.commands.status.model import build_status
-from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.commands.status.table import status_table, wide_table
 from etcd_cluster.operations.state.authorities import Rotation
 from tests.forged import of_company, stranger
 from tests.operations.drawn import confirmed
@@ -18,7 +18,7 @@ def test_status_shows_the_phase_and_when_each_authority_expires() -> None:
     assert list(inspected.certificates) == ["peer-ca", "peer-ca-company", "server"]
     wanted = wanted.model_copy(update={"renewal": Rotation(generation=2, phase="sign")})
     [line] = [
-        one for one in status_table(build_status(seen, {"m1": inspected}, wanted)).splitlines() if "authorities" in one
+        one for one in wide_table(build_status(seen, {"m1": inspected}, wanted)).splitlines() if "authorities" in one
     ]
     day = (inspected.certificates["peer-ca"]).date().isoformat()
     phase = "the certificate authorities are renewed: generation 2, phase 'sign'"

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.operations.commands.status.model import build_status
-from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.state.backups import HostBackups
 from etcd_cluster.operations.state.observed import ObservedHost
@@ -51,7 +51,7 @@ def test_status_shows_the_newest_backup_and_every_warning() -> None:
     seen = changed(seen, "m1", backups=HostBackups.model_validate(STATE))
     seen = seen.model_copy(update={"hosts": tuple(one.model_copy(update={"clock": 39600}) for one in seen.hosts)})
     status = build_status(seen, {}, wanted)
-    notes = status_table(status).splitlines()[-4:-1]
+    notes = wide_table(status).splitlines()[-4:-1]
     assert notes == [
         "newest backup: 11 h ago, 41 MiB, by m3; newest drill: none yet",
         "backups: the newest backup is 11 h old, but one is due every 1h. The command 'backup' makes one now",

@@ -6,7 +6,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import grpc
+import pytest
 from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
+
+from etcd_cluster.operations.commands.shared import diagnostics, failures
+from etcd_cluster.operations.commands.shared.arguments import parse_arguments
+from etcd_cluster.operations.errors import OperationError
 
 PROJECT = Path(__file__).parents[3]
 WARN = "from etcd_cluster.operations.commands.shared.diagnostics import warn; warn('delete /opt/etcd on m1')"
@@ -42,3 +47,25 @@ def test_a_warning_of_a_command_that_pulumi_started_is_reported_to_the_engine() 
 def test_without_pulumi_a_warning_is_only_printed() -> None:
     done = subprocess.run([sys.executable, "-c", WARN], cwd=PROJECT, capture_output=True, text=True, check=True)
     assert done.stderr.endswith("delete /opt/etcd on m1\n")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "has_progress", "resources"),
+    [
+        (["converge"], True, ["c-rollout"]),
+        (["leave", "m2"], True, ["c-m2-membership"]),
+        (["converge"], False, []),
+        (["status"], True, []),
+    ],
+)
+def test_a_reason_that_progress_would_bury_is_reported_for_its_resource(
+    arguments: list[str], has_progress: bool, resources: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    reported = []
+    monkeypatch.setattr(diagnostics, "report_to_engine", lambda *message: reported.append(message))
+    monkeypatch.setattr(failures, "has_printed_progress", lambda: has_progress)
+    _, options = parse_arguments(arguments)
+    with pytest.raises(OperationError), failures.reason_first(options, '{"stack": "o/p/s", "cluster": "c"}'):
+        raise OperationError("m2 is down")
+    prefix = "urn:pulumi:s::p::etcd-cluster:index:Cluster$etcd:cluster:Cluster$command:local:Command::"
+    assert reported == [("m2 is down", "ERROR", prefix + name) for name in resources]

@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.operations.commands.shared.wrapping import wrap_text
 from etcd_cluster.operations.commands.status.inspection import Inspection
 from etcd_cluster.operations.commands.status.model import build_status
-from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.commands.status.table import status_table, wide_table
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import choose_cluster
@@ -17,7 +18,7 @@ from etcd_cluster.operations.state.observed import Entry, Observation, Unreachab
 from tests.golden import agrees_with
 from tests.operations.commands.inspections import INSPECTED
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.observations import BARE, changed, without
+from tests.operations.observations import BARE, DOWN, changed, without
 from tests.operations.symptoms import with_status
 from tests.operations.targets import desired, etcd, revision
 
@@ -67,7 +68,7 @@ def test_voters_are_healthy_while_another_member_is_a_learner() -> None:
     status = build_status(seen, {}, desired(4))
     assert status.state == "3 of 3 voters healthy, learner m4, leader m1, etcd 3.6.16"
     assert [one.health for one in status.members] == [*["healthy"] * 3, "the member is a learner, not a voter"]
-    assert [line.split()[3] for line in status_table(status).splitlines() if line.startswith(" m4")] == ["learner"]
+    assert [line.split()[2] for line in status_table(status).splitlines() if line.startswith(" m4")] == ["learner"]
     assert not status.as_desired
 
 
@@ -92,9 +93,34 @@ def test_the_table_has_a_row_for_each_member_and_issues_below() -> None:
     drift = INSPECTED.model_copy(update={"changed": ("/etc/systemd/system/etcd.service",)})
     wanted = wanted.model_copy(update={"clients": {"admin": datetime(2027, 5, 1, tzinfo=UTC)}})
     status = build_status(seen, {"m1": drift, "m2": Inspection()}, wanted)
-    told = status_table(status.model_copy(update={"rejected": ("192.0.2.9: certificate has expired",)}))
-    drawn = "".join(f"{line.rstrip()}\n" for line in told.splitlines())
-    assert agrees_with(HERE / "golden" / "status.txt", drawn)
+    status = status.model_copy(update={"rejected": ("192.0.2.9: certificate has expired",)})
+    for file, told in {"status.txt": status_table(status), "status-wide.txt": wide_table(status)}.items():
+        drawn = "".join(f"{line.rstrip()}\n" for line in told.splitlines())
+        assert agrees_with(HERE / "golden" / file, drawn)
+
+
+@pytest.mark.parametrize("length", [2, 20, 40, 63, 88])
+def test_the_table_fits_100_columns_with_long_names_and_problems(length: int) -> None:
+    seen, wanted = confirmed()
+    status = build_status(changed(seen, "m2", **DOWN), dict.fromkeys(wanted.names, INSPECTED), wanted)
+    long = {"host": "2001:db8:1234:5678:9abc:def0:1234:5678", "health": "it has a long problem; " * 12}
+    members = tuple(one.model_copy(update={"name": one.name.ljust(length, "x"), **long}) for one in status.members)
+    told = status_table(status.model_copy(update={"members": members, "cluster": "c" * 63}))
+    assert max(map(len, told.splitlines())) <= 100
+    assert told.count("UNHEALTHY") == 3
+    assert " ".join(told.split()).count("it has a long problem;") == 12
+
+
+def test_outdated_members_are_named_although_the_table_has_no_revision() -> None:
+    told = status_table(build_status(confirmed()[0], {}, desired(3, revision(settings="other"))))
+    assert "\nm1, m2, m3: the release, settings or certificates are outdated\nplan: restart m2\n      then " in told
+
+
+@pytest.mark.parametrize("command", ["'systemctl start --no-block etcd'", "etcd-cluster free-space --stack a"])
+def test_a_command_is_never_broken_into_lines(command: str) -> None:
+    for words in range(20):
+        assert command in wrap_text(f"the host's disk {'word ' * words}{command} on m1", 40)
+    assert wrap_text(f"run:\n  {command}", 40) == f"run:\n  {command}"
 
 
 def test_changed_files_have_a_way_out_for_one_member_at_a_time() -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from etcd_cluster.operations.commands.status import inspection
 from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
-from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.commands.status.table import wide_table
 from tests.operations.drawn import confirmed
 
 ROLES = 'role {"perm":[{"permType":2,"key":"Lw==","range_end":"MA=="}]} all keys\nrole {"header":{}} nothing\n'
@@ -30,7 +30,7 @@ def status_with(printed: str) -> ClusterStatus:
 def test_a_healthy_cluster_that_denies_a_certificate_is_not_as_desired(printed: str, denied: str) -> None:
     status = status_with(printed)
     assert not status.as_desired
-    assert f"get 'permission denied': {denied}.\nIf you have the password" in status_table(status)
+    assert f"get 'permission denied': {denied}.\nIf you have the password" in wide_table(status)
 
 
 @pytest.mark.parametrize("role", ["root", "all keys"])

@@ -20,7 +20,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.status.model import read_status
-from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -53,7 +53,7 @@ async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) ->
         f"etcd-cluster {VERSION}, Pulumi {pulumi_version}, "
         f"Python {platform.python_version()}, {platform.platform()}"
     )
-    parts = {"Versions": versions, "Configuration": configuration, "Status": status_table(status)}
+    parts = {"Versions": versions, "Configuration": configuration, "Status": wide_table(status)}
     for name, journal in zip(desired.names, journals, strict=True):
         parts[f"Journal of {name}"] = journal
     text = "\n\n".join(f"## {title}\n{part.strip()}" for title, part in parts.items())

@@ -18,16 +18,18 @@ SECONDS = 5.0
 
 def warn(message: str) -> None:
     """Prints the warning. If Pulumi started this command, also reports the warning to Pulumi."""
-    _report_message(message, "WARNING")
+    print_progress(message)
+    report_to_engine(message, "WARNING")
 
 
 def inform(message: str) -> None:
     """The same for a result that people should see at the end of the run."""
-    _report_message(message, "INFO")
-
-
-def _report_message(message: str, severity: str) -> None:
     print_progress(message)
+    report_to_engine(message, "INFO")
+
+
+def report_to_engine(message: str, severity: str, urn: str = "") -> None:
+    """Reports the message for this resource or for the stack, if Pulumi started this command."""
     address = _engine_address(os.getppid())
     if not address:
         return
@@ -36,8 +38,8 @@ def _report_message(message: str, severity: str) -> None:
     from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc  # noqa: PLC0415
 
     level = engine_pb2.LogSeverity.Value(severity)
-    request = engine_pb2.LogRequest(severity=level, message=bounded_text(message))
-    # An error does no harm, because the message was printed before.
+    request = engine_pb2.LogRequest(severity=level, message=bounded_text(message), urn=urn)
+    # An error does no harm, because the command also prints the message.
     with suppress(grpc.RpcError), grpc.insecure_channel(address) as channel:
         engine_pb2_grpc.EngineStub(channel).Log(request, timeout=SECONDS)
 

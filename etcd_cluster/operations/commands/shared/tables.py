@@ -8,6 +8,14 @@ from rich.console import Console
 from rich.table import Table
 
 WIDTH = 180  # columns, if the output is not a terminal
+GAP = 3  # between two cells
+EDGES = 2
+
+
+def table_width(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> int:
+    """The width of the table, if no cell is broken into lines."""
+    widths = [max(map(len, cells)) for cells in zip(columns, *rows, strict=True)]
+    return sum(widths) + GAP * (len(columns) - 1) + EDGES
 
 
 def draw_table(
@@ -18,7 +26,9 @@ def draw_table(
     width: int | None = None,
 ) -> str:
     """A title, a table, and lines below it."""
-    grid = Table(*columns, box=SIMPLE, pad_edge=False)
+    grid = Table(box=SIMPLE, pad_edge=False)
+    for column in columns:
+        grid.add_column(column, overflow="fold")
     for row in rows:
         grid.add_row(*row)
     output = io.StringIO()

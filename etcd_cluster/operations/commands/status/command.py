@@ -12,7 +12,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.status.model import read_status
 from etcd_cluster.operations.commands.status.page import write_page
-from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.commands.status.table import status_table, wide_table
 from etcd_cluster.operations.commands.status.watch import watch_status
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -24,12 +24,15 @@ NOT_AS_DESIRED = 4  # the exit code
 class StatusOptions(CommandOptions):
     """The options of `status`."""
 
+    wide: bool
     watch: bool
     html: str | None
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the other views: --watch, or --html."""
+        """Declares the other views: --wide, and --watch or --html."""
+        wide = "also show the unit, the term, the lag and the revision, and break no line"
+        parser.add_argument("--wide", action="store_true", help=wide)
         views = parser.add_mutually_exclusive_group()
         watch = "keep the table up to date until Ctrl-C"
         views.add_argument("--watch", action="store_true", help=watch)
@@ -40,14 +43,14 @@ class StatusOptions(CommandOptions):
 async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) -> Answer:
     """The status, as a table or as JSON."""
     if options.watch:
-        return await watch_status(options, desired)
+        return await watch_status(options, desired, wide=options.wide)
     status = await read_status(desired, hosts)
     if options.html:
         write_page(options.html, status)
     code = 0 if status.as_desired else NOT_AS_DESIRED
     if options.json:
         return Answer(status.model_dump_json(indent=2, by_alias=True), code)
-    return Answer(status_table(status), code)
+    return Answer(wide_table(status) if options.wide else status_table(status), code)
 
 
 COMMAND = Subcommand(

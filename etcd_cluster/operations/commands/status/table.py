@@ -3,8 +3,10 @@
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-from etcd_cluster.operations.commands.shared.tables import draw_table
+from etcd_cluster.operations.commands.shared.tables import draw_table, table_width
+from etcd_cluster.operations.commands.shared.wrapping import wrap_text
 from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
+from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.plan.preview import Preview
 from etcd_cluster.operations.state.accounts import describe_denial
 from etcd_cluster.operations.state.names import group_by_text
@@ -23,18 +25,42 @@ COLUMNS = (
     "revision",
     "certificates until",
 )
+WIDTH = 100
+ONLY_WIDE = ("unit", "term", "lag", "revision")
+SPARE = ("up", "certificates until", "db / quota", "etcd", "host")  # left out in this order
+OUTDATED = "the release, settings or certificates are outdated"
 
 
-def status_table(status: ClusterStatus, width: int | None = None) -> str:
-    """The state of the cluster, a row for each member, and below them all issues and the plan."""
-    title = f"{status.cluster}: {status.state}"
-    return draw_table(
-        title,
-        COLUMNS,
-        [member_row(member) for member in status.members],
-        status_notes(status),
-        width,
-    )
+def status_table(status: ClusterStatus, width: int = WIDTH) -> str:
+    """The state of the cluster, a row for each member, and below them all issues and the plan.
+
+    It has the columns that fit into this width.
+    """
+    columns = [column for column in COLUMNS if column not in ONLY_WIDE]
+    for spare in SPARE:
+        if table_width(columns, _rows(status, columns)) > width:
+            columns.remove(spare)
+    outdated = group_by_text((one.name, OUTDATED) for one in status.members if one.outdated)
+    notes = [wrap_text(note, width) for note in (*outdated, *status_notes(status))]
+    title = wrap_text(_title(status), width)
+    return draw_table(title, columns, _rows(status, columns), notes, width)
+
+
+def wide_table(status: ClusterStatus) -> str:
+    """The same with all columns. No line is broken."""
+    rows = _rows(status, COLUMNS)
+    width = table_width(COLUMNS, rows)
+    return draw_table(_title(status), COLUMNS, rows, status_notes(status), width)
+
+
+def _title(status: ClusterStatus) -> str:
+    return f"{status.cluster}: {status.state}"
+
+
+def _rows(status: ClusterStatus, columns: Sequence[str]) -> list[list[str]]:
+    positions = [COLUMNS.index(column) for column in columns]
+    rows = map(member_row, status.members)
+    return [[row[position] for position in positions] for row in rows]
 
 
 def member_row(member: MemberStatus) -> tuple[str, ...]:
@@ -130,7 +156,7 @@ def _plan_notes(preview: Preview) -> Iterator[str]:
     if preview.refusal:
         yield f"refused: {preview.refusal}"
     elif preview.steps:
-        yield f"plan: {preview.steps}"
+        yield from plan_lines(preview.steps)
         yield from preview.advice.splitlines()
     else:
         yield f"no plan, because these hosts are unreachable: {preview.blind}"

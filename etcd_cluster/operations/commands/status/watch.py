@@ -11,7 +11,7 @@ from etcd_cluster.operations.commands.shared.declaration import Answer, CommandO
 from etcd_cluster.operations.commands.shared.rejections import rejected_clients
 from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
 from etcd_cluster.operations.commands.status.model import build_status
-from etcd_cluster.operations.commands.status.table import status_table
+from etcd_cluster.operations.commands.status.table import WIDTH, status_table, wide_table
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.ssh.connections import Connections
@@ -29,14 +29,14 @@ NO_TERMINAL = (
 )
 
 
-async def watch_status(options: CommandOptions, desired: Desired) -> Answer:
+async def watch_status(options: CommandOptions, desired: Desired, *, wide: bool) -> Answer:
     """Shows the status until Ctrl-C, then returns the last table.
 
     InvalidInputError if there is no terminal.
     """
     if options.json or not sys.stdout.isatty():
         raise InvalidInputError(NO_TERMINAL)
-    view = StatusView(desired, options.stack)
+    view = StatusView(desired, options.stack, wide=wide)
     _write_now(OPEN + frame("connecting to the hosts", *shutil.get_terminal_size()))
     try:
         while True:
@@ -51,10 +51,11 @@ async def watch_status(options: CommandOptions, desired: Desired) -> Answer:
 class StatusView:
     """The last table, and what it is made of."""
 
-    def __init__(self, desired: Desired, stack: str) -> None:
+    def __init__(self, desired: Desired, stack: str, *, wide: bool = False) -> None:
         self.desired = desired
         self.table = ""
         self._stack = stack
+        self._wide = wide
         self._inspections: dict[str, Inspection] = {}
         self._rejected: tuple[str, ...] = ()
 
@@ -78,7 +79,8 @@ class StatusView:
         seen = await observe(self.desired, hosts)
         status = build_status(seen, self._inspections, self.desired)
         columns, lines = shutil.get_terminal_size()
-        self.table = status_table(status.model_copy(update={"rejected": self._rejected}), columns)
+        status = status.model_copy(update={"rejected": self._rejected})
+        self.table = wide_table(status) if self._wide else status_table(status, min(columns, WIDTH))
         _write_now(frame(self.table, columns, lines))
 
     async def _read_stack(self) -> None:

@@ -1,0 +1,51 @@
+"""Puts the reason of a failed command above its progress.
+
+Under Diagnostics, Pulumi repeats all that a failed command has printed, so the reason comes last.
+An error hook of the program cannot do this: after the first error of a run, the program may have
+ended, and then Pulumi prints the failure of the hook in place of the reason.
+"""
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from etcd_cluster.operations.commands.shared.declaration import CommandOptions, MemberOptions
+from etcd_cluster.operations.errors import InvalidInputError, OperationError, StoppedError
+from etcd_cluster.operations.progress import has_printed_progress
+
+
+@contextmanager
+def reason_first(options: CommandOptions, stdin: str) -> Iterator[None]:
+    """Reports an error in this context to Pulumi, if progress lines would come before it."""
+    try:
+        yield
+    except (InvalidInputError, StoppedError):
+        raise
+    except OperationError as error:
+        if has_printed_progress() and (urn := resource_urn(options, stdin)):
+            # Only a failure needs this import.
+            from etcd_cluster.operations.commands.shared import diagnostics  # noqa: PLC0415
+
+            diagnostics.report_to_engine(str(error), "ERROR", urn)
+        raise
+
+
+def resource_urn(options: CommandOptions, stdin: str) -> str:
+    """The resource that runs this command; empty if the command does not follow a plan.
+
+    A cluster below a component of the user has other URNs. Then Pulumi prints the reason in a
+    section of its own, which has the same heading.
+    """
+    from etcd_cluster.operations.stack import export  # noqa: PLC0415  slow to import
+
+    if options.command == "converge":
+        suffix = export.ROLLOUT
+    elif options.command in {"join", "leave"} and isinstance(options, MemberOptions):
+        suffix = f"-{options.member}{export.MEMBERSHIP}"
+    else:
+        return ""
+    desired = json.loads(stdin)
+    path, _, stack = desired["stack"].rpartition("/")
+    project = path.rpartition("/")[2]
+    name = f"{desired['cluster']}{suffix}"
+    return f"urn:pulumi:{stack}::{project}::{export.COMPONENT}${export.COMMAND}{name}"
