@@ -7,7 +7,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import next_steps, outputs
+from etcd_cluster.components import outputs
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.late_spec import LateSpec
@@ -122,4 +122,3 @@ class ClusterOutputs:
         self.backup_password = when_healthy(parts.password)
         self.waiting = parts.running.waiting
         self.healthy_since = pulumi.Output.from_input(memory.outputs[history.OUTPUT])
-        next_steps.print_after_first_run(late.spec, memory, self.cluster_id)

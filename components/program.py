@@ -10,6 +10,7 @@ from etcd_cluster.components import (
     former_names,
     long_output,
     neighbours,
+    next_steps,
     promotion,
     protection,
     recovery_sheet,
@@ -152,6 +153,7 @@ class Cluster(Component, ClusterOutputs):
         self._parts = ClusterParts(hosts, pki, members, running, password, directories)
         self._set_outputs(late, self._parts, memory)
         self.register_outputs(self._parts.with_memory(memory))
+        next_steps.print_after_first_run(spec, memory, self.cluster_id)
         return self._parts
 
     def _part(self, *after: pulumi.Input[pulumi.Resource]) -> pulumi.ResourceOptions:

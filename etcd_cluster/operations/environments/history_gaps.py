@@ -35,10 +35,10 @@ def doubtful_keys(history: History) -> list[str]:
 
 def completed_history(history: History, resources: Sequence[Resource], now: datetime) -> History:
     """The history with the values that the members have instead of those of the profile."""
-    installs = [resource for resource in resources if CONFIG_MARK in _create_command(resource)]
+    installs = [resource for resource in resources if CONFIG_MARK in _text_with_settings(resource)]
     completed = dict(history)
     for key in doubtful_keys(history):
-        if all(PROFILE_LINES[key] in _create_command(install) for install in installs):
+        if all(PROFILE_LINES[key] in _text_with_settings(install) for install in installs):
             continue
         times = history.get(key, {})
         default = profile_value(key, None)
@@ -50,7 +50,10 @@ def completed_history(history: History, resources: Sequence[Resource], now: date
     return completed
 
 
-def _create_command(resource: Resource) -> str:
+def _text_with_settings(resource: Resource) -> str:
+    """After a failed first run of a later version, the component of the member has the file."""
+    if shown := (resource.get("inputs") or {}).get("etcd.yml"):
+        return f"{CONFIG_MARK}\n{shown}"
     return str(resource.get("outputs", {}).get("create", ""))
 
 
