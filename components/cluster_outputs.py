@@ -18,6 +18,7 @@ from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.environments import history
+from etcd_cluster.operations.stack.clusters import FROM_ARGUMENTS
 
 
 @dataclass(frozen=True)
@@ -53,12 +54,14 @@ class ClusterParts:
         files = self.client_directories[ADMIN]
         return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, files)
 
-    def with_memory(self, memory: Memory) -> dict[str, pulumi.Input[Any]]:
+    def with_memory(self, spec: ClusterSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
         """The outputs of the component in the state, which are `Memory.last` of the next run."""
+        origin = {FROM_ARGUMENTS: True} if spec.from_arguments else {}
         return {
             "name": memory.cluster,
             "cluster_id": self.running.cluster_id,
             "ca_certificate": self.pki.issuers.client.trusted,
+            **origin,
             **memory.outputs,
         }
 

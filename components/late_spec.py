@@ -124,10 +124,11 @@ def _parse_or_refuse(
     title: str, arguments: Mapping[str, Any], known: Known, unknown: list[Place], secrets: set[str]
 ) -> ClusterSpec:
     try:
-        return late.parse_arguments(title, arguments, known, unknown, secrets)
+        spec = late.parse_arguments(title, arguments, known, unknown, secrets)
     except InvalidConfigError as error:
         # Of a RunError, only the message reaches the user, without a traceback.
         raise pulumi.RunError(str(error)) from None
+    return replace(spec, from_arguments=True)
 
 
 def _unusual_values(value: object, place: Place) -> Iterator[tuple[Place, object]]:

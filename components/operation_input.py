@@ -121,6 +121,7 @@ class DesiredInput(InputRecord):
     limits: LimitsInput
     members: Sequence[MemberInput] = ()
     by_name: bool | None = None
+    from_arguments: bool | None = None
     founder: pulumi.Input[str] | None = None  # becomes `token_prefix`
     on_leave: Literal["keep_data", "delete_data"] | None = None
     preflight: PreflightInput | None = None
@@ -150,6 +151,7 @@ def common_input(spec: ClusterSpec) -> DesiredInput:
         cluster=spec.name,
         stack=own_name(),
         by_name=spec.by_name or None,
+        from_arguments=(spec.from_arguments and not spec.by_name) or None,
         client_port=spec.ports.client,
         peer_port=spec.ports.peer,
         metrics_port=spec.ports.metrics,

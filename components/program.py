@@ -152,7 +152,7 @@ class Cluster(Component, ClusterOutputs):
         # Outputs
         self._parts = ClusterParts(hosts, pki, members, running, password, directories)
         self._set_outputs(late, self._parts, memory)
-        self.register_outputs(self._parts.with_memory(memory))
+        self.register_outputs(self._parts.with_memory(spec, memory))
         next_steps.print_after_first_run(spec, memory, self.cluster_id)
         return self._parts
 

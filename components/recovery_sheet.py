@@ -14,12 +14,16 @@ from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.invocation import PROGRAM
+from etcd_cluster.operations.invocation import CLUSTER_OPTION, PROGRAM
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.stack.recovery_files import PAGE
 
 TEMPLATE = Path(__file__).with_suffix(".md")
 SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
+IN_CONFIGURATION = (
+    "Set the password above with `pulumi config set --secret --path etcd-cluster:backup.password`"
+)
+AS_ARGUMENT = "Pass the password above as the argument `backup.password`, from a secret"
 
 
 def write_after_gate(
@@ -89,6 +93,8 @@ def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) 
     return TEMPLATE.read_text().format(
         cluster=spec.name,
         command=PROGRAM,
+        cluster_option=f" {CLUSTER_OPTION} {spec.name}" if spec.by_name else "",
+        set_password=AS_ARGUMENT if spec.from_arguments else IN_CONFIGURATION,
         stack=stack,
         version=spec.version,
         minor=spec.version.minor,

@@ -178,6 +178,7 @@ class ClusterSpec:
     metrics_textfile: str | None = None  # a directory on the hosts
     defrag: bool = True
     profile: Profile | None = None
+    from_arguments: bool = False  # a program describes it, not the file of the stack
     by_name: bool = False  # its stack can have several clusters, so files and commands name it
 
     @property

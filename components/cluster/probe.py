@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 import pulumi
 
+from etcd_cluster.components.neighbours import own_advice
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.ownership import refuse_hosts
@@ -74,8 +75,9 @@ def _connection_fix(seen: Observation, desired: Desired) -> Fix:
 
 def print_warnings(result: ProbeResult) -> None:
     """Prints what needs attention, but changes no plan."""
-    for warning in warnings(result.observation, result.desired):
-        pulumi.log.warn(warning)
+    with own_advice(result.desired):
+        for warning in warnings(result.observation, result.desired):
+            pulumi.log.warn(warning)
 
 
 async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
@@ -135,7 +137,8 @@ def is_repair_needed(result: ProbeResult) -> bool:
     if not result.observation.unreachable:
         return True  # the rollout reports the refusal
     if not pulumi.runtime.is_dry_run():
-        _warn_of_unreachable_hosts(result.observation, result.desired)
+        with own_advice(result.desired):
+            _warn_of_unreachable_hosts(result.observation, result.desired)
     return False
 
 
@@ -164,7 +167,8 @@ def print_preview(
     # Pulumi installs the desired revisions before the plan starts.
     complete_hosts = [host.model_copy(update={"missing": ()}) for host in result.observation.hosts]
     seen = result.observation.with_hosts(*complete_hosts)
-    expected = preview(seen, desired, result.recreated, joining)
+    with own_advice(desired):
+        expected = preview(seen, desired, result.recreated, joining)
     is_ours = refuse_hosts(seen, desired) is None
     installation = ""
     if installing and is_ours:

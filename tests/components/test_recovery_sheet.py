@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -79,3 +80,12 @@ def test_the_page_has_both_places_of_a_path_that_an_earlier_release_read_as_a_ur
     assert "restic -r sftp://backup@store//data%231 snapshots" in text
     assert "still at their former place: `-r 'sftp://backup@store//data#1'`" in text
     assert "former place" not in page(SFTP)
+
+
+def test_the_page_of_a_cluster_in_a_program_names_it_and_its_arguments() -> None:
+    raw = {"name": "events", "release": RELEASE, "members": existing("m1"), "backup": S3}
+    spec = replace(parse(raw, secrets=["backup"], files=FakeFiles()), by_name=True, from_arguments=True)
+    text = recovery_sheet.page_text(spec, spec.backup, "production", "pa55")
+    assert "`etcd-cluster restore --cluster events --stack production`" in text
+    assert "pulumi config set" not in text
+    assert "`etcd-cluster restore --stack production`" in page(S3)

@@ -139,6 +139,7 @@ class Desired(Record):
     cluster: str
     stack: str  # organisation/project/stack: the name under which a run locks hosts
     by_name: bool = False  # the stack can have several clusters, so files and commands name it
+    from_arguments: bool = False  # a stack cluster whose keys are arguments in a program
     client_port: int = 2379
     peer_port: int = 2380
     metrics_port: int = 2381

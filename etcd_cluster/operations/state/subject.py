@@ -24,4 +24,4 @@ def advice_for(desired: Desired, *, has_neighbours: bool) -> Iterator[None]:
 
 def is_in_program(desired: Desired) -> bool:
     """Whether the keys of the cluster are arguments, which only `pulumi up` can read."""
-    return desired.by_name
+    return desired.by_name or desired.from_arguments

@@ -1,5 +1,9 @@
 """`vacate`: uninstalls etcd from the host of a member. It works without a running cluster."""
 
+from contextlib import suppress
+
+import asyncssh
+
 from etcd_cluster.operations.commands.shared.declaration import (
     CommandGroup,
     MemberOptions,
@@ -17,6 +21,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.refresh import refresh_logins
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Action, ByHand, OnHost, way
+from etcd_cluster.operations.state.subject import is_in_program
 
 STOP_UNITS = (
     "systemctl disable --now etcd etcd-firewall $(cd /etc/systemd/system && ls etcd-*.timer)"
@@ -41,13 +46,27 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
         await _run_uninstall(name, desired, hosts)
     except UnreachableError as error:
         if error.exists:
-            fix = CORRECT_LOGIN if error.refused else ""
+            fix = _login_fix(name, desired) if error.refused else ""
             reason = f"{error.reason}. {fix}Then run the command again"
             raise UnreachableError(name, reason, refused=error.refused, exists=True) from None
         if error.reason == OTHER_HOST_KEY:
             warn(_other_machine_warning(name))
         else:
             warn(_left_behind_warning(error, desired))
+
+
+def _login_fix(name: str, desired: Desired) -> str:
+    """No run records another login for a member that it deletes."""
+    if not is_in_program(desired):
+        return CORRECT_LOGIN
+    login = desired.target(name).host
+    fix = f"Pulumi uses the login that the stack has recorded. Allow {login.user} on the host"
+    if login.private_key is None:
+        return f"{fix}, with a key of the SSH agent. "
+    with suppress(asyncssh.KeyImportError):
+        key = asyncssh.import_private_key(login.private_key.get_secret_value())
+        return f"{fix}, with this line in authorized_keys:\n  {key.export_public_key().decode()}"
+    return f"{fix}. "
 
 
 async def _run_uninstall(name: str, desired: Desired, hosts: Hosts) -> None:

@@ -1,0 +1,28 @@
+"""`vacate` for a cluster whose keys are arguments in a program."""
+
+import asyncio
+
+import asyncssh
+import pytest
+from pydantic import SecretStr
+
+from etcd_cluster.operations.commands.members.vacate import uninstall_etcd
+from etcd_cluster.operations.errors import UnreachableError
+from tests.operations.targets import desired
+
+
+class RefusingHosts:
+    async def lock(self, _: object) -> None:
+        raise UnreachableError("m1", "the login was refused", refused=True)
+
+
+@pytest.mark.parametrize("kind", ["by_name", "from_arguments"])
+def test_a_refused_login_names_the_key_that_the_host_has_to_allow(kind: str) -> None:
+    key = asyncssh.generate_private_key("ssh-ed25519")
+    [member] = desired(1).members
+    login = member.host.model_copy(update={"private_key": SecretStr(key.export_private_key().decode())})
+    state = desired(1).model_copy(update={kind: True, "members": (member.model_copy(update={"host": login}),)})
+    with pytest.raises(UnreachableError) as error:
+        asyncio.run(uninstall_etcd("m1", state, RefusingHosts()))
+    assert key.export_public_key().decode() in str(error.value)
+    assert "configuration" not in str(error.value)
