@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from etcd_cluster.config.backup import SFTP, parse_store
 from etcd_cluster.etcd.model import Malformed
@@ -46,7 +46,7 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
     """Asks the hosts, and the user where they leave a choice."""
     survey = Survey(candidate_keys(request.identity, hosts), yes=request.yes)
     store = _backup_store(request)
-    store_host = _sftp_host(store)
+    store_host = _sftp_host(store, hosts[0].jump)
     survey.trust_hosts(hosts, store_host)
     key, surveyed = survey.describe_hosts(hosts)
     architecture = members.common_architecture(surveyed)
@@ -93,11 +93,13 @@ def _backup_store(request: InitRequest) -> str:
         raise InvalidInputError(f"--backup {error.problem}; {error.fix}.") from None
 
 
-def _sftp_host(store: str) -> Destination | None:
+def _sftp_host(store: str, jump: Destination | None) -> Destination | None:
+    """The members reach the store, so this machine looks for it behind their jump host."""
     parts = SFTP.fullmatch(store)
     if parts is None:
         return None
-    return resolve_destination(f"{parts['user']}@{parts['host']}:{parts['port'] or SSH_PORT}")
+    host = resolve_destination(f"{parts['user']}@{parts['host']}:{parts['port'] or SSH_PORT}")
+    return replace(host, jump=host.jump or jump)
 
 
 async def _with_delivery(

@@ -14,6 +14,7 @@ from etcd_cluster.operations.commands.init.proposal import StackProposal
 from etcd_cluster.operations.commands.init.terminal import wrap_line, wrap_text
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.finding import Finding
+from etcd_cluster.operations.state.names import group_by_text
 
 STORE_LOGINS = {  # what the file with the login has, by the kind of the store
     "s3": "ACCESS_KEY_ID:SECRET_ACCESS_KEY for the backup store",
@@ -92,6 +93,7 @@ def _labelled(label: str, text: str) -> str:
 def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
     config = result.proposal.config
     release = config["release"]
+    yield "stack", f"{result.stack}, which is selected now" if result.is_selected else result.stack
     yield "etcd", f"{release['version']}, {_source_text(release)}"
     if backup := config.get("backup"):
         yield "backups", f"in {backup['store']}"
@@ -126,17 +128,18 @@ def _backend_text(url: str) -> str:
 
 
 def _findings_text(findings: Sequence[Finding]) -> str:
-    hosts = defaultdict(list)  # by the level and the text of a problem
+    """The problems, errors first. Each advice is printed once."""
+    by_advice = defaultdict(list)
     for finding in findings:
         if finding.level != "ok":
-            hosts[finding.level, finding.found, finding.fix].append(finding.host)
-    if not hosts:
+            by_advice[finding.level, finding.fix].append((finding.host, finding.found))
+    if not by_advice:
         return "The preflight found no problem on the hosts."
     lines = ["The preflight found:"]
-    indent = " " * (LABEL_WIDTH + 2)
-    for (level, found, fix), names in sorted(hosts.items()):
-        lines.append(wrap_line(f"{', '.join(names)}: {found}", f"  {level:{LABEL_WIDTH}}", indent))
-        lines.append(wrap_line(f"What to do: {fix}", indent, indent))
+    for (level, fix), problems in sorted(by_advice.items()):
+        first, *others = group_by_text(problems)
+        lines.append(_labelled(level, first))
+        lines += [_labelled("", text) for text in [*others, f"What to do: {fix}"]]
     return "\n".join(lines)
 
 
