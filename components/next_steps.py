@@ -4,9 +4,9 @@ import pulumi
 
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.private_files import cluster_folders
-from etcd_cluster.components.recovery_sheet import PAGE
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.invocation import PROGRAM, command_line
+from etcd_cluster.operations.stack.recovery_files import PAGE
 
 
 def next_steps(spec: ClusterSpec) -> list[str]:

@@ -17,9 +17,9 @@ resources:
         version: 3.6.18
         directory: releases/3.6.18 # with etcd, etcdctl, etcdutl and SHA256SUMS
       members: # an address or a host key can also be the output of another resource, such as ${vm.address}
-        m1: {kind: ssh, address: 192.0.2.11, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICIOdgnEpJUM3yYf6YrOcoi2/wo+JdG3fDxbyKWhKbOv}
-        m2: {kind: ssh, address: 192.0.2.12, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDlIW4qOEWSIU91uQRCjHEcMjeo7AULrJRUp0o6lNzDc}
-        m3: {kind: ssh, address: 192.0.2.13, host_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMNdMGWQRzJEq5IEWwxmv1XWhfQapmOpdEPl6kRUDmDU}
+        m1: {kind: ssh, address: <address of m1>, host_key: <host key of m1>}
+        m2: {kind: ssh, address: <address of m2>, host_key: <host key of m2>}
+        m3: {kind: ssh, address: <address of m3>, host_key: <host key of m3>}
       ssh:
         private_key: ${private_key}
       settings:

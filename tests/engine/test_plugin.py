@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.components.stacks import host_key
 from tests.engine.conftest import PROJECT, VERSION, Machines, made
 from tests.engine.project import Project, copy_checkout
 
@@ -37,7 +38,6 @@ def cluster(**arguments):
     arguments |= dict(release=RELEASE, endpoints=None)
     return pulumi.ComponentResource("etcd-cluster:index:Cluster", "main", arguments, remote=True)
 """
-HOST_KEYS = re.findall(r"ssh-ed25519 AAAA[\w+/]+", (PROJECT / "examples/yaml/Pulumi.yaml").read_text())
 UP = "pulumi up --yes --skip-preview"
 
 
@@ -91,7 +91,7 @@ def test_the_newest_sdk_refuses_a_cluster_inside_apply(project: Project) -> None
 
 
 def test_through_the_plugin_a_machine_takes_only_its_own_member_with_it(project: Project) -> None:
-    members = [f"m{n}=machine('m{n}', '192.0.2.{n}', {key!r})" for n, key in enumerate(HOST_KEYS, 1)]
+    members = [f"m{n}=machine('m{n}', '192.0.2.{n}', {host_key(n)!r})" for n in (1, 2, 3)]
     write_program(project, f"cluster(members=dict({', '.join(members)}))")
     printed = project.succeed("pulumi preview --json")
     preview, _ = json.JSONDecoder().raw_decode(printed, printed.index("{\n"))
@@ -130,8 +130,9 @@ def test_the_plugin_creates_a_cluster_reports_a_refusal_of_the_preview_and_destr
 def fill_in_example(folder: Path, machines: Machines) -> None:
     (folder / "releases").symlink_to(PROJECT / ".cache/release")
     text = (folder / "Pulumi.yaml").read_text()
-    for number, (machine, key) in enumerate(zip(machines.machines, HOST_KEYS, strict=True), 11):
-        text = text.replace(f"192.0.2.{number}", machine["address"]).replace(key, machine["host_key"])
+    for machine in machines.machines:
+        text = text.replace(f"<address of {machine['name']}>", machine["address"])
+        text = text.replace(f"<host key of {machine['name']}>", machine["host_key"])
     (folder / "Pulumi.yaml").write_text(text)
 
 
