@@ -273,6 +273,8 @@ class OptionalArgs(TypedDict, total=False):
     backup: BackupArgs | None
     defrag: bool
     restored_cluster: str | None
+    adopt: str | None
+    adopted_certificates: Literal["keep", "replace"]
     allow: Sequence[Consent]
 
 

@@ -1,7 +1,7 @@
 """The credentials of clients as private files on this machine."""
 
 import shutil
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -75,15 +75,19 @@ def write_after_gate(
     gate: WriteGate,
     *,
     former_ca: str = "",
+    adopted: pulumi.Input[Sequence[str]] = (),
 ) -> dict[str, Path]:
     """Writes the files of all clients. Returns the directory of each one.
 
     Every `pulumi up` writes them, so that another checkout gets them too. `former_ca` is the
-    `ca_certificate` of the last run.
+    `ca_certificate` of the last run. Both can have the `adopted` authorities, which are not those
+    of this stack.
     """
 
-    def replace_files(files: Mapping[str, Mapping[str, str]]) -> None:
+    def replace_files(files: Mapping[str, Mapping[str, str]], others: Collection[str]) -> None:
         own_authorities = files["admin"][CA] + former_ca
+        for other in others:
+            own_authorities = own_authorities.replace(other.strip(), "")
         foreign = foreign_directories(folders.clients, own_authorities)
         gate.run(
             partial(_write_clients, folders, files, foreign), replaces_other_secrets=bool(foreign)
@@ -94,7 +98,7 @@ def write_after_gate(
             name: {CA: ca_certificate, CERTIFICATE: pair.certificate, KEY: pair.key}
             for name, pair in clients.items()
         }
-        pulumi.Output.all(**texts).apply(replace_files)
+        pulumi.Output.all(texts, adopted).apply(lambda both: replace_files(*both))
     return {name: folders.clients / name for name in clients}
 
 

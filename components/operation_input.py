@@ -130,6 +130,7 @@ class DesiredInput(InputRecord):
     downgrade: str | None = None
     pause_after: int | None = None
     restored_cluster: str | None = None
+    adopt: str | None = None
     renewal: Rotation | None = None
     stamps: pulumi.Input[str] | None = None
     recovery_page: pulumi.Input[str] | None = None

@@ -15,6 +15,7 @@ from etcd_cluster.components import (
     protection,
     recovery_sheet,
 )
+from etcd_cluster.components.adoption import Adoption
 from etcd_cluster.components.arguments import ClusterArgs
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.cluster_outputs import ClusterOutputs, ClusterParts
@@ -33,7 +34,7 @@ from etcd_cluster.components.members.release import files_to_upload, warn_of_kno
 from etcd_cluster.components.memory import Memory, read_memory
 from etcd_cluster.components.pki.copies import record_copies
 from etcd_cluster.components.pki.pki import Pki
-from etcd_cluster.components.pki.rotation import record_phase, rotation_phases
+from etcd_cluster.components.pki.rotation import record_phase
 from etcd_cluster.components.private_files import WriteGate, cluster_folders
 from etcd_cluster.components.tracebacks import short_stack_traces
 from etcd_cluster.operations.invocation import manual_page
@@ -101,9 +102,12 @@ class Cluster(Component, ClusterOutputs):
         late.spec = spec = replace(spec, by_name=not memory.is_stack_cluster)
         warn_of_known_faults(spec.version)
         promotion.check_changes(spec, memory)
-        phases = rotation_phases(spec, memory)
+        adoption = Adoption(late, memory)
+        phases = adoption.phases(spec)
+        late.spec = spec = adoption.effective(spec, phases.now)
         uploads = files_to_upload(spec)
-        super().__init__(export.COMPONENT, resource_name, _after_checks(opts, late, memory))
+        checked_options = _after_checks(opts, late, memory, adoption)
+        super().__init__(export.COMPONENT, resource_name, checked_options)
         self._is_stack_cluster = memory.is_stack_cluster
         sentinel = protection.create_sentinel(resource_name, memory, self._part())
 
@@ -111,11 +115,14 @@ class Cluster(Component, ClusterOutputs):
         hosts = ClusterHosts(late, memory, sentinel=sentinel, opts=self._part())
         installed = installations(spec, hosts.hosts, memory)
         checked_hosts = Preflight(spec, hosts.hosts, installed, opts=self._part()).hosts
-        own_hosts = Ownership(spec, hosts.common_input, checked_hosts).hosts
+        own_hosts = checked_hosts  # a takeover has checked whose they are
+        if not adoption.is_takeover:
+            own_hosts = Ownership(spec, hosts.common_input, checked_hosts).hosts
 
         # Certificates, and the files of members
-        pki = Pki(spec, phases, memory, opts=self._part())
-        password = backup_password(late, hosts.operator.private_key_pem)
+        adoption.record(spec, phases.now, self._part())
+        pki = Pki(spec, phases, memory, adopted=adoption.authorities, opts=self._part())
+        password = backup_password(late, hosts.operator.private_key_pem, adoption.backup_password)
         client_expiry = record_copies(spec, memory, pki)
         shared = SharedInputs(
             issuers=pki.issuers, password=password, client_expiry=client_expiry, uploads=uploads
@@ -128,7 +135,7 @@ class Cluster(Component, ClusterOutputs):
         )
         running.print_preview()
         promotion.record_history(spec, memory, running)
-        record_phase(memory, pki.rotation, running)
+        record_phase(memory, phases, running)
 
         # What `pulumi destroy` does, from last to first
         folders = cluster_folders(spec)
@@ -144,7 +151,12 @@ class Cluster(Component, ClusterOutputs):
         gate = WriteGate(has_cluster="cluster_id" in memory.last, cluster_id=running.cluster_id)
         former_ca = memory.last.get("ca_certificate", "")
         directories = client_files.write_after_gate(
-            folders, pki.issuers.client.trusted, pki.clients, gate, former_ca=former_ca
+            folders,
+            pki.issuers.client.trusted,
+            pki.clients,
+            gate,
+            former_ca=former_ca,
+            adopted=adoption.authorities("client"),
         )
         recovery_sheet.write_after_gate(late, password, gate)
         former_names.clear_former_folders(late, files, password, gate)
@@ -169,7 +181,7 @@ class Cluster(Component, ClusterOutputs):
 
 
 def _after_checks(
-    opts: pulumi.ResourceOptions, late: LateSpec, memory: Memory
+    opts: pulumi.ResourceOptions, late: LateSpec, memory: Memory, adoption: Adoption
 ) -> pulumi.ResourceOptions:
     """The options of the component, which then waits for the checks that need Outputs.
 
@@ -181,6 +193,7 @@ def _after_checks(
     async def check() -> list[pulumi.Resource]:
         await neighbours.refuse_shared_hosts(late, earlier, memory)
         await refuse_blocked_replacements(late, memory)
+        await adoption.check()
         return []
 
     own_options = pulumi.ResourceOptions(

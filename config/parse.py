@@ -31,7 +31,7 @@ from etcd_cluster.etcd import members
 from etcd_cluster.etcd.firewall import Networks
 
 Rule = Callable[[Draft], Iterator[Violation]]
-TEXT_KEYS = {"name", "restored_cluster"}  # never numbers, even if they have only digits
+TEXT_KEYS = {"name", "restored_cluster", "adopt"}  # never numbers, even if they have only digits
 RULES: tuple[Rule, ...] = (
     *membership.RULES,
     *names.RULES,
@@ -130,6 +130,8 @@ def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
         limits=configuration.limits,
         pause_after=configuration.pause_after,
         restored_cluster=configuration.restored_cluster,
+        adopt=configuration.adopt,
+        adopted_certificates=configuration.adopted_certificates,
         preflight=configuration.preflight,
         promotion=configuration.promotion,
         probe=configuration.probe,

@@ -4,6 +4,7 @@ from typing import Literal
 
 from pydantic import Field
 
+from etcd_cluster.config.adoption import ClusterId
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.hosts import DeclaredMember, Hypervisors, Image, Jump, MachineSpec
@@ -167,6 +168,19 @@ class Configuration(Strict):
         "and prints the line with this key. "
         "The line accepts only this one cluster, so it can stay.",
         examples=["cdf818194e3a8c32"],
+    )
+    adopt: ClusterId | None = Field(
+        default=None,
+        description="The ID of a running cluster that this stack takes over, "
+        "instead of bootstrapping one ([adoption.md](adoption.md)). "
+        "`pulumi preview` prints the line. It adopts only this one cluster, so it can stay.",
+        examples=["cdf818194e3a8c32"],
+    )
+    adopted_certificates: Literal["keep", "replace"] = Field(
+        default="keep",
+        description="`keep`: adopted members use the certificates that they had before. "
+        "`replace`: each `pulumi up` does one phase, until they have only those of this stack. "
+        "Give every client its new files first ([adoption.md](adoption.md)).",
     )
     allow: tuple[Consent, ...] = Field(
         default=(),

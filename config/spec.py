@@ -177,6 +177,8 @@ class ClusterSpec:
     backup: BackupSpec | None = None
     metrics_textfile: str | None = None  # a directory on the hosts
     defrag: bool = True
+    adopt: str | None = None  # the ID of a cluster that this stack has not bootstrapped
+    adopted_certificates: Literal["keep", "replace"] = "keep"
     profile: Profile | None = None
     from_arguments: bool = False  # a program describes it, not the file of the stack
     by_name: bool = False  # its stack can have several clusters, so files and commands name it

@@ -16,9 +16,10 @@ from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation import command_line, local_command
-from etcd_cluster.components.operation_input import DesiredInput, preflight_input
+from etcd_cluster.components.operation_input import DesiredInput, MemberInput, preflight_input
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.operations.state.desired import WITH_FORMER
 from etcd_cluster.remote.host import SshTarget
 
 
@@ -166,17 +167,27 @@ def _rollout_input(
     """The whole desired state. Only the running cluster gets it, so a change runs no guard."""
     desired = replace(
         common,
-        members=[members[name].desired for name in sorted(members)],
+        members=[_member_input(members[name], rotation) for name in sorted(members)],
         client_networks=list(spec.networks.client),
         metrics_networks=list(spec.networks.metrics),
         downgrade=spec.release.downgrade,
         pause_after=spec.pause_after,
         restored_cluster=spec.restored_cluster or None,
+        adopt=spec.adopt,
         preflight=preflight_input(spec),
     )
     if rotation.phase == "done":
         return desired
     return replace(desired, renewal=rotation.model_copy(update={"quiet": spec.limits.quiet}))
+
+
+def _member_input(files: MemberFiles, rotation: Rotation) -> MemberInput:
+    """The host of an adopted member adds the former certificates to the installed credentials."""
+    revision = files.desired.revision
+    if revision is None or not rotation.serves_adopted:
+        return files.desired
+    credentials = pulumi.Output.concat(revision.credentials, WITH_FORMER)
+    return replace(files.desired, revision=replace(revision, credentials=credentials))
 
 
 def _membership_input(desired: DesiredInput) -> DesiredInput:

@@ -37,7 +37,9 @@ class Ownership:
         if not existing:
             return  # only this stack can log in to its VMs
         members = [member_input(hosts[name]).without_identity() for name in existing]
-        desired = replace(common, members=members, restored_cluster=spec.restored_cluster or "")
+        desired = replace(
+            common, members=members, restored_cluster=spec.restored_cluster or "", adopt=spec.adopt
+        )
         self._desired_json = desired.as_stdin()
         self._result: OwnershipResult | None = None
         self._lock = asyncio.Lock()
@@ -69,6 +71,7 @@ class Ownership:
         # Slow to import, and the hosts of a new cluster do not need them.
         from etcd_cluster.components.cluster.probe import observe_now  # noqa: PLC0415
         from etcd_cluster.operations.plan.ownership import refuse_foreign  # noqa: PLC0415
+        from etcd_cluster.operations.state import adoption_stages  # noqa: PLC0415
 
         desired = export.parse_desired(desired_json)
         seen = await observe_now(desired)
@@ -78,7 +81,9 @@ class Ownership:
             cluster_id = await asyncio.to_thread(export.read_cluster_id, desired)
             known = desired.model_copy(update={"known_cluster": cluster_id})
             with own_advice(desired):
-                refusal = refuse_foreign(seen, known)
+                # The rollout takes over a member again that was given back.
+                is_adoption = adoption_stages.members_to_take_over(seen, known)
+                refusal = None if is_adoption else refuse_foreign(seen, known)
         if refusal:
             pulumi.log.error(f"refused: {refusal}")
         unreachable = frozenset(host.name for host in seen.unreachable)

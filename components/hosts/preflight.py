@@ -35,7 +35,9 @@ class Preflight(Component):
         # CRITICAL: no identities of machines here, as for memberships: the next machine waits for
         # the guard of this one.
         members = [member_input(hosts[name]).without_identity() for name in sorted(hosts)]
-        desired = replace(common_input(spec), members=members, preflight=preflight_input(spec))
+        desired = replace(
+            common_input(spec), members=members, preflight=preflight_input(spec), adopt=spec.adopt
+        )
         self.hosts = {}
         for name, host in hosts.items():
             check = self._create_check(host, desired, installed[name])

@@ -36,19 +36,24 @@ class BackupInstallation:
     stdin: pulumi.Input[str] = ""
 
 
-def backup_password(late: LateSpec, operator_key: pulumi.Output[str]) -> pulumi.Output[str]:
-    """The password of the backups, as a secret: `backup.password`, or the cluster's own one."""
+def backup_password(
+    late: LateSpec, operator_key: pulumi.Output[str], adopted: pulumi.Input[str] = ""
+) -> pulumi.Output[str]:
+    """The password of the backups, as a secret: `backup.password`, or the cluster's own one.
+
+    `adopted` is the password that the backups of an adopted cluster have had before.
+    """
 
     def configured(spec: ClusterSpec) -> str:
         password = spec.backup and spec.backup.password
         return password.get_secret_value() if password else ""
 
     def choose(values: list[str]) -> str:
-        password, key = values
-        return password or outputs.backup_password(key)
+        password, former, key = values
+        return password or former or outputs.backup_password(key)
 
     password = late.value(configured, ("backup", "password"))
-    return pulumi.Output.secret(pulumi.Output.all(password, operator_key).apply(choose))
+    return pulumi.Output.secret(pulumi.Output.all(password, adopted, operator_key).apply(choose))
 
 
 def backup_installation(

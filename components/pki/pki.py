@@ -1,5 +1,6 @@
 """The authorities and the client certificates of a cluster."""
 
+from collections.abc import Callable
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
@@ -44,11 +45,13 @@ class Pki(Component):
         phases: RotationPhases,
         memory: Memory,
         *,
+        adopted: Callable[[Plane], pulumi.Output[list[str]]],
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:pki:Pki", f"{spec.name}-pki", opts)
         self.rotation = phases.now
         self._spec = spec
+        self._adopted = adopted  # the authorities that an adopted cluster had before
         self._completed = phases.completed
         kept = kept_keys.warn_of_kept_keys(memory, self.rotation)
         self._authorities = {plane: self._create_generations(plane) for plane in PLANES}
@@ -108,11 +111,17 @@ class Pki(Component):
             successor += 1
         _warn_when_due(plane, signer.not_after, successor, self._spec.certificates)
         trusted = [authorities[generation].issuer.certificate for generation in trust.trusted]
+        # The own authority is the last one: the phase `check` relies on that.
+        former: pulumi.Input[list[str]] = []
+        if self.rotation.trusts_adopted(plane):
+            former = self._adopted(plane)
         return Issuer(
             signs=signer,
             generation=trust.signs,
             has_signed=self._completed.trust(plane).signs == trust.signs,
-            trusted=pulumi.Output.all(*trusted).apply(bundle),
+            trusted=pulumi.Output.all(former, trusted).apply(
+                lambda both: bundle(both[0] + both[1])
+            ),
             chain=self._client_chain() if plane == "client" else None,
         )
 

@@ -59,7 +59,7 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
         before,
         authority.generation,
         revoked=authority.revoke_former == "now",
-        new_clients=_must_check_again(spec, before, memory),
+        new_clients=must_check_again(spec, before, memory),
     )
     if isinstance(now, str):
         raise pulumi.RunError(f"{KEY}: {authority.generation} {now}")
@@ -142,7 +142,7 @@ def _has_signed(memory: Memory, generation: int) -> bool:
     )
 
 
-def _must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
+def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
     """Whether the check that has passed may not cover the clients of today. Prints why."""
     if last.phase != "check" or last.refused or spec.certificates.authority.revoke_former:
         return False
@@ -170,9 +170,9 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
     return now.model_copy(update={"refused": refused, "accepted": accepted})
 
 
-def record_phase(memory: Memory, now: Rotation, cluster: RunningCluster) -> None:
+def record_phase(memory: Memory, phases: RotationPhases, cluster: RunningCluster) -> None:
     """Records the last completed phase, unless the cluster has never rotated its authorities."""
-    before = completed_phase(memory.last)
+    before, now = phases.completed, phases.now
     if now == before == Rotation():
         return
 

@@ -2,6 +2,7 @@
 # Creates a revision and switches `current` to it. Starts and stops nothing.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/service.sh"
+source "$LIBRARY/stores.sh"
 
 # Joins its settings and the initial-* settings into the file that etcd reads.
 compose_configuration() { # REVISION
@@ -9,8 +10,27 @@ compose_configuration() { # REVISION
     put_file "$ROOT/revisions/$1/cfg/etcd.yml"
 }
 
+# An adopted member keeps its certificates for some time, and their keys never leave its host.
+complete_credentials() { # DIRECTORY: the name of the installed credentials, and -former
+  local file
+  if is_complete "$1"; then return 0; fi
+  [[ -d "${1%-former}" ]] || fault 66 not_uploaded path="${1%-former}"
+  rm -rf "$1" "$1.new"
+  cp -a "${1%-former}" "$1.new"
+  install -o etcd -g etcd -m 0644 -t "$1.new" "$ROOT"/former/credentials/*.crt
+  install -o etcd -g etcd -m 0600 -t "$1.new" "$ROOT"/former/credentials/*.key
+  (cd "$1.new" && sha256sum -- *.crt *.key >.sums)
+  # Clients on this host may use files that were in the place of ROOT/ssl.
+  for file in "$ROOT/former/files$ROOT"/ssl/*; do
+    if [[ -e "$file" && ! -e "$1.new/${file##*/}" ]]; then ln -s "$file" "$1.new"; fi
+  done
+  sync -f "$1.new"
+  mv -T "$1.new" "$1"
+}
+
 activate_revision() { # REVISION RELEASE SETTINGS CREDENTIALS RESTART
   local made="$ROOT/revisions/$1" place
+  [[ "$4" != *-former ]] || complete_credentials "$ROOT/credentials/$4"
   for place in "releases/$2/etcd" "releases/$2/etcdctl" "settings/$3/etcd.yml" "settings/$3/etcd.service" \
     "credentials/$4/server.crt"; do
     [[ -e "$ROOT/$place" ]] || fault 66 not_uploaded path="$ROOT/$place"

@@ -16,12 +16,17 @@ served_certificates() {
 # The authority of a company may have signed those of the cluster. Members do not trust the former,
 # so openssl needs -partial_chain.
 handshake() { # PORT PLACE CERTIFICATE AUTHORITIES [ADDRESS AND PORT TO CONNECT TO]
-  local output own="$ROOT/current/ssl/$3" address="${2%:*}"
+  local output complaint own="$ROOT/current/ssl/$3" address="${2%:*}"
   address="${address#[}"
   output=$(timeout "$SECONDS_EACH" openssl s_client -connect "${5:-$2}" -CAfile "$ROOT/current/ssl/$4" -verify_ip "${address%]}" \
     -partial_chain -cert "$own.crt" -key "$own.key" 2>&1 </dev/null || true)
-  printf '%s %s %s %s\n' "$1" "$(serial_of <<<"$output")" "$(serial_of <"$own.crt")" \
-    "$(sed -n 's/^Verification error: //p' <<<"$output" | head -n 1)"
+  complaint=$(sed -n 's/^Verification error: //p' <<<"$output" | head -n 1)
+  # openssl rejects certificates of adopted members that etcd and its clients accept, for example
+  # one with the subject of its authority.
+  if [[ "$complaint" != *expired* ]] && cmp -s "$own.crt" "$ROOT/former/credentials/$3.crt"; then
+    complaint=""
+  fi
+  printf '%s %s %s %s\n' "$1" "$(serial_of <<<"$output")" "$(serial_of <"$own.crt")" "$complaint"
 }
 
 serial_of() { # < text that contains a certificate; prints - if it contains none

@@ -23,7 +23,9 @@ VERSION = "3.6.18"
 NEWER = "13"  # a second Debian release, besides the default
 MEMBERS = 3
 PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
-LONGEST = {f"test_{name}" for name in ("backups", "everyday", "killed", "ladder", "members", "released", "restore")}
+LONGEST = {
+    f"test_{name}" for name in ("adoption", "backups", "everyday", "killed", "ladder", "members", "released", "restore")
+}
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

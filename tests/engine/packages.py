@@ -47,7 +47,7 @@ def download(package: str, sources: str, installed: str) -> bytes:
             *(word for name, value in options.items() for word in ("-o", f"{name}={value}")),
         ]
         subprocess.run([*apt, "update"], check=True)
-        subprocess.run([*apt, "--download-only", "--no-install-recommends", "install", package], check=True)
+        subprocess.run([*apt, "--download-only", "--no-install-recommends", "install", *package.split()], check=True)
         written = io.BytesIO()
         with tarfile.open(fileobj=written, mode="w") as archive:
             for file in sorted((place / "cache/archives").glob("*.deb")):
@@ -56,7 +56,7 @@ def download(package: str, sources: str, installed: str) -> bytes:
 
 
 def serve(machines: Machines, machine: str, package: str) -> None:
-    """Makes this package and its dependencies the only ones that apt on the machine can install."""
+    """Makes these packages, with blanks between them, and their dependencies the only ones that apt can install."""
     sources = machines.run(machine, "cat /etc/apt/sources.list.d/*.list")
     archive = download(package, sources, machines.run(machine, "cat /var/lib/dpkg/status"))
     unpack = f"mkdir -p {PLACE} && tar --extract --directory {PLACE}"

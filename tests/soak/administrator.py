@@ -200,6 +200,7 @@ class Administrator:
         match action:
             case fixes.SetKey(key=key, value=value):
                 _set(site.config, key, yaml.safe_load(value) if value in {"true", "false"} else value)
+                site.is_moving &= key != "adopt"  # the data stay where they are
             case fixes.RaiseKey(key=key):
                 _set(site.config, key, (_get(site.config, key) or 0) + 1)
             case fixes.RemoveKey(key=key):

@@ -141,6 +141,8 @@ def state_lost(site: Site, _: Random) -> str:
     if not site.holders:
         raise ImpossibleError
     site.config.get("backup", {}).pop("password", None)  # only the lost stack can decrypt it
+    for key in ("adopt", "adopted_certificates"):  # the advice has the administrator adopt a healthy cluster
+        site.config.pop(key, None)
     site.stack, site.is_moving, site.backups = site.new_stack(), True, []
     return _up(site, "the state is lost, and a new stack has the same configuration")
 
@@ -187,6 +189,9 @@ def _remove_member(site: Site, random: Random) -> str:
 
 def _renew_authorities(site: Site) -> str:
     """A renewal has four phases, and each later `pulumi up` does the next one."""
+    if "adopt" in site.config:
+        site.config["adopted_certificates"] = "replace"
+        return "the certificates of the adopted cluster are to be replaced"
     if "certificates" in site.config:
         return "the next phase of the authorities is due"
     site.config["certificates"] = {"authority": {"generation": 2}}

@@ -21,6 +21,7 @@ from etcd_cluster.operations.apply.scripts import (
 from etcd_cluster.operations.errors import ChangedError, NotHealthyError
 from etcd_cluster.operations.observe.packets import find_packet_losses
 from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.adoption_steps import GiveBack, TakeOver
 from etcd_cluster.operations.plan.firewall import desired_firewall
 from etcd_cluster.operations.plan.restore.steps import FinishAbort, StartRestored
 from etcd_cluster.operations.plan.steps import (
@@ -60,6 +61,11 @@ async def apply_step(
     if _starts_etcd(step):
         wrong_owners = [name for name in step.members if seen[name].has_wrong_owner]
         await run_on_hosts(hosts, wrong_owners, lambda _: Script("repair_owner"))
+    if _is_adoption_step(step, seen):
+        from etcd_cluster.operations.apply import adoption  # noqa: PLC0415  slow to import
+
+        await adoption.apply_adoption_step(step, seen, desired, hosts)
+        return None
     if isinstance(step, RestoreStep):
         return await apply_restore_step(step, seen, desired, hosts)
     if isinstance(step, MaintenanceStep):
@@ -71,6 +77,12 @@ async def apply_step(
         if needs_peers and not isinstance(error, ChangedError):
             await _raise_if_packets_are_lost(error, desired, hosts)
         raise
+
+
+def _is_adoption_step(step: Step, seen: Observation) -> bool:
+    if isinstance(step, MoveLeader):
+        return seen[step.members[0]].former is not None
+    return isinstance(step, TakeOver | GiveBack)
 
 
 def _starts_etcd(step: Step) -> bool:

@@ -8,6 +8,7 @@ from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.adoption_stages import may_adopt_from_stack
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, Unreachable
@@ -36,12 +37,21 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
     }
     script = Script("observe", values, is_repeated=True)
     try:
-        return parse_host(member, await hosts.run(name, script, desired.limits.observe))
+        host = parse_host(member, await hosts.run(name, script, desired.limits.observe))
+        if isinstance(host, Unreachable) or not _has_former_etcd(host, desired):
+            return host
+        from etcd_cluster.operations.observe import adoption  # noqa: PLC0415  slow to import
+
+        return await adoption.with_former_etcd(host, desired, hosts, _request_seconds(desired))
     except UnreachableError as error:
         return Unreachable(name=name, reason=error.reason, refused=error.refused)
     except ScriptError as error:
         reason = error.stderr or f"exit code {error.code}"
         return Unreachable(name=name, reason=f"the script 'observe' failed: {reason}")
+
+
+def _has_former_etcd(host: ObservedHost, desired: Desired) -> bool:
+    return host.has_other_etcd or (bool(host.running) and may_adopt_from_stack(host, desired))
 
 
 async def _failed_peer_urls(seen: Observation, desired: Desired, hosts: Hosts) -> tuple[str, ...]:

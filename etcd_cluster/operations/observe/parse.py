@@ -11,6 +11,7 @@ import yaml
 from etcd_cluster.etcd.firewall import files_digest, members_in
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state import backups
+from etcd_cluster.operations.state.adoption import Takeover
 from etcd_cluster.operations.state.observed import (
     EndpointStatus,
     Entry,
@@ -80,8 +81,8 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         has_wrong_owner=bool(values["wrong_owner"]),
         files=files_digest(values["files"]),
         peers=members_in(values["files"]),
-        status=_parse_status(values["status"]),
-        entries=_parse_member_list(values["members"]),
+        status=parse_status(values["status"]),
+        entries=parse_member_list(values["members"]),
         complaint=_complaint(values),
         served=tuple(map(ServedCertificate.read, values.get("served", "").splitlines())),
         clock=float(values["clock"]),
@@ -99,7 +100,17 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
             undo=values["undo"],
             former_data_lost=bool(values["former_data"]),
         ),
+        has_other_etcd=bool(values["other_etcd"]),
+        takeover=_parse_takeover(values["takeover"], values["takeover_record"]),
     )
+
+
+def _parse_takeover(stage_and_token: str, record: str) -> Takeover | None:
+    if not stage_and_token:
+        return None
+    stage, token = stage_and_token.split()
+    former = json.loads(record) if record else None
+    return Takeover.model_validate({"stage": stage, "token": token, "former": former})
 
 
 def _number_or_zero(text: str) -> int:
@@ -155,7 +166,8 @@ def _parse_initial(text: str) -> InitialSettings | None:
     )
 
 
-def _parse_status(text: str) -> EndpointStatus | None:
+def parse_status(text: str) -> EndpointStatus | None:
+    """The JSON of `etcdctl endpoint status`; None if it is empty."""
     if not text:
         return None
     status = json.loads(text)[0]["Status"]
@@ -182,7 +194,8 @@ def _downgrade_target(info: dict[str, Any]) -> str:
     return str(info.get("targetVersion", "")) if info.get("enabled") else ""
 
 
-def _parse_member_list(text: str) -> tuple[Entry, ...] | None:
+def parse_member_list(text: str) -> tuple[Entry, ...] | None:
+    """The JSON of `etcdctl member list`; None if it is empty."""
     if not text:
         return None
     entries = map(_parse_entry, json.loads(text)["members"])
@@ -208,10 +221,10 @@ def _complaint(values: Mapping[str, str]) -> str:
         )
     if expired := values["expired"].split():
         return f"its {expired[-1]} certificate has expired"
-    return _parse_etcdctl_error(values["status_error"] or values["members_error"])
+    return parse_etcdctl_error(values["status_error"] or values["members_error"])
 
 
-def _parse_etcdctl_error(text: str) -> str:
+def parse_etcdctl_error(text: str) -> str:
     """The `error` of etcdctl's last JSON line, or that line."""
     if not text:
         return ""

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from etcd_cluster.operations.plan.adoption_refusals import refuse_restore_on_new_hosts
 from etcd_cluster.operations.plan.members import members_with_data
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
@@ -42,6 +43,9 @@ def refuse_restore_without_files(
     seen: Observation, desired: Desired, names: Iterable[str]
 ) -> Refusal | None:
     """The refusal if one of these hosts cannot start its member after a restore."""
+    names = list(names)
+    if on_new_hosts := refuse_restore_on_new_hosts(seen, desired, names):
+        return on_new_hosts
     lacking = [name for name in names if seen[name].missing]
     if seen.has_quorum:
         return refuse_missing_files(seen, lacking)

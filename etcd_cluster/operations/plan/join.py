@@ -3,6 +3,7 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import membership_refusals, refusals
+from etcd_cluster.operations.plan.adoption_refusals import refuse_new_host
 from etcd_cluster.operations.plan.alarms import refuse_alarms
 from etcd_cluster.operations.plan.down_members import plan_owner_repair
 from etcd_cluster.operations.plan.installation import refuse_missing_files
@@ -24,6 +25,7 @@ from etcd_cluster.operations.plan.steps import (
     SwitchRevision,
 )
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
+from etcd_cluster.operations.state.adoption_stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import (
@@ -47,7 +49,7 @@ def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     its replacement is added. Members join one at a time, and each step is planned only if the other
     members keep their quorum.
     """
-    if not seen.identities:
+    if not seen.identities or _is_before_takeover(seen, desired):
         return ()
     refusal = (
         refuse_during_restore(seen, desired)
@@ -69,11 +71,17 @@ def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
         refuse_moved(seen, desired)
         or refuse_renamed(seen, desired)
         or _refuse_foreign_data(seen, desired, name)
+        or refuse_new_host(seen, desired, name)
         or _refuse_minor_of_newcomer(seen, desired, name)
         or plan_owner_repair(seen, desired)
         or refuse_weak_join(seen, desired, name)
         or (*_removal_steps(seen, desired), *_join_steps(seen, desired, name))
     )
+
+
+def _is_before_takeover(seen: Observation, desired: Desired) -> bool:
+    """The members of an adopted cluster have joined it long ago. The rollout takes them over."""
+    return bool(members_to_take_over(seen, desired))
 
 
 def _plan_without_quorum(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:

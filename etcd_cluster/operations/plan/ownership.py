@@ -3,6 +3,12 @@
 from statistics import mode
 
 from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.adoption_refusals import (
+    adoption_ways,
+    refuse_adopted_by_other,
+    refuse_other_etcd,
+    refuse_unfinished_takeover,
+)
 from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.members import names_of
 from etcd_cluster.operations.plan.steps import Refusal
@@ -24,16 +30,20 @@ def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if another stack bootstrapped the cluster of a host."""
+    """The refusal if another stack, or no stack at all, has bootstrapped the cluster of a host."""
     own_clusters = (desired.known_cluster, desired.restored_cluster)
     foreign = seen.foreign_hosts(desired.token_prefix, *own_clusters)
     if not foreign:
-        return None
+        return refuse_unfinished_takeover(seen, desired)
+    refusal = refuse_adopted_by_other(seen, desired, foreign) or refuse_other_etcd(seen, desired)
+    if refusal:
+        return refusal
     theirs = Observation(hosts=tuple(seen[name] for name in foreign))
     source = theirs.reached.get(newest_member(theirs))
     move_data = refusals.into_new_stack(theirs, source, desired.stack)
     take_over = fix_before_new_cluster(seen, desired) or (move_data,)
-    return refusals.foreign_cluster(foreign, take_over, _unconfigured_members(theirs, desired))
+    left_out = _unconfigured_members(theirs, desired)
+    return refusals.foreign_cluster(foreign, take_over, left_out, adoption_ways(theirs, desired))
 
 
 def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, ...]:

@@ -1,6 +1,7 @@
 """Plans the steps from the observed state to the desired state, or refuses. Pure, and total."""
 
 from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.adoption import plan_adoption
 from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootstrap
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
@@ -11,6 +12,7 @@ from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restor
 from etcd_cluster.operations.plan.rollout import plan_rollout
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.plan.unreachable import refuse_unreachable
+from etcd_cluster.operations.state.adoption_stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
@@ -20,6 +22,8 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
 
     Run only the first step, then plan again.
     """
+    if members_to_take_over(seen, desired):
+        return plan_adoption(seen, desired)
     return with_firewall_step(_plan_members(seen, desired), seen, desired)
 
 

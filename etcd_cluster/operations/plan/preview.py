@@ -2,6 +2,11 @@
 
 from collections.abc import Collection, Iterable, Sequence
 
+from etcd_cluster.operations.plan.adoption_look import (
+    describe_formers,
+    describe_takeovers,
+    former_etcds,
+)
 from etcd_cluster.operations.plan.blocked import refuse_replacements
 from etcd_cluster.operations.plan.members import with_only
 from etcd_cluster.operations.plan.ownership import refuse_foreign
@@ -12,6 +17,7 @@ from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMembe
 from etcd_cluster.operations.plan.summary import describe_cluster, describe_steps, ways_to_unpause
 from etcd_cluster.operations.plan.unreachable import issues_blocking_quorum, ways_while_unreachable
 from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.adoption_stages import members_to_take_over
 from etcd_cluster.operations.state.causes import known_cause
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.fixes import UP, Fix, way
@@ -44,6 +50,8 @@ def preview(
     Pulumi creates the machines of the `recreated` members, so these machines need not answer.
     The `joining` members join. If they are members already, they leave first.
     """
+    if members_to_take_over(seen, desired):
+        return _preview_adoption(seen, desired)
     state = describe_cluster(seen, desired)
     if unreachable := sorted(set(desired.names) - {*seen.reached, *recreated}):
         return _preview_unreachable(seen, desired, state, unreachable)
@@ -68,6 +76,17 @@ def preview(
         advice = _describe_fixes(issues).rstrip()
         return Preview(state=state, steps=text, advice=advice, fix=(way(repair_action(issues)),))
     return Preview(state=state, steps=text, fix=_ways_to_continue(steps, seen, desired))
+
+
+def _preview_adoption(seen: Observation, desired: Desired) -> Preview:
+    state = describe_cluster(seen, desired)
+    planned = plan(seen, desired)
+    if isinstance(planned, Refusal):
+        return Preview(state=state, refusal=planned.words, fix=planned.fix)
+    formers = former_etcds(seen)
+    steps = describe_steps(planned, len(desired.members))
+    advice = f"{describe_formers(formers)}\n{describe_takeovers(formers)}" if formers else ""
+    return Preview(state=state, steps=steps, advice=advice, fix=(way(UP),))
 
 
 def _preview_unreachable(

@@ -138,7 +138,9 @@ def foreign_etcd(names: Iterable[str]) -> Refusal:
     )
 
 
-def foreign_cluster(names: Iterable[str], take_over: Fix, left_out: tuple[str, ...]) -> Refusal:
+def foreign_cluster(
+    names: Iterable[str], take_over: Fix, left_out: tuple[str, ...], adopt: Fix = ()
+) -> Refusal:
     """Another stack bootstrapped a cluster on these hosts.
 
     Its members `left_out` are not in the configuration.
@@ -151,6 +153,7 @@ def foreign_cluster(names: Iterable[str], take_over: Fix, left_out: tuple[str, .
         _correct_addresses_way(),
         way(destroy, AGAIN, when="the other cluster is not needed any more", loses_data=True),
         way(import_copy, UP, when="the state of that stack is lost and you have a copy"),
+        *adopt,
         *_ways_without_copy(take_over, left_out),
     )
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from etcd_cluster.operations.plan.adoption_steps import TakeOver
 from etcd_cluster.operations.plan.members import names_of, quorum_of
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Roll, Step
@@ -28,7 +29,9 @@ def describe_cluster(seen: Observation, desired: Desired) -> str:
 
 def health_summary(seen: Observation, desired: Desired) -> str:
     """The state of the cluster in one line: number of healthy members, leader, version of etcd."""
-    if not seen.has_member_files:
+    if any(host.has_other_etcd and not host.status for host in seen.hosts) and not seen.identities:
+        return "the hosts have an etcd that this stack does not run"
+    if not seen.has_member_files and not seen.has_quorum:
         if seen.unreachable:
             return "no cluster was found, but not every host was read"
         if desired.known_cluster:
@@ -92,9 +95,13 @@ def describe_steps(steps: tuple[Step | str, ...], size: int) -> str:
     if not steps:
         return NOTHING_TO_CHANGE
     line = ", then ".join(map(str, steps))
-    if any(isinstance(step, Roll) and step.restarted for step in steps):
+    if any(map(_is_restart, steps)):
         return f"{line}; {_effect_of_restarts(size)}"
     return line
+
+
+def _is_restart(step: Step | str) -> bool:
+    return isinstance(step, TakeOver) or (isinstance(step, Roll) and step.restarted)
 
 
 def _effect_of_restarts(size: int) -> str:

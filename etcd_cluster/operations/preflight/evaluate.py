@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.preflight import host_checks, network_checks
+from etcd_cluster.operations.preflight import adoption, host_checks, network_checks
 from etcd_cluster.operations.preflight.facts import HostVisit, UnreachableHost
 from etcd_cluster.operations.preflight.finding import Finding, error, findings_table
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
@@ -36,6 +36,10 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     if name not in visit.hosts:
         return
     facts = visit.hosts[name]
+    if process := adoption.former_process(facts, desired.peer_port):
+        facts = adoption.without_former_etcd(facts)
+        if not desired.adopt:
+            yield adoption.former_etcd_error(process)
     yield from host_checks.check_system(target, facts)
     yield from host_checks.check_programs(target, facts, pushed=not desired.preflight.url)
     yield from host_checks.check_architecture(facts, visit.hosts)

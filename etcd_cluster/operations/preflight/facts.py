@@ -107,7 +107,9 @@ class HostVisit(Strict):
         """Whether all hosts answered, and none has a member or its files."""
         if self.unreachable:
             return False
-        return not any(facts.is_running or facts.marks for facts in self.hosts.values())
+        return not any(
+            facts.is_running or facts.marks or facts.foreign for facts in self.hosts.values()
+        )
 
 
 def parse_facts(printed: str) -> Facts:

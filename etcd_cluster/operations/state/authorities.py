@@ -38,15 +38,27 @@ class Rotation(BaseModel):
     accepted: tuple[str, ...] | None = Field(default=None, exclude_if=lambda names: names is None)
     # A company has signed this generation.
     by_company: bool = Field(default=False, exclude_if=lambda by_company: not by_company)
+    # The former authorities are those of an adopted cluster. They are no generation of this stack,
+    # which has none of their keys. So `check` comes before `sign`.
+    adopted: bool = Field(default=False, exclude_if=lambda adopted: not adopted)
 
     def trust(self, plane: Plane) -> Trust:
-        """Who signs and who is trusted in this phase."""
+        """Which generation of this stack signs in this phase, and which are trusted."""
         former, new = self.generation - 1, self.generation
-        if self.phase == "done" or (self.revoked and plane == "client"):
+        if self.phase == "done" or self.adopted or (self.revoked and plane == "client"):
             return Trust(signs=new, trusted=(new,))
         if self.phase == "trust":
             return Trust(signs=former, trusted=(former, new))
         return Trust(signs=new, trusted=(former, new))
+
+    def trusts_adopted(self, plane: Plane) -> bool:
+        """Whether members trust the authorities of the adopted cluster in this phase."""
+        return self.adopted and self.phase != "done" and not (self.revoked and plane == "client")
+
+    @property
+    def serves_adopted(self) -> bool:
+        """Whether members use the certificates that they had before their adoption."""
+        return self.adopted and self.phase in {"trust", "check"}
 
     @property
     def has_passed_check(self) -> bool:
@@ -60,7 +72,8 @@ class Rotation(BaseModel):
 
     def __str__(self) -> str:
         """The generation and the phase."""
-        return f"generation {self.generation}, phase '{self.phase}'"
+        adopted = " after an adoption" if self.adopted else ""
+        return f"generation {self.generation}, phase '{self.phase}'{adopted}"
 
 
 @dataclass(frozen=True, kw_only=True)

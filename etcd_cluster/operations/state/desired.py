@@ -15,6 +15,8 @@ from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.operations.state.authorities import Rotation
 
 STORE_NAME = re.compile(r"[\w.+-]+")
+# Ends the name of credentials that a host completes with the certificates of an adopted member.
+WITH_FORMER = "-former"
 
 
 class Record(BaseModel):
@@ -60,7 +62,7 @@ class Revision(Record):
         names = {
             "releases": self.release,
             "settings": self.settings,
-            "credentials": self.credentials,
+            "credentials": self.credentials.removesuffix(WITH_FORMER),
         }
         return tuple(f"{kind}/{name}" for kind, name in names.items() if STORE_NAME.fullmatch(name))
 
@@ -157,6 +159,8 @@ class Desired(Record):
     token_prefix: str = Field(default="", validation_alias=AliasChoices("founder", "token_prefix"))
     known_cluster: str = ""  # the ID of the cluster that an earlier run of this stack bootstrapped
     restored_cluster: str = ""  # the ID after a restore from a snapshot of `known_cluster`
+    # The ID of the cluster to adopt, for as long as its members use their former certificates.
+    adopt: str = ""
     # The identity of the machine for which this member's `guard` was created, or last waited.
     last_machine: str = ""
     vm_deleted: bool = False  # the stack has no VM for the member of this command any more

@@ -49,6 +49,7 @@ SENTENCES = {
     ),
     "not_mounted": Sentence("{path} cannot be mounted", _ATTACH),
     "mount_failed": Sentence("{path} cannot be mounted ({output})", _ATTACH),
+    "database_in_use": Sentence("the etcd that uses {path} has not ended"),
     # The firewall
     "no_nft": Sentence(f"nft is not installed: install the package nftables, {_AGAIN}"),
     "firewall_rejected": Sentence("nft rejects {path}", f"Repair nftables on this host, {_AGAIN}"),

@@ -107,6 +107,8 @@ def has_started_to_join(seen: Observation, host: ObservedHost) -> bool:
 
 def has_lost_data(seen: Observation, host: ObservedHost, entry: Entry) -> bool:
     """Whether the host does not have the data of this entry of the member list."""
+    if host.has_other_etcd and host.status:  # it has them in a place of its own
+        return False
     if host.identity is not None:
         return not matches_entry(host, entry)
     if not entry.name:  # the member never started

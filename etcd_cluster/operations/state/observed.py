@@ -5,6 +5,7 @@ from statistics import median_low
 
 from pydantic import Field, computed_field
 
+from etcd_cluster.operations.state.adoption import ADOPTED, FormerEtcd, Takeover
 from etcd_cluster.operations.state.backups import BackupSummary, HostBackups, summarize_backups
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
@@ -169,6 +170,12 @@ class ObservedHost(Record):
     # None: the host makes no backups. No plan depends on them.
     backups: HostBackups | None = Field(default=None, exclude_if=_is_none)
     restore: RestoreRecord | None = Field(default=None, exclude_if=_is_none)
+
+    # An etcd that no stack has started has the peer port.
+    has_other_etcd: bool = Field(default=False, exclude_if=lambda has: not has)
+    # That etcd, or the one of another stack that this stack adopts.
+    former: FormerEtcd | None = Field(default=None, exclude_if=_is_none)
+    takeover: Takeover | None = Field(default=None, exclude_if=_is_none)
 
     @computed_field  # type: ignore[prop-decorator]
     @property
@@ -341,13 +348,18 @@ class Observation(Record):
         return tuple(sorted({source.cluster_id for source in sources if source}))
 
     def foreign_hosts(self, token_prefix: str, *known_clusters: str) -> tuple[str, ...]:
-        """Hosts with the token of another stack, unless their cluster is one of this stack."""
+        """Hosts with the token of another stack, unless their cluster is one of this stack.
+
+        Also hosts with an etcd that no stack has started.
+        """
         names = []
         for host in self.hosts:
             token = host.token or host.restore_token
             has_other_token = token and not token.startswith(token_prefix)
             is_of_known_cluster = host.identity and host.identity.cluster_id in known_clusters
-            if has_other_token and not is_of_known_cluster:
+            # An adopted cluster keeps its ID, but belongs only to the stack that has adopted it.
+            is_own = is_of_known_cluster and ADOPTED not in str(token)
+            if host.has_other_etcd or (has_other_token and not is_own):
                 names.append(host.name)
         return tuple(names)
 

@@ -10,13 +10,23 @@ from pathlib import Path
 
 from etcd_cluster.operations.state import fixes
 from tests.operations.walk.commands import UP, Line
-from tests.operations.walk.events import RELEASES, bring_back
+from tests.operations.walk.events import RELEASES, bring_back, lose_state
 from tests.operations.walk.scripts import save_snapshot
-from tests.operations.walk.stack import Configuration, Declared, Stack
+from tests.operations.walk.stack import Configuration, Declared
 from tests.operations.walk.world import Machine, Restore, World
 
 Work = Callable[[], object] | Line  # by hand, or a command
 RESTORE = ("restore", "--yes", "--json")  # the administrator agrees to what the advice has named
+ADOPTION_TASKS = {
+    "start_former",
+    "repair_former",
+    "remove_former_members",
+    "write_members",
+    "create_other_stack",
+    "end_former_restore",
+    "update_urls",
+}
+ADOPTION_KEYS = {"adopt", "adopted_certificates", "certificates.authority.revoke_former"}
 VALUED = ("--from", "--lost")
 
 
@@ -32,6 +42,8 @@ def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
             return _command(action.arguments)
         case fixes.Wait():
             return []
+        case fixes.ByHand() if action.task in ADOPTION_TASKS:
+            return _adoption_task(world, action)
         case fixes.ByHand():
             return _by_hand(world, action, line)
         case fixes.BringBack():
@@ -129,9 +141,53 @@ def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | Non
             raise NotImplementedError(f"tests/operations/walk/actions.py has no task {action.task}")
 
 
+def _adoption_task(world: World, action: fixes.ByHand) -> list[Work] | None:
+    match action.task:
+        case "start_former" | "repair_former":
+            return _repair_by_hand(world)
+        case "remove_former_members":
+            return [partial(_remove_by_hand, world, action.members)]
+        case "write_members":
+            return _write_members(world)
+        case "create_other_stack":
+            return [partial(lose_state, world)]
+        case _:
+            return None  # that stack is lost, and all URLs have addresses
+
+
+def _repair_by_hand(world: World) -> list[Work] | None:
+    """What an administrator can do for members without this program; None if that changes nothing."""
+    machines = [world.machines[name] for name in world.configuration.names]
+    stopped = [one for one in machines if one.good_data and one.identity and one.disk != "lost" and not one.running]
+    repairable = [one for one in stopped if not one.error or one.full or one.wrong_owner]
+    return [partial(_repair_host, machine) for machine in repairable if machine.has_power] or None
+
+
+def _repair_host(machine: Machine) -> None:
+    machine.disk, machine.full, machine.has_user, machine.wrong_owner = "mounted", False, True, False
+    machine.start()
+
+
+def _remove_by_hand(world: World, names: tuple[str, ...]) -> None:
+    for name in names:
+        world.clusters[int(world.configuration.adopt, 16)].entries.pop(name, None)
+
+
+def _write_members(world: World) -> list[Work]:
+    names = world.clusters[int(world.configuration.adopt, 16)].entries
+    return [partial(_set, world, members=tuple(Declared(name, world.machines[name].key) for name in sorted(names)))]
+
+
+def _with_adoption_key(now: Configuration, action: fixes.SetKey | fixes.RemoveKey) -> Configuration:
+    if action.key == "adopt":
+        return now._replace(adopt=getattr(action, "value", ""))
+    return now._replace(replace=True) if action.key == "adopted_certificates" else now._replace(revoke=True)
+
+
 def _edit(world: World, action: fixes.Action) -> Work | None:
     now = world.configuration
-    edited = _edited(now, world.former, action)
+    is_of_adoption = getattr(action, "key", "") in ADOPTION_KEYS
+    edited = _with_adoption_key(now, action) if is_of_adoption else _edited(now, world.former, action)
     return None if edited is None or not edited.members else partial(_apply, world, now, edited)
 
 
@@ -202,7 +258,7 @@ def _replace_host(world: World, name: str) -> None:
 
 
 def _new_stack(world: World) -> None:
-    world.stack = Stack(world.stack.number + 1)
+    lose_state(world)
     for name in world.configuration.names:
         _replace_host(world, name)
 

@@ -9,6 +9,7 @@ import json
 import os
 from collections.abc import Callable, Iterator
 from contextlib import redirect_stderr, redirect_stdout
+from datetime import datetime
 from functools import cache, partial
 
 import pulumi
@@ -18,12 +19,16 @@ from etcd_cluster.components.pki.rotation import RolloutResult, phase_after_run
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.plan.adoption import refuse_before_installation
+from etcd_cluster.operations.plan.adoption_phases import next_adoption_phase
+from etcd_cluster.operations.plan.adoption_refusals import no_former_certificates
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
 from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.export import newest_desired, stack_resources
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
+from etcd_cluster.operations.state.adoption import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
@@ -56,7 +61,10 @@ class Up:
     def __init__(self, run: Run) -> None:
         self.run, self.world = run, run.world
         self.configuration, self.stack = run.world.configuration, run.world.stack
+        self.is_takeover = bool(self.configuration.adopt) and not self.stack.rollout
         self.renewal = self._phase()
+        if self.is_takeover:
+            self.stack.adopted = self._look_at_former_cluster()
         self.wanted = wanted(self.configuration, self.stack, self.renewal)
         if self.renewal.phase != "done":
             self.phase = {"renewal": self.renewal.model_dump(mode="json") | {"quiet": 1}}
@@ -64,19 +72,46 @@ class Up:
             self.phase = {}
         self.desired = Desired.model_validate(self.wanted | self.phase)
         self.known = self.desired.model_copy(update={"known_cluster": self.stack.cluster_id})
-        self.is_checked = False  # whose hosts these are
+        self.is_checked = self.is_takeover  # whose hosts these are
         self.warning: Fix = ()  # the advice of the preview, if `status` cannot read the stack yet
 
     def _phase(self) -> Rotation:
         last = self.stack.completed
+        if self.is_takeover:
+            return Rotation(generation=self.configuration.generation, phase="trust", adopted=True)
         if not self.stack.rollout:
             return Rotation(generation=self.configuration.generation)
+        if last.adopted:
+            return self._phase_of_adoption(last)
         if last.phase == "trust":
             last = last_valid_phase(last, self.stack.begun)
         now = next_phase(last, self.configuration.generation, revoked=self.configuration.revoke)
         if isinstance(now, str):
             raise OperationError(f"certificates.authority.generation {now}")
         return now
+
+    def _phase_of_adoption(self, last: Rotation) -> Rotation:
+        configuration, taken = self.configuration, self.stack.adopted.members
+        now = next_adoption_phase(last, replace=configuration.replace, revoked=configuration.revoke)
+        new = tuple(one.name for one in configuration.members if taken.get(one.name) != str(one.key))
+        if now.serves_adopted and new:
+            raise no_former_certificates(new).error()
+        return now
+
+    def _look_at_former_cluster(self) -> Adopted:
+        desired = Desired.model_validate(wanted(self.configuration, self.stack, self.renewal))
+        if refusal := refuse_before_installation(asyncio.run(probe.observe_now(desired)), desired):
+            raise refusal.error()
+        trusted = set()
+        for machine in map(self.world.machines.get, self.configuration.names):
+            is_taken = machine.kept and machine.kept.stage and machine.kept.token.startswith(self.stack.prefix)
+            trusted.update(machine.kept.trusted if is_taken else machine.certificates[1] if machine.current else ())
+        return Adopted(
+            cluster_id=self.configuration.adopt,
+            members={member.name: str(member.key) for member in self.configuration.members},
+            authorities={"peer": tuple(sorted(trusted))},
+            expires=datetime.max,
+        )
 
     def look(self) -> probe.ProbeResult:
         seen = asyncio.run(probe.observe_now(self.desired))

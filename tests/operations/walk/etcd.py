@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 import yaml
 
+from etcd_cluster.operations.state.adoption import ADOPTED
 from etcd_cluster.operations.state.desired import Revision
 from tests.operations.walk.stack import GIB, address
 from tests.operations.walk.world import Cluster, Data, Entry, Machine, World
@@ -112,7 +113,10 @@ def _create_data(world: World, name: str, machine: Machine) -> str:
     if initial.state == "new":
         cluster = cluster_with(world, initial.token, initial.names, minor(machine.current))
     else:
-        cluster = next(cluster for cluster in world.clusters.values() if cluster.token == initial.token)
+        adopted = initial.token.partition(ADOPTED)[2]
+        cluster = next(
+            one for one in world.clusters.values() if initial.token == one.token or adopted == f"{one.number:x}"
+        )
         answers = any(_admits(world.machines[other], name) for other in cluster.joined)
         if not answers or set(cluster.entries) != initial.names:
             return "fatal: discovery failed: cannot fetch cluster info from peer urls"
@@ -136,9 +140,9 @@ def _connected(world: World, first: str, second: str) -> bool:
 def _trusts(one: Machine, other: Machine) -> bool:
     """A certificate is read at each handshake, the trusted authorities when the process starts."""
     trusted = one.running.credentials.split("-")[1].split("+")
-    if one.running.credentials.endswith("-new"):
+    if one.running.credentials.endswith("-new") and "-former" not in one.running.credentials:
         trusted = trusted[-1:]
-    return other.current.credentials.partition("-")[0] in trusted
+    return other.certificates[0] in trusted
 
 
 def _elect(world: World, cluster: Cluster) -> None:

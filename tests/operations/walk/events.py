@@ -131,8 +131,32 @@ def the_authorities_are_replaced(world: World, random: Random) -> None:
 
 @event(1)
 def the_state_is_lost(world: World, _: Random) -> str:
-    world.stack, world.former = Stack(world.stack.number + 1), None
+    lose_state(world)
     return "the state is lost, and a new stack gets the same configuration"
+
+
+def lose_state(world: World) -> None:
+    world.stack, world.former = Stack(world.stack.number + 1), None
+    world.configuration = world.configuration._replace(adopt="", replace=False)
+
+
+def a_new_stack_adopts_the_cluster(world: World, random: Random) -> None:
+    if cluster_id := world.stack.cluster_id:
+        lose_state(world)
+        world.history.append("the state is lost")
+        _change(world, random, adopt=cluster_id)
+
+
+def the_adopted_certificates_are_replaced_or_kept(world: World, random: Random) -> None:
+    if world.stack.completed.adopted:
+        _change(world, random, replace=not world.configuration.replace)
+
+
+# In other walks, only the advice after a lost state leads to an adoption.
+ADOPTION_EVENTS: dict[Event, int] = {
+    a_new_stack_adopts_the_cluster: 20,
+    the_adopted_certificates_are_replaced_or_kept: 8,
+}
 
 
 # hosts

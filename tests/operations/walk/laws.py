@@ -34,7 +34,9 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -
     is_refused = outcome.code == RefusalError.exit_code and "  plan: " not in outcome.progress
     for name, machine in before.machines.items():
         token = token_of(machine)
-        if token and not token.startswith(before.stack.prefix) and after.machines[name] != machine:
+        is_adopted = not before.stack.rollout and f'"cluster_id": "{before.configuration.adopt}"' in machine.identity
+        is_foreign = token and not token.startswith(before.stack.prefix) and not is_adopted
+        if is_foreign and after.machines[name] != machine:
             yield f"law 1: the host of {name} belongs to another stack, and was changed"
         if is_refused and _without_uploads(after.machines[name]) != _without_uploads(machine):
             yield f"law 1: the command was refused, and has changed the host of {name}"

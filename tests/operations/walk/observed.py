@@ -42,11 +42,14 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB}",
         "backups": _backups(world, name) if machine.backups else "",
     }
+    if machine.kept and machine.kept.stage:
+        values["takeover"] = f"{machine.kept.stage} {machine.kept.token}"
+        values["takeover_record"] = "" if machine.kept.stage == "taken" else machine.kept.record
     if machine.opened:
         cluster = world.cluster_of(name)
-        values["status"] = _status(cluster, name, machine)
+        values["status"] = status_json(cluster, name, machine)
         if name in cluster.joined and name in cluster.voters:
-            values["members"] = _members(cluster)
+            values["members"] = members_json(cluster)
     return printed(values)
 
 
@@ -77,7 +80,7 @@ def _links(revision: Revision | None) -> str:
     return f"revisions/{revision.id}\n../../releases/{revision.release}" if revision else ""
 
 
-def _status(cluster: Cluster, name: str, machine: Machine) -> str:
+def status_json(cluster: Cluster, name: str, machine: Machine) -> str:
     has_leader = name in cluster.joined
     alarms = ["memberID:1 alarm:NOSPACE "] if cluster.alarm else []
     status = {
@@ -100,7 +103,7 @@ def _revision(machine: Machine) -> int:
     return 1 + len(machine.data.writes)
 
 
-def _members(cluster: Cluster) -> str:
+def members_json(cluster: Cluster) -> str:
     members = [
         {
             "ID": entry.member,

@@ -17,12 +17,14 @@ from etcd_cluster.operations.state.desired import Revision
 from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.targets import etcd
+from tests.operations.walk import adoption
 from tests.operations.walk.etcd import cluster_with, initial_of, names_in, settle
 from tests.operations.walk.observed import CLOCK, has_lost_former_data, observed
 from tests.operations.walk.world import Data, Entry, Machine, Restore, World
 from tests.operations.world import TEXTS
 
 READING = {
+    *adoption.READING,
     "observe",
     "health",
     "received",
@@ -54,7 +56,7 @@ def _certificate() -> bytes:
 
 
 @dataclass
-class Shell:
+class Shell(adoption.AdoptionScripts):
     """One script on one host."""
 
     world: World
@@ -101,6 +103,7 @@ class Shell:
         revision = Revision(**{part: self[part.upper()] for part in Revision.model_fields})
         missing = {*revision.stores} - self.machine.installed
         self.check(not missing, "not_uploaded", path=f"/opt/etcd/{min(missing, default='')}")
+        assert self.machine.kept or "-former" not in revision.credentials, f"{self.name} has no former certificates"
         return revision
 
     def write_firewall(self, *, closed: bool = False) -> None:
@@ -218,7 +221,7 @@ class Shell:
             return "foreign"
         if old.disk == "mounted" and (old.initial or old.identity):
             old.archive()
-        kept = {part: getattr(old, part) for part in ("key", "disk", "full", "data", "archived")}
+        kept = {part: getattr(old, part) for part in ("key", "disk", "full", "data", "archived", "kept")}
         kept["archived"] += (old.restore.former,) if old.restore.former else ()
         self.world.machines[self.name] = Machine(**kept)
         return ""

@@ -7,8 +7,9 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from etcd_cluster.operations.stack.export import COMMAND
+from etcd_cluster.operations.state.adoption import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import WITH_FORMER, Revision
 
 NAMES = ("m1", "m2", "m3", "m4", "m5")
 GIB = 1024**3
@@ -39,6 +40,8 @@ class Configuration(NamedTuple):
     generation: int = 1
     revoke: bool = False
     backup: bool = True
+    adopt: str = ""
+    replace: bool = False  # the certificates of an adopted cluster
 
     @property
     def names(self) -> list[str]:
@@ -84,6 +87,7 @@ class Stack:
     rollout: Recorded | None = None
     completed: Rotation = field(default_factory=Rotation)  # the output `authorities`
     begun: Rotation = field(default_factory=Rotation)  # the phase of the last run
+    adopted: Adopted | None = None
 
     @property
     def prefix(self) -> str:
@@ -123,12 +127,13 @@ def host_key(name: str, number: int) -> str:
 def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> Revision:
     """The name of the credentials has the authority that signs them, and then the trusted ones."""
     trust = renewal.trust("peer")
-    trusted = "+".join(f"{stack.number}g{generation}" for generation in trust.trusted)
+    adopted = stack.adopted.authorities["peer"] if stack.adopted and renewal.trusts_adopted("peer") else ()
+    trusted = "+".join([*adopted, *(f"{stack.number}g{generation}" for generation in trust.trusted)])
     settings = f"{configuration.settings}-{configuration.quota}"
     return Revision(
         release=configuration.version,
         settings=settings,
-        credentials=f"{stack.number}g{trust.signs}-{trusted}",
+        credentials=f"{stack.number}g{trust.signs}-{trusted}{WITH_FORMER * renewal.serves_adopted}",
         restart=f"{configuration.version}-{settings}-{trusted}",
     )
 
@@ -148,6 +153,7 @@ def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dic
     """The input of the memberships."""
     made = revision(configuration, stack, renewal).model_dump()
     return common(stack) | {
+        **({"adopt": configuration.adopt or stack.adopted.cluster_id} if renewal.serves_adopted else {}),
         "downgrade": configuration.downgrade,
         "pause_after": configuration.pause_after,
         "preflight": {"quota": configuration.quota * GIB},

@@ -26,7 +26,7 @@ def state_of(world: World) -> int:
                 bool(machine.installed),
             ),
             *(data_of(machine.data), bool(machine.identity), '"new"' in machine.initial, machine.files),
-            *(*revisions, machine.started, machine.opened, machine.error),
+            *(*revisions, machine.started, machine.opened, machine.error, machine.kept and machine.kept.stage),
             *(bool(restore.prepared), bool(restore.begun), bool(restore.beside), restore.undo),
             cluster and tuple((other, entry.learner, entry.started) for other, entry in cluster.entries.items()),
             cluster and (cluster.leader == name, cluster.alarm, cluster.downgrade),

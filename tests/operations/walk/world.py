@@ -38,6 +38,20 @@ class Restore:
     former: Data | None = None  # its data, after they were moved aside
 
 
+@dataclass(frozen=True)
+class Kept:
+    """The directory /opt/etcd/former: the record of a takeover, and what the member had before."""
+
+    stage: str
+    token: str
+    record: str
+    signer: str  # the authority of its certificates
+    trusted: tuple[str, ...]
+    identity: str
+    initial: str
+    revision: Revision
+
+
 @dataclass
 class Machine:
     """One host. A new one is what a reinstallation leaves."""
@@ -64,6 +78,7 @@ class Machine:
     opened: bool = False  # the process has had a quorum, and answers clients since then
     error: str = ""  # with which etcd ends again and again
     restore: Restore = field(default_factory=Restore)
+    kept: Kept | None = None
 
     def __str__(self) -> str:
         data = self.data and f"data of cluster {self.data.cluster:x}{', damaged' if self.data.damaged else ''}"
@@ -71,6 +86,12 @@ class Machine:
         restore = self.restore.begun and f"restore begun, undo {self.restore.undo}"
         facts = [self.power, self.disk, data, self.identity and "identity", self.current and self.current.restart]
         return ", ".join(filter(None, [*facts, etcd, restore]))
+
+    @property
+    def certificates(self) -> tuple[str, tuple[str, ...]]:
+        """The authority of its peer certificate, and those that it trusts after its next start."""
+        signer, trusted, *_ = self.current.credentials.split("-")
+        return self.kept.signer if "-former" in self.current.credentials else signer, tuple(trusted.split("+"))
 
     @property
     def has_power(self) -> bool:

@@ -23,6 +23,7 @@ from etcd_cluster.operations.observe.clients import (
 )
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.adoption_phases import adoption_verdict
 from etcd_cluster.operations.plan.former_clients import (
     RefusedClient,
     Trial,
@@ -61,7 +62,10 @@ async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> st
     trials = await _try_members(desired, rotation.quiet, hosts)
     refused = obstacles(trials, rotation.generation)
     accepted = sorted(accepted_clients(trials))
-    if refused:
+    if rotation.adopted:
+        report = warn if refused else inform
+        report(adoption_verdict(refused, accepted, clients_folder(desired)))
+    elif refused:
         warn(failure_text(desired.cluster, rotation.generation, refused, clients_folder(desired)))
     else:
         inform(success_text(rotation.generation, accepted))

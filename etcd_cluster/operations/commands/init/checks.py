@@ -37,7 +37,7 @@ def valid_spec(config: Mapping[str, object]) -> ClusterSpec:
 
 async def preflight_findings(spec: ClusterSpec, key: LoginKey) -> list[Finding]:
     """The findings of all hosts. It logs in with the values that are written."""
-    desired = _desired_state(spec, key)
+    desired = desired_state(spec, key)
     async with Uploads(desired.members, desired.limits, patience=0) as hosts:
         visit = await visit_hosts(desired, hosts)
         if spec.release.pushed:
@@ -49,12 +49,13 @@ async def preflight_findings(spec: ClusterSpec, key: LoginKey) -> list[Finding]:
         f"use that stack, or destroy it. If its state is lost, read {manual_page('recovery')}",
     )
     for name, facts in visit.hosts.items():
-        if facts.is_running or facts.marks:
+        if (facts.is_running or facts.marks) and not spec.adopt:
             findings.append(occupied.model_copy(update={"host": name}))
     return findings
 
 
-def _desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
+def desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
+    """The hosts of this configuration with their logins, and what the preflight needs."""
     members = []
     for name, member in spec.members.items():
         if isinstance(member, SshMember):
@@ -67,7 +68,13 @@ def _desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
         existing=tuple(spec.members),
         url="" if spec.release.pushed else str(spec.release.url),
     )
-    return Desired(cluster=spec.name, stack=spec.name, members=tuple(members), preflight=preflight)
+    return Desired(
+        cluster=spec.name,
+        stack=spec.name,
+        members=tuple(members),
+        preflight=preflight,
+        adopt=spec.adopt or "",
+    )
 
 
 def _login(spec: ClusterSpec, member: SshMember, key: LoginKey) -> SshAccess:

@@ -8,7 +8,12 @@ from etcd_cluster.config.backup import SFTP, parse_store
 from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.operations.commands.init import members, software
 from etcd_cluster.operations.commands.init.addresses import choose_addresses
-from etcd_cluster.operations.commands.init.checks import preflight_findings, valid_spec
+from etcd_cluster.operations.commands.init.adoption import FoundCluster, find_cluster
+from etcd_cluster.operations.commands.init.checks import (
+    desired_state,
+    preflight_findings,
+    valid_spec,
+)
 from etcd_cluster.operations.commands.init.identities import LoginKey, candidate_keys
 from etcd_cluster.operations.commands.init.members import Keys, SurveyedHost
 from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination, resolve_destination
@@ -30,6 +35,7 @@ class StackProposal:
     hosts: dict[str, SurveyedHost]  # by the name of the member
     key: LoginKey
     findings: Sequence[Finding]
+    cluster: FoundCluster | None = None  # it runs on the hosts already
 
 
 def requested_hosts(request: InitRequest) -> list[Destination]:
@@ -69,7 +75,32 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
     spec = valid_spec(config)
     print_progress("checking the hosts")
     findings = asyncio.run(preflight_findings(spec, key))
-    return StackProposal(config=config, hosts=by_name, key=key, findings=findings)
+    proposal = StackProposal(config=config, hosts=by_name, key=key, findings=findings)
+    has_other_etcd = any(one.check == "leftovers" and one.level == "error" for one in findings)
+    cluster = asyncio.run(find_cluster(desired_state(spec, key))) if has_other_etcd else None
+    if cluster is None:
+        return proposal
+    if not request.release and cluster.version not in {"", release["version"]}:
+        config["release"] = with_delivery(software.find_etcd(cluster.version, architecture))
+    return _for_adoption(proposal, cluster)
+
+
+def _for_adoption(proposal: StackProposal, cluster: FoundCluster) -> StackProposal:
+    """With the names and the settings of the cluster. Only the user writes the key `adopt`."""
+    declared = proposal.config["members"]
+    names = {name: cluster.names.get(keys["address"]) or name for name, keys in declared.items()}
+    config = proposal.config | {
+        "members": {names[name]: keys for name, keys in declared.items()},
+        "settings": {**proposal.config["settings"], **cluster.settings},
+    }
+    spec = valid_spec(config | {"adopt": cluster.cluster_id})
+    return StackProposal(
+        config=config,
+        hosts={names[name]: host for name, host in proposal.hosts.items()},
+        key=proposal.key,
+        findings=asyncio.run(preflight_findings(spec, proposal.key)),
+        cluster=cluster,
+    )
 
 
 def _member_keys(hosts: dict[str, SurveyedHost], request: InitRequest) -> Keys:

@@ -56,6 +56,8 @@ def result_json(result: InitResult) -> str:
         "findings": [finding.model_dump(by_alias=True) for finding in result.proposal.findings],
         "next": _next_commands(result),
     }
+    if cluster := result.proposal.cluster:
+        content["running_cluster"] = cluster.cluster_id
     return json.dumps(content, indent=2)
 
 
@@ -67,6 +69,9 @@ def result_text(result: InitResult) -> str:
         _findings_text(result.proposal.findings),
         _next_text(result),
     ]
+    if cluster := result.proposal.cluster:
+        heading = f"The cluster {cluster.cluster_id} runs on these hosts already:"
+        sections.insert(1, f"{heading}\n{cluster.description}")
     return "\n" + "\n\n".join(sections)
 
 
@@ -152,7 +157,12 @@ def _next_text(result: InitResult) -> str:
         )
     if result.store_login:
         sentences.append(f"Write {result.store_login} into a FILE.")
-    if result.has_errors:
+    if result.proposal.cluster:
+        sentences.append(
+            "The stack has the names and the settings of the running cluster. "
+            f"Read {manual_page('adoption')}. To see how the stack adopts the cluster, run:"
+        )
+    elif result.has_errors:
         sentences.append("Repair the errors. Then create the cluster:")
     else:
         sentences.append("To create the cluster, run:")
@@ -169,4 +179,7 @@ def _next_commands(result: InitResult) -> list[str]:
         commands.append("pulumi install")
     if result.store_login:
         commands.append(SET_SECRET.replace(" --secret", f"{option} --secret"))
+    if cluster := result.proposal.cluster:
+        adopt = f"pulumi config set{option} etcd-cluster:adopt {cluster.cluster_id}"
+        return [*commands, adopt, f"pulumi preview{option}"]
     return [*commands, f"pulumi up{option}"]

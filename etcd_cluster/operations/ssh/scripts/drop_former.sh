@@ -10,10 +10,15 @@ from="$ROOT/credentials/$FORMER" made="$ROOT/credentials/$CREDENTIALS"
 [[ -d "$from" ]] || fault 66 not_uploaded path="$from"
 rm -rf "$made"
 cp -a "$from" "$made"
-for file in peer-ca.crt client-ca.crt; do # the new authority is the last one
+bundles=(peer-ca.crt client-ca.crt)
+own=${from%-former}
+# The other members of an adopted cluster still have peer certificates of the former authority.
+[[ "$own" == "$from" ]] || bundles=(client-ca.crt)
+for file in "${bundles[@]}"; do # the new authority is the last one
   awk '/^-----BEGIN/ { one = "" } { one = one $0 "\n" } END { printf "%s", one }' "$from/$file" >"$made/$file"
 done
-sed '/^-----END CERTIFICATE/q' "$from/server.crt" >"$made/server.crt"
+sed '/^-----END CERTIFICATE/q' "$own/server.crt" >"$made/server.crt"
+cp -a "$own/server.key" "$made"
 (cd "$made" && sha256sum -- *.crt *.key >.sums)
 activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
 # etcd logs refused clients as warnings, and the level debug would bury them. Only this revision

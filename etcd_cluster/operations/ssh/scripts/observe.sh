@@ -112,12 +112,18 @@ is_activated() {
   [[ -e "$ROOT/current/cfg/etcd.yml" && -e "$ROOT/current/restart" && -e "$UNIT" ]]
 }
 
+has_other_etcd() {
+  [[ "$(exec ss -Hltnp "sport = :${PEER##*:}" 2>/dev/null)" =~ \"etcd\",pid=([0-9]+) ]] || return 1
+  # The member may have started after its unit was read.
+  [[ "$(exec readlink "/proc/${BASH_REMATCH[1]}/exe")" != "$REAL/releases/"* ]]
+}
+
 unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
   unit=${unit/ActiveState=activating/ActiveState=failed}
 fi
-process=0 running="" has_wrong_owner="" missing=""
+process=0 running="" stage="" has_wrong_owner="" missing=""
 current="" release="" certificates=""
 last_good="" last_good_release="" former=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
@@ -193,8 +199,13 @@ report snapshot_room "$room"
 if [[ -e "$ROOT/backup/bin/state" ]]; then # a host that does not answer in time would stop the plan
   report backups "$(timeout -k 1 2 "$ROOT/backup/bin/state" 2>/dev/null || echo unknown)"
 fi
+from_file takeover "$ROOT/former/stage"
+read_file stage "$ROOT/former/stage"
+[[ -z "$stage" || "$stage" == taken* ]] || from_file takeover_record "$ROOT/former/member.json"
+if [[ -z "$running" && ! -e "$ROOT/identity.json" ]] && has_other_etcd; then
+  report other_etcd yes
 # Before the unit is active, etcd does not listen, and etcdctl would only wait.
-if [[ "$process" != 0 && "$unit" == *ActiveState=active* && -x "$ETCDCTL" ]]; then
+elif [[ "$process" != 0 && "$unit" == *ActiveState=active* && -x "$ETCDCTL" ]]; then
   ask_member
 elif [[ -n "$last_good" ]]; then
   report_expired

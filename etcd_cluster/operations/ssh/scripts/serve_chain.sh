@@ -6,6 +6,8 @@ source "$LIBRARY/locks.sh"
 
 lock
 made="$ROOT/credentials/$CREDENTIALS"
-cp -a "$ROOT/credentials/$FORMER/server.crt" "$made/server.crt.new"
-mv -fT "$made/server.crt.new" "$made/server.crt"
+for file in server.key server.crt; do # an adopted member has no chain, and serves its former pair
+  cp -a "$ROOT/credentials/$FORMER/$file" "$made/$file.new"
+  mv -fT "$made/$file.new" "$made/$file"
+done
 (cd "$made" && sha256sum -- *.crt *.key >.sums)

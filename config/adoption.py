@@ -1,0 +1,22 @@
+"""The ID of the cluster that a stack adopts."""
+
+import re
+from typing import Annotated
+
+from pydantic import AfterValidator
+
+from etcd_cluster.etcd.model import Malformed
+
+
+def parse_cluster_id(text: str) -> str:
+    """The ID as etcdctl prints it in tables; Malformed for anything else."""
+    match = re.fullmatch("(?:0x)?0*([0-9a-f]{1,16})", text.lower())
+    if match is None:
+        raise Malformed(
+            "is not the ID of a cluster",
+            "remove this key, run 'pulumi preview', and write the line that it prints",
+        )
+    return match[1]
+
+
+ClusterId = Annotated[str, AfterValidator(parse_cluster_id)]

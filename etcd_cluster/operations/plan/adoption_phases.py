@@ -1,0 +1,95 @@
+"""Decides how an adopted cluster gets the certificates of its stack. Pure, and total.
+
+These are the phases of a rotation. But the stack has no key of the former authorities, so clients
+need their new files before members get theirs: `check` comes before `sign`.
+"""
+
+from collections.abc import Collection
+from datetime import datetime
+
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.state.authorities import Phase, Rotation
+
+PAGE = manual_page("adoption")
+
+
+def next_adoption_phase(
+    last: Rotation, *, replace: bool, revoked: bool, new_clients: bool = False
+) -> Rotation:
+    """The phase after the last one that was completed. Without `replace`, it is `trust`.
+
+    `new_clients`: clients may be connected that the last phase `check` did not accept.
+    """
+
+    def phase(name: Phase, *, revoked: bool = False, attempt: int = 0) -> Rotation:
+        return Rotation(
+            generation=last.generation, phase=name, revoked=revoked, attempt=attempt, adopted=True
+        )
+
+    revoked = revoked or last.revoked
+    if not replace and not last.revoked:
+        return phase("trust")
+    if last.phase == "sign":
+        return Rotation(generation=last.generation)
+    if revoked or (last.has_passed_check and not new_clients):
+        return phase("sign", revoked=revoked)
+    return phase("check", attempt=last.attempt + 1)
+
+
+def describe_adoption_phase(now: Rotation, quiet: str) -> str:
+    """What this run does after the phase `trust`. `quiet` is limits.quiet as text."""
+    again = "After this run, run 'pulumi up' again for the next phase"
+    match now.phase:
+        case "check":
+            effect = (
+                "one member after the other serves and accepts only the certificates of this stack "
+                f"on its client port, the first one for {quiet}, to find clients without their new "
+                f"files. Each restarts before and after that. {again}"
+            )
+        case "sign" if now.revoked:
+            effect = (
+                "each member restarts once, with the certificates of this stack. "
+                f"Clients without their new files are refused. {again}"
+            )
+        case "sign":
+            effect = (
+                "all members get the certificates of this stack. No member restarts. "
+                f"Clients without the new ca.crt cannot connect any more. {again}"
+            )
+        case _:
+            effect = (
+                "each member restarts once, and then trusts only the authorities of this stack. "
+                "Clients with a former certificate are refused"
+            )
+    return f"certificates of the adopted cluster, phase '{now.phase}': {effect}"
+
+
+def former_certificates_warning(expires: datetime, folder: str) -> str:
+    """The warning in each run of the phase `trust`. `folder` has the files of the clients."""
+    return (
+        "members use the certificates that they had before the adoption, and trust the former "
+        f"authorities beside those of this stack. The first of them expires on {expires.date()}, "
+        "and this program cannot renew it. "
+        "Before the phase 'sign', no member can be added, or rebuilt on a new or reinstalled host. "
+        f"To go on, give every client its new files from {folder} and restart it, "
+        f"set adopted_certificates to \"replace\", then run 'pulumi up' ({PAGE})"
+    )
+
+
+def adoption_verdict(obstacles: Collection[str], accepted: Collection[str], folder: str) -> str:
+    """The result of the phase `check`."""
+    if obstacles:
+        lines = "".join(f"\n  {line}" for line in obstacles)
+        return (
+            f"the check failed, so all members keep their former certificates:{lines}\n"
+            f"The new files are in {folder}. Then run 'pulumi up', which repeats the check. "
+            "If these clients may be locked out, or if you have checked their files yourself, "
+            "set certificates.authority.revoke_former to now: the next run then needs no check"
+        )
+    clients = ", ".join(sorted(accepted)) or "none"
+    return (
+        "the check passed: no client needs the former certificates. "
+        f"These clients connected: {clients}. "
+        "The next 'pulumi up' gives all members the certificates of this stack. "
+        "If another client is connected by then, it repeats the check instead"
+    )

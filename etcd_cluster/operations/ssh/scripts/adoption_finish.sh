@@ -1,0 +1,21 @@
+# shellcheck shell=bash
+# Ends the takeover of this member: no run gives it back any more. With IS_HEALTHY, its revision is
+# the last good one. Removes the PACKAGE of the former etcd, and prints the error if that fails.
+source "$LIBRARY/adoption.sh"
+source "$LIBRARY/locks.sh"
+
+# The scripts of the package would stop etcd.service, which is the member now. A later purge would
+# delete the user etcd and /var/lib/etcd, where the disk with the data may be mounted.
+remove_package() {
+  local script output
+  for script in "/var/lib/dpkg/info/$PACKAGE".{prerm,postrm}; do
+    move_safely "$script" "$KEPT/files$script"
+  done
+  output=$(dpkg --remove "$PACKAGE" 2>&1) || echo "$output"
+  systemctl daemon-reload
+}
+
+lock
+[[ -z "$IS_HEALTHY" ]] || put_link "$(readlink "$ROOT/current")" "$ROOT/proved"
+[[ -z "$PACKAGE" ]] || remove_package
+set_stage taken

@@ -1,0 +1,24 @@
+# shellcheck shell=bash
+# Snapshots that stay on this host. A snapshot contains all secrets of the cluster.
+source "$LIBRARY/checksums.sh"
+source "$LIBRARY/space.sh"
+
+# Saves a snapshot, verifies it, and prints its path. Needs NAME, SIZE in bytes, and a function
+# `save`, which runs etcdctl with its arguments.
+keep_snapshot() { # ETCDUTL
+  local needed
+  umask 077
+  mkdir -p "$ROOT/snapshots"
+  rm -f "$ROOT"/snapshots/*.new{,.part} # from a run that was killed
+  file="$ROOT/snapshots/$NAME"
+  trap 'rm -f "$file".new{,.part}' EXIT
+  needed=$(with_margin "$SIZE")
+  has_space "$needed" "$ROOT/snapshots" ||
+    fault 66 no_space_for_snapshot needed="$needed" path="$ROOT/snapshots" free="$FREE"
+  save snapshot save "$file.new" >/dev/null
+  undamaged "$file.new" || fault 66 new_snapshot_damaged
+  "$1" snapshot status "$file.new" >/dev/null
+  mv -fT "$file.new" "$file"
+  sync "$file"
+  echo "$file"
+}

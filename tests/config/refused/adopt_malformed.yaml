@@ -1,0 +1,3 @@
+change: {adopt: "yes"}
+want:
+  - {key: adopt, text: "is not the ID of a cluster"}

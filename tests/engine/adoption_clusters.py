@@ -1,0 +1,221 @@
+"""Clusters that this program has not made, on container machines: as people and other tools set them up."""
+
+import json
+import re
+import shlex
+import subprocess
+import textwrap
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import AbstractContextManager
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from tests.engine import packages
+from tests.engine.conftest import Machines, lab
+from tests.engine.releases import FIRST, release
+from tests.engine.stack import PROJECT, Stack
+from tests.engine.writes import Writer, writing_to
+
+SHARED = "/srv/shared"
+DEBIAN = f"{SHARED}/debian/usr/bin"  # etcd 3.4, its etcdctl, and cfssl
+PKI = f"{SHARED}/pki"
+CLIENT = f"{SHARED}/client"  # the files that clients have had before the adoption
+UNIT = """\
+[Unit]
+Description=etcd, as it was before
+[Service]
+Type=notify
+{}
+Restart=always
+RestartSec=1
+[Install]
+WantedBy=multi-user.target
+"""
+FILES = r"""
+find /opt /etc/systemd/system /etc/kubernetes /etc/fstab /etc/hosts /root ! -path '/opt/etcd/data/*' -type f \
+  2>/dev/null | sort | xargs -r sha256sum
+pgrep -x etcd
+"""
+
+
+def addresses(machines: Machines) -> dict[str, str]:
+    return {machine["name"]: machine["address"] for machine in machines.machines}
+
+
+def shared_folder(machines: Machines) -> Path:
+    """/srv/shared of these machines, on this one."""
+    return PROJECT / ".lab/machines" / machines.name / "shared"
+
+
+def on_all(machines: Machines, command: str) -> list[str]:
+    with ThreadPoolExecutor() as pool:
+        return list(pool.map(lambda name: machines.run(name, command), addresses(machines)))
+
+
+def write(machines: Machines, name: str, path: str, text: str) -> None:
+    machines.run(name, f"mkdir -p {Path(path).parent} && printf %s {shlex.quote(text)} >{path}")
+
+
+def fetch_programs(machines: Machines) -> None:
+    """Unpacks Debian's etcd and cfssl into the shared directory, and puts the packages there."""
+    packages.serve(machines, "m1", "etcd-server etcd-client golang-cfssl")
+    unpack = f"for file in {packages.PLACE}/*.deb; do dpkg-deb -x $file {SHARED}/debian; done"
+    machines.run("m1", f"{unpack} && cp -r {packages.PLACE} {SHARED}")
+
+
+def make_one_certificate(machines: Machines) -> None:
+    """One RSA certificate for all members and clients, with the subject of its authority."""
+    request = {"CN": "etcd", "key": {"algo": "rsa", "size": 2048}, "names": [{"O": "etcd"}]}
+    uses = ["signing", "key encipherment", "server auth", "client auth"]
+    write(machines, "m1", f"{PKI}/ca.json", json.dumps(request))
+    hosts = ["127.0.0.1", *addresses(machines).values()]
+    write(machines, "m1", f"{PKI}/server.json", json.dumps(request | {"hosts": hosts}))
+    write(
+        machines,
+        "m1",
+        f"{PKI}/config.json",
+        json.dumps({"signing": {"default": {"expiry": "876000h", "usages": uses}}}),
+    )
+    machines.run(
+        "m1",
+        f"""set -e; cd {PKI}; PATH={DEBIAN}:$PATH
+        cfssl gencert -initca ca.json | cfssljson -bare ca
+        cfssl gencert -ca ca.pem -ca-key ca-key.pem -config config.json server.json | cfssljson -bare server
+        mkdir {CLIENT}; cp ca.pem {CLIENT}/ca.crt
+        cp server.pem {CLIENT}/client.crt; cp server-key.pem {CLIENT}/client.key
+        """,
+    )
+
+
+def cluster_options(machines: Machines, name: str) -> dict[str, str]:
+    """The name and the URLs of a member."""
+    address = addresses(machines)[name]
+    return {
+        "name": name,
+        "listen-peer-urls": f"https://{address}:2380",
+        "listen-client-urls": f"https://{address}:2379,https://127.0.0.1:2379",
+        "advertise-client-urls": f"https://{address}:2379",
+        "initial-advertise-peer-urls": f"https://{address}:2380",
+        "initial-cluster": ",".join(f"{one}=https://{at}:2380" for one, at in addresses(machines).items()),
+    }
+
+
+def tls_files(folder: str) -> dict[str, str]:
+    return {
+        "cert-file": f"{folder}/server.pem",
+        "key-file": f"{folder}/server-key.pem",
+        "trusted-ca-file": f"{folder}/ca.pem",
+    }
+
+
+def variables(machines: Machines, name: str, folder: str, **more: str) -> str:
+    """The options of a member as a file of variables. `folder` has its certificate."""
+    peer_files = {f"peer-{key}": path for key, path in tls_files(folder).items()}
+    options = cluster_options(machines, name) | tls_files(folder) | peer_files | more
+    return "".join(f"ETCD_{key.upper().replace('-', '_')}={value}\n" for key, value in options.items())
+
+
+def start_units(machines: Machines) -> None:
+    on_all(machines, "systemctl daemon-reload && systemctl enable --now etcd")
+    former_etcdctl(machines, "put before adoption")
+
+
+def set_up_by_hand(machines: Machines) -> None:
+    """etcd 3.4 as root, below /opt/etcd, with a YAML file, and with its log in the data directory."""
+    fetch_programs(machines)
+    make_one_certificate(machines)
+    security = tls_files("/opt/etcd/ssl") | {"client-cert-auth": True}
+    on_all(
+        machines,
+        f"mkdir -p /opt/etcd/{{bin,ssl,data}} && cp {DEBIAN}/etcd* /opt/etcd/bin && cp {PKI}/*.pem /opt/etcd/ssl",
+    )
+    for name in addresses(machines):
+        options = cluster_options(machines, name) | {
+            "data-dir": "/opt/etcd/data",
+            "wal-dir": "/opt/etcd/data",
+            "quota-backend-bytes": 3 << 30,
+            "election-timeout": 1500,
+            "client-transport-security": security,
+            "peer-transport-security": dict(security),
+        }
+        write(machines, name, "/opt/etcd/cfg/etcd.yml", yaml.safe_dump(options))
+        start = "ExecStart=/opt/etcd/bin/etcd --config-file /opt/etcd/cfg/etcd.yml"
+        write(machines, name, "/etc/systemd/system/etcd.service", UNIT.format(start))
+        write(machines, name, "/etc/systemd/system/etcd.service.d/nice.conf", "[Service]\nNice=1\n")
+    # With this place of the log, the first start deletes the database, and ends.
+    on_all(machines, "systemctl daemon-reload && systemctl enable --now --no-block etcd")
+    wait_until_former_is_healthy(machines)
+    former_etcdctl(machines, "put before adoption")
+
+
+def wait_until_former_is_healthy(machines: Machines) -> None:
+    check = f"{former_command(machines)} endpoint health"
+    has_database = "ls /opt/etcd/data/member/snap/db /var/lib/etcd/member/snap/db 2>/dev/null | grep -q ."
+    on_all(machines, f"timeout 90 bash -c 'until {check} && {has_database}; do sleep 0.3; done'")
+
+
+def former_command(machines: Machines) -> str:
+    """etcdctl on a machine, for all members, with the files that clients have had before the adoption."""
+    files = f"--cacert {CLIENT}/ca.crt --cert {CLIENT}/client.crt --key {CLIENT}/client.key"
+    return f"{DEBIAN}/etcdctl --endpoints {','.join(client_urls(machines).values())} {files}"
+
+
+def former_etcdctl(machines: Machines, arguments: str) -> str:
+    return machines.run("m1", f"{former_command(machines)} {arguments}")
+
+
+def former_members(machines: Machines) -> tuple[str, list[Any]]:
+    """The ID of the cluster, and its member list."""
+    listed = json.loads(former_etcdctl(machines, "member list -w json"))
+    return f"{listed['header']['cluster_id']:x}", listed["members"]
+
+
+def client_urls(machines: Machines) -> dict[str, str]:
+    return {name: f"https://{address}:2379" for name, address in addresses(machines).items()}
+
+
+def writing_as_before(machines: Machines) -> AbstractContextManager[Writer]:
+    """A client with the files that it has had before the adoption."""
+    return writing_to(client_urls(machines), shared_folder(machines) / "client")
+
+
+def new_stack(name: str, machines: Machines, folder: Path, **config: Any) -> Stack:
+    """A stack with these machines and with etcd 3.5, but without `adopt`."""
+    lab("release", FIRST)
+    stack = Stack(name, folder, machines.config("test", release=release(FIRST)) | config)
+    stack.secret("ssh.private_key", machines.key)
+    return stack
+
+
+def init(machines: Machines, folder: Path) -> dict[str, Any]:
+    """The JSON that `etcd-cluster init` prints for these machines, in this new folder."""
+    folder.mkdir()
+    hosts = " ".join(f"root@{address}" for address in addresses(machines).values())
+    key = PROJECT / ".lab/machines" / machines.name / "id_ed25519"
+    options = f"--stack adoption-init --identity {key} --release {PROJECT / release(FIRST)['directory']} --yes --json"
+    remove = "pulumi stack rm --force --yes adoption-init >&2"
+    shell = f"cd {folder} && etcd-cluster init {options} {hosts} && {remove}"
+    clean = ["env", "-u", "PULUMI_STACK", "-u", "PULUMI_OPTION_CONFIG_FILE", f"HOME={folder.parent}"]
+    done = subprocess.run([PROJECT / "lab/run", *clean, "bash", "-c", shell], capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return json.loads(done.stdout)
+
+
+def refused_preview(stack: Stack) -> str:
+    done = stack.run("preview")
+    assert done.code != 0, done.text
+    assert "Traceback" not in done.text, done.text
+    return done.text
+
+
+def printed_configuration(preview: str) -> dict[str, Any]:
+    """The keys that the preview tells to write, without their namespace."""
+    [lines] = re.findall(r"^( +etcd-cluster:adopt:.*?)^ +# etcd-cluster:release", preview, re.DOTALL | re.MULTILINE)
+    return {key.removeprefix("etcd-cluster:"): value for key, value in yaml.safe_load(textwrap.dedent(lines)).items()}
+
+
+def occupy_metrics_port(machines: Machines, name: str) -> None:
+    """The unit of this program cannot start on this machine, until the unit `occupier` is stopped."""
+    machines.run(name, "systemd-run --unit occupier systemd-socket-activate -l 127.0.0.1:2381 sleep 900")

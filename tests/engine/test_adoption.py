@@ -1,0 +1,73 @@
+"""A cluster that was set up by hand with etcd 3.4 is adopted while a client writes to it."""
+
+from pathlib import Path
+
+from tests.engine import adoption_clusters as former
+from tests.engine.conftest import VERSION, Machines
+from tests.engine.members import etcdctl, listed, plan
+from tests.engine.releases import release
+from tests.engine.stack import kill_up_at
+from tests.engine.writes import writing
+
+MOST_FAILED = 6  # a write that is under way can fail when leadership moves
+
+
+def test_a_cluster_by_hand_is_adopted_from_the_first_preview_to_its_own_certificates_and_the_next_release(
+    machines: Machines, tmp_path: Path
+) -> None:
+    former.set_up_by_hand(machines)
+    cluster_id, members = former.former_members(machines)
+    before = former.on_all(machines, former.FILES)
+    stack = former.new_stack("adoption", machines, tmp_path)
+
+    with former.writing_as_before(machines) as writer:
+        look = former.refused_preview(stack)
+        assert "started by /etc/systemd/system/etcd.service, as the user root" in look
+        assert "certificate for clients and peers: /opt/etcd/ssl/server.pem until 21" in look
+        printed = former.printed_configuration(look)
+        assert printed["adopt"] == cluster_id
+        assert printed["settings"] == {"quota": "3GiB", "election_timeout": "1500ms"}
+
+        stack.configure({"adopt": cluster_id})
+        assert 'Set settings.quota to "3GiB"' in stack.failed_up()
+        stack.configure(printed)
+        assert "after a snapshot (this cannot be undone)" in plan(stack.pulumi("preview"))
+        assert former.on_all(machines, former.FILES) == before
+
+        # The first member cannot start with the unit of this program.
+        for name in former.addresses(machines):
+            former.occupy_metrics_port(machines, name)
+        stack.configure({"preflight": {"skip": ["ports"]}, "limits": {"step": "12s"}})
+        assert "was given back to its former etcd, and is healthy again" in stack.failed_up()
+        programs = former.on_all(machines, "readlink /proc/$(pgrep -x etcd)/exe; ls /opt/etcd/data/*.wal | wc -l")
+        assert programs == ["/opt/etcd/bin/etcd\n1\n"] * 3
+        former.on_all(machines, "systemctl stop occupier")
+
+        stack.configure({"limits": {"quiet": "4s"}})
+        kill_up_at(stack, "verified snapshot")
+        assert "no member can be added" in stack.up()
+        assert (stack.output("cluster_id"), listed(machines)) == (cluster_id, members)
+        assert (
+            former.on_all(machines, "ps -o user= -C etcd; ls /opt/etcd/former/files/opt/etcd")
+            == ["etcd\ncfg\nssl\n"] * 3
+        )
+        machines.run("m2", "cmp /opt/etcd/ssl/server.pem /opt/etcd/ssl/server.crt")  # for clients on the host
+        stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
+        with_former_files = writer.finish().everyone
+
+    with writing(stack) as writer:
+        stack.configure({"adopted_certificates": "replace"})
+        assert "the check passed" in stack.up()
+        assert "phase 'sign'" in stack.up()
+        assert "phase 'done'" in stack.up()
+        stack.configure({"release": release(VERSION)})
+        stack.up()
+        with_new_files = writer.finish().everyone
+
+    print(with_former_files, with_new_files)  # noqa: T201
+    assert all(client.failed + client.unknown <= MOST_FAILED for client in (with_former_files, with_new_files))
+    assert machines.attempt("m1", f"{former.former_command(machines)} --command-timeout 1s get before").returncode
+    assert etcdctl(machines, "m3", "get before")["count"] == 1
+    assert {one["Status"]["version"] for one in etcdctl(machines, "m1", "endpoint status --cluster")} == {VERSION}
+    assert listed(machines) == members
+    stack.forget()
