@@ -77,9 +77,10 @@ def test_a_note_of_a_deleted_installation_does_not_count(project: Path, monkeypa
 
 
 @pytest.mark.parametrize("line", [JOIN, JOIN.replace("etcd-cluster", operation.IN_CHECKOUT)])
-def test_a_fresh_clone_takes_the_first_environment_that_has_the_package(project: Path, line: str) -> None:
+@pytest.mark.parametrize("variable", ["VIRTUAL_ENV", "UV_PROJECT_ENVIRONMENT"])
+def test_a_fresh_clone_takes_the_first_environment_that_has_the_package(project: Path, line: str, variable) -> None:
     active = install(project.parent / "active one/bin/python")
-    variables = {"VIRTUAL_ENV": str(project.parent / "active one")}
+    variables = {variable: str(project.parent / "active one")}
     install(project / ".venv/bin/python", WITHOUT_PACKAGE)
     assert started_python(line, **variables) == active
     install(project / "venv/bin/python")
