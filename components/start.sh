@@ -18,8 +18,9 @@ try() { "$1" -c 'import etcd_cluster, pydantic' </dev/null >/dev/null 2>&1 && st
 { read -r python && read -r file; } 2>/dev/null <.cache/etcd-cluster/python &&
   [ -x "$python" ] && [ -f "$file" ] && start "$python"
 
-# `uv python find` does not read UV_PROJECT_ENVIRONMENT.
-for folder in .venv venv ../.venv ../venv "$VIRTUAL_ENV" "$UV_PROJECT_ENVIRONMENT"; do
+# The first is `virtualenv` of Pulumi.yaml. `uv python find` does not read the last.
+for folder in "$PULUMI_RUNTIME_VIRTUALENV" .venv venv ../.venv ../venv \
+  "$VIRTUAL_ENV" "$UV_PROJECT_ENVIRONMENT"; do
   [ -n "$folder" ] && try "$folder/bin/python"
 done
 command -v etcd-cluster >/dev/null && eval "exec etcd-cluster $words"

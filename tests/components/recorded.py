@@ -1,5 +1,6 @@
 """What matters of a resource to a stack that has recorded it."""
 
+import json
 from typing import Any
 
 from tests.program import Program
@@ -28,3 +29,8 @@ def released(program: Program) -> dict[str, dict[str, Any]]:
         }
         for name, one in program.items()
     }
+
+
+def released_by_arguments(program: Program) -> dict[str, dict[str, Any]]:
+    """The same, without the key that tells commands not to read the configuration of the stack."""
+    return json.loads(json.dumps(released(program)).replace('\\"from_arguments\\": true, ', ""))

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from etcd_cluster.operations.stack.export import COMPONENT
-from tests.components.recorded import released
+from tests.components.recorded import released, released_by_arguments
 from tests.components.stacks import RELEASE, S3, existing, host_key, own_program
 from tests.program import OUTPUTS, PUBLIC_KEY, Program, run
 
@@ -237,7 +237,7 @@ def test_cluster_goes_on_with_the_resources_and_the_files_of_an_etcd_cluster(tmp
     config = {"name": "c", "release": RELEASE, "members": HOSTS}
     before = run(config, program=own_program(tmp_path, "EtcdCluster().export()"))
     after = program("cluster()", state=state_of(before))
-    assert released(after) == released(before)
+    assert released_by_arguments(after) == released(before)
     assert after["c component"].type == COMPONENT
 
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.version import VERSION
-from tests.components.recorded import released
+from tests.components.recorded import released, released_by_arguments
 from tests.components.stacks import RELEASE, existing, own_program
 from tests.program import run, run_with_messages
 
@@ -16,7 +16,7 @@ CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
 
 def test_arguments_make_the_same_cluster_as_a_configuration(tmp_path: Path) -> None:
     own = run({}, program=own_program(tmp_path, f"EtcdCluster(probe=False, **{CONFIG!r}).export()"))
-    assert released(own) == released(run(CONFIG))
+    assert released_by_arguments(own) == released(run(CONFIG))
 
 
 def test_a_cluster_has_typed_outputs_beside_other_resources(tmp_path: Path) -> None:

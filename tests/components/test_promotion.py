@@ -88,7 +88,8 @@ def test_the_state_shows_a_setting_that_the_second_release_did_not_record(
     runs = {"release": comparable_values(parse(fast))["release"], "profile": "kubernetes"}
     history = {key: {"2026-12-01T08:00:00Z": value} for key, value in runs.items()}
     for running, other in [(fast, slow), (slow, fast)]:
-        install = {"type": "command:remote:Command", "outputs": run(running)["c-m1-install"].inputs}
+        create = f"bash -s -- '==> etcd.yml 0644\n{run(running)['c-m1-files'].inputs['etcd.yml']}'"
+        install = {"type": "command:remote:Command", "outputs": {"create": create}}
         recorded = {
             "pulumi:pulumi:readStackOutputs": {"outputs": {"cluster_id": "c1", "healthy_since": history}},
             "pulumi:pulumi:readStackResourceOutputs": {"outputs": {"urn::c-m1-install": install}},

@@ -8,7 +8,7 @@ import pytest
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.renamed import with_current_stack
 from etcd_cluster.operations.state.desired import Desired
-from tests.toolchain.stack import CHECKOUT, Stack
+from tests.toolchain.stack import CHECKOUT, PROJECT, Stack
 
 PROGRAM = """
     import json
@@ -34,10 +34,12 @@ def test_a_fresh_clone_without_an_installation_deletes_nothing(stack: Stack) -> 
     before = set(stack.resources())
     shutil.rmtree(stack.directory / ".cache")
     stack.environment |= {"PYTHONPATH": "", "VIRTUAL_ENV": ""}
+    project = stack.directory / "Pulumi.yaml"
+    project.write_text(PROJECT.replace(str(CHECKOUT), "not-installed"))
     refused = stack.run("destroy", "--yes", "--skip-preview", succeeds=False)
     assert "etcd-cluster was not found: run 'pulumi install' and 'pulumi preview'" in refused.text
     assert set(stack.resources()) == before
-    stack.environment["VIRTUAL_ENV"] = str(CHECKOUT / ".venv")
+    project.write_text(PROJECT)  # its environment is outside of the project
     stack.destroy()
     assert not stack.resources()
 
