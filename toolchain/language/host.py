@@ -5,6 +5,7 @@ Pulumi starts it to run a program or a plugin in a virtual environment that exis
 
 # ruff: noqa: ARG002, N802 - gRPC defines these names and signatures
 
+import asyncio
 import gc
 import os
 import runpy
@@ -30,6 +31,7 @@ from pulumi.runtime.proto import language_pb2_grpc, plugin_pb2
 
 UNLIMITED = [("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1)]
 PARENT_POLL_SECONDS = 0.5
+FAILED = "program exited with non-zero exit code: 1"
 MISTAKEN = "Program failed with an unhandled exception:"
 THREADS = 16  # each running plugin holds one
 
@@ -94,9 +96,13 @@ class LanguageHost(LanguageServer):
         with self._running:
             entry = entry_point(request)
             self.program = lambda: run_program(entry, Path(request.pwd))
-            response = super().Run(request, context)  # type: ignore[no-untyped-call]
+            try:
+                response = super().Run(request, context)  # type: ignore[no-untyped-call]
+            except asyncio.InvalidStateError:
+                # After an error, the SDK cancels what is left. The official host just ends.
+                return messages.RunResponse(error=FAILED)
         if response.error and not response.error.startswith(MISTAKEN):
-            return messages.RunResponse(error="program exited with non-zero exit code: 1")
+            return messages.RunResponse(error=FAILED)
         return messages.RunResponse(bail=bool(response.error))
 
     def RunPlugin(
