@@ -3,9 +3,18 @@
 from collections.abc import Mapping
 from typing import Any
 
+import grpc
 import pulumi
+from google.protobuf.struct_pb2 import ListValue, Struct
+from pulumi.runtime.proto.resource_pb2 import ResourceInvokeRequest
+from pulumi.runtime.settings import get_monitor
 
 from etcd_cluster.config.stack_names import backend_name
+
+# In Pulumi's protocol.
+SIGNATURE = "4dabf18193072939515e22adb298388d"
+SECRET = "1b47061264138c4ac30d75fd1eb44270"  # noqa: S105  the signature of a secret
+UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"
 
 
 class UnreadableStackError(pulumi.RunError):
@@ -38,11 +47,33 @@ def resource_name(urn: str) -> str:
 
 
 def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]:
+    """Asks the engine itself.
+
+    `pulumi.runtime.invoke` fails if any resource of the stack has an asset without its content,
+    as Pulumi records it with `ignore_changes`.
+    """
     name = backend_name(stack, own_name())
+    request = ResourceInvokeRequest(tok=f"pulumi:pulumi:{function}")
+    request.args.update({argument: name})
+    monitor: Any = get_monitor()
+    if monitor is None:
+        raise pulumi.RunError("no Pulumi engine runs this program. Start it with 'pulumi up'")
     try:
-        answer = pulumi.runtime.invoke(f"pulumi:pulumi:{function}", {argument: name}).value or {}
-    except Exception as error:  # the SDK raises no other class
-        reason = str(error).rpartition("returned an error: ")[2]
+        response = monitor.Invoke(request)
+    except grpc.RpcError as error:
+        reason = str(error.details()).rpartition("returned an error: ")[2]
         raise UnreadableStackError(name, reason) from None
-    outputs: Mapping[str, Any] = answer.get("outputs") or {}
+    outputs: Mapping[str, Any] = _plain(getattr(response, "return")).get("outputs") or {}
     return outputs
+
+
+def _plain(value: object) -> Any:  # noqa: ANN401  what JSON can have
+    """The value with its secrets in plain, and without keys that have no value."""
+    if isinstance(value, ListValue):
+        return [_plain(item) for item in value.items()]
+    if not isinstance(value, Struct):
+        return None if value == UNKNOWN else value
+    inner = {key: _plain(item) for key, item in value.items()}
+    if inner.get(SIGNATURE) == SECRET:
+        return inner.get("value")
+    return {key: item for key, item in inner.items() if item is not None}

@@ -9,7 +9,6 @@ import asyncio
 import re
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
 import pulumi
@@ -78,12 +77,6 @@ class HostInstallation:
             return inventory is not None and inventory.is_missing(str(paths.RELEASES / store))
 
         return self._trigger(resource, is_needed)
-
-    def has_uploaded(self, resource: str, file: Path, path: str) -> bool:
-        """Whether the last upload was from this file to this path."""
-        recorded = self._outputs(resource)
-        source = getattr(recorded.get("source"), "path", None)
-        return source == str(file) and recorded.get("remotePath") == path
 
     def install_trigger(self) -> pulumi.Output[str]:
         """The trigger of `install`."""

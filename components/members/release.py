@@ -49,16 +49,13 @@ class Software(Component):
             resource = f"{name}-upload"
             remote_path = f".etcd-cluster-{store}.archive"
             hooks = upload_error_hooks(resource, host, file, remote_path)
-            # The path has the checksum of the release. The archive of a directory has other bytes
-            # on a machine with another zlib.
-            ignored = ["source"] if installed.has_uploaded(resource, file, remote_path) else None
             upload = commands.upload_file(
                 resource,
                 host,
                 file,
                 remote_path,
                 trigger=installed.upload_trigger(resource, store, remote_path),
-                opts=self.child(depends_on=self.resources, hooks=hooks, ignore_changes=ignored),
+                opts=self.child(depends_on=self.resources, hooks=hooks),
             )
             self.resources = [upload]
             self.uploaded = f"~/{remote_path}"

@@ -268,3 +268,9 @@ def test_without_an_id_an_output_with_another_address_is_another_machine_once(pr
         run["c-m1-membership"].inputs["triggers"] for run in (written, same, moved, run_at("192.0.2.99", moved))
     )
     assert first == second != third == fourth
+
+
+def test_an_asset_of_another_resource_that_has_lost_its_content_does_not_matter(program) -> None:
+    asset = {"4dabf18193072939515e22adb298388d": "c44067f5952c0a294b673a41bacd8c17", "hash": "ab"}
+    state = {"urn::own": {"type": "aws:s3:Object", "outputs": {"source": asset}}}
+    assert program("cluster()", state=state)["c-rollout"]
