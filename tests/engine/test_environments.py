@@ -56,12 +56,11 @@ def project(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
 def wait_in_staging(project: Project, hours: int) -> None:
     """Staging has run everything for so many more hours."""
     state = json.loads(project.succeed("pulumi stack export --stack staging"))
-    [stack] = [one for one in state["deployment"]["resources"] if one["type"] == "pulumi:pulumi:Stack"]
-    history = stack["outputs"]["healthy_since"]
+    stack, component = [one for one in state["deployment"]["resources"] if "healthy_since" in one.get("outputs", {})]
     earlier = timedelta(hours=hours)
-    stack["outputs"]["healthy_since"] = {
+    stack["outputs"]["healthy_since"] = component["outputs"]["healthy_since"] = {
         key: {f"{datetime.fromisoformat(at) - earlier:%Y-%m-%dT%H:%M:%SZ}": value for at, value in times.items()}
-        for key, times in history.items()
+        for key, times in component["outputs"]["healthy_since"].items()
     }
     project.succeed("pulumi stack import --stack staging", json.dumps(state))
 
