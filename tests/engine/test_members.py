@@ -188,7 +188,7 @@ def refuse_a_configuration_without_a_current_member(cluster: Stack, machines: Ma
 def remove_a_member_of_a_renamed_stack_and_destroy_it(cluster: Stack, machines: Machines) -> None:
     name = cluster.name
     rename(cluster, f"{name}-renamed")
-    set_members(cluster, machines, {"m1": {"rebuild": 1}, "m2": {"rebuild": 1}})
+    set_members(cluster, fresh(machines), {"m1": {"rebuild": 1}, "m2": {"rebuild": 1}})
     cluster.configure({"allow": ["even_size"]})
     cluster.up()
     assert voters(machines) == ["m1", "m2"]
