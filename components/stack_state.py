@@ -1,5 +1,6 @@
 """Reads from the backend what earlier runs have recorded, of this stack or of another one."""
 
+import asyncio
 from collections.abc import Mapping
 from typing import Any
 
@@ -8,6 +9,7 @@ import pulumi
 from google.protobuf.struct_pb2 import ListValue, Struct
 from pulumi.runtime.proto.resource_pb2 import ResourceInvokeRequest
 from pulumi.runtime.settings import get_monitor
+from pulumi.runtime.sync_await import _sync_await
 
 from etcd_cluster.config.stack_names import backend_name
 
@@ -59,7 +61,9 @@ def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]
     if monitor is None:
         raise pulumi.RunError("no Pulumi engine runs this program. Start it with 'pulumi up'")
     try:
-        response = monitor.Invoke(request)
+        # As in the SDK, the event loop runs meanwhile. If no request has begun when the program
+        # returns, the SDK waits for all Outputs in a loop whose cost grows with their square.
+        response = _sync_await(asyncio.to_thread(monitor.Invoke, request))
     except grpc.RpcError as error:
         reason = str(error.details()).rpartition("returned an error: ")[2]
         raise UnreadableStackError(name, reason) from None
