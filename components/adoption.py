@@ -7,13 +7,14 @@ from datetime import timedelta
 import pulumi
 
 from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.memory import STASH, Memory
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.plan import adoption_phases
+from etcd_cluster.operations.stack.clusters import STASH
 from etcd_cluster.operations.state.adoption import Adopted
 from etcd_cluster.operations.state.authorities import Plane, Rotation, RotationPhases
 

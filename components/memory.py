@@ -12,9 +12,7 @@ import pulumi
 
 from etcd_cluster.components import stack_state
 from etcd_cluster.operations.stack import export
-
-STASH = "pulumi:index:Stash"
-STACK_SENTINEL = "sentinel"
+from etcd_cluster.operations.stack.clusters import STACK_SENTINEL, STASH
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -74,7 +72,7 @@ def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memor
 
 def sentinel_name(resource_name: str, *, is_stack_cluster: bool) -> str:
     """The name of the sentinel. It shows which kind the cluster is, also after a failed run."""
-    return STACK_SENTINEL if is_stack_cluster else f"{resource_name}-sentinel"
+    return STACK_SENTINEL if is_stack_cluster else f"{resource_name}-{STACK_SENTINEL}"
 
 
 def _stashed_name(resources: Mapping[str, Any], sentinel: str) -> str:
