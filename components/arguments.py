@@ -187,6 +187,12 @@ class CertificatesArgs(TypedDict, total=False):
     copied: Mapping[str, str]
 
 
+class ClientArgs(TypedDict, total=False):
+    """A client of etcd."""
+
+    kind: Literal["plain", "kubeadm"]
+
+
 class LimitsArgs(TypedDict, total=False):
     """The time limits of an operation."""
 
@@ -265,6 +271,7 @@ class OptionalArgs(TypedDict, total=False):
     settings: SettingsArgs
     profile: Profile | None
     certificates: CertificatesArgs
+    clients: Mapping[str, ClientArgs]
     limits: LimitsArgs
     preflight: PreflightArgs
     pause_after: int

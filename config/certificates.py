@@ -1,6 +1,7 @@
 """The configuration of certificates and their certificate authorities (CAs)."""
 
 import re
+from collections.abc import Iterable
 from datetime import timedelta
 from typing import Annotated, Literal
 
@@ -109,6 +110,11 @@ class Certificates(Strict):
         "and the alert ([certificates.md](certificates.md#copies-of-client-certificates)).",
         examples=[{"apiserver": "2027-12-23"}],
     )
+
+    def with_clients(self, names: Iterable[str]) -> "Certificates":
+        """The same, with a certificate for each of these clients too."""
+        clients = tuple(dict.fromkeys((*self.clients, *names)))
+        return self.model_copy(update={"clients": clients})
 
     @property
     def client_names(self) -> tuple[str, ...]:

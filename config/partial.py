@@ -9,6 +9,7 @@ from pydantic import BaseModel, ValidationError, create_model
 
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
+from etcd_cluster.config.clients import ClientConfig
 from etcd_cluster.config.errors import Violation
 from etcd_cluster.config.files import Files
 from etcd_cluster.config.hosts import HypervisorSpec, Image, LibvirtMember, MachineSpec, SshMember
@@ -42,6 +43,7 @@ class Draft:
     has_metrics_networks: bool = False
     settings: Settings | None = None
     certificates: Certificates | None = None
+    clients: Mapping[str, ClientConfig] = field(default_factory=dict)
     backup: BackupConfig | None = None
     pause_after: int = 0
     allow: frozenset[str] = frozenset()
@@ -104,6 +106,7 @@ def parse_draft(raw: Mapping[str, object], *, files: Files, secrets: frozenset[s
         has_metrics_networks=bool(raw.get("metrics_networks")),
         settings=_parse_part(raw, "settings", Settings),
         certificates=_parse_part(raw, "certificates", Certificates),
+        clients=_parse_entries(_entries(raw.get("clients")), _parse_client),
         backup=_parse_part(raw, "backup", BackupConfig),
         pause_after=pause_after if isinstance(pause_after, int) else 0,
         allow=_consents(raw.get("allow")),
@@ -145,6 +148,10 @@ def _parse_member(raw: object) -> LibvirtMember | SshMember | None:
 
 def _parse_hypervisor(raw: object) -> HypervisorSpec | None:
     return _partial_model(raw, HypervisorSpec)
+
+
+def _parse_client(raw: object) -> ClientConfig | None:
+    return _partial_model(raw, ClientConfig)
 
 
 def _parse_part(raw: Mapping[str, object], key: str, model: type[M]) -> M | None:

@@ -7,6 +7,7 @@ from pydantic import Field
 from etcd_cluster.config.adoption import ClusterId
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
+from etcd_cluster.config.clients import ClientConfig
 from etcd_cluster.config.hosts import DeclaredMember, Hypervisors, Image, Jump, MachineSpec
 from etcd_cluster.config.limits import Limits
 from etcd_cluster.config.preflight import PreflightConfig
@@ -125,6 +126,11 @@ class Configuration(Strict):
     certificates: Certificates = Field(
         default=Certificates(),
         description="Certificates, their certificate authorities (CAs), and their lifetimes.",
+    )
+    clients: dict[Label, ClientConfig] = Field(
+        default={},
+        description="Clients by name. Each one gets its own certificate, "
+        "in addition to those of `certificates.clients`.",
     )
     limits: Limits = Field(default=Limits(), description="Time limits of an operation.")
     preflight: PreflightConfig = Field(

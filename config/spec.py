@@ -2,7 +2,7 @@
 
 import hashlib
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Literal
 
@@ -10,6 +10,7 @@ from pydantic import SecretStr
 
 from etcd_cluster.config.backup import Keep, s3_login
 from etcd_cluster.config.certificates import ADMIN, Certificates
+from etcd_cluster.config.clients import ClientConfig
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember, MachineSpec, SshMember
 from etcd_cluster.config.limits import Limits
 from etcd_cluster.config.preflight import PreflightConfig
@@ -167,13 +168,14 @@ class ClusterSpec:
     on_leave: Literal["keep_data", "delete_data"]
     ports: Ports
     settings: Settings
-    certificates: Certificates
+    certificates: Certificates  # its `clients` have the names of all clients
     limits: Limits
     pause_after: int  # members; 0: none
     restored_cluster: str | None  # the ID of the cluster since it was restored from a snapshot
     preflight: PreflightConfig
     promotion: Promotion | None
     probe: bool
+    clients: Mapping[str, ClientConfig] = field(default_factory=dict)
     backup: BackupSpec | None = None
     metrics_textfile: str | None = None  # a directory on the hosts
     defrag: bool = True
@@ -215,4 +217,7 @@ class ClusterSpec:
     @property
     def kubernetes_client(self) -> str:
         """The client whose certificate is for Kubernetes."""
+        for name, client in self.clients.items():
+            if client.kind == "kubeadm":
+                return name
         return KUBERNETES_CLIENT if KUBERNETES_CLIENT in self.certificates.client_names else ADMIN

@@ -10,6 +10,7 @@ from etcd_cluster.config.schema_walk import (
     bare_type,
     field_below,
     is_container,
+    is_model,
     tag_field,
     variants,
 )
@@ -36,8 +37,15 @@ def normalize_mapping(mapping: Mapping[str, object], annotation: object) -> Mapp
         is_optional = field is not None and not field.is_required()
         if value in (None, "") and is_optional and is_container(value_type):
             continue
-        normalized[key] = _normalize_value(value, value_type)
+        is_only_a_name = value in (None, "") and field is None and _has_only_defaults(value_type)
+        normalized[key] = {} if is_only_a_name else _normalize_value(value, value_type)
     return normalized
+
+
+def _has_only_defaults(annotation: object) -> bool:
+    if not is_model(annotation):
+        return False
+    return not any(field.is_required() for field in annotation.model_fields.values())
 
 
 def _normalize_value(value: object, annotation: object) -> object:
