@@ -14,7 +14,6 @@ from etcd_cluster.components.private_files import WriteGate
 from etcd_cluster.operations.stack import client_directories, export, recovery_files
 from etcd_cluster.operations.stack.client_directories import (
     CA,
-    CERTIFICATE,
     KEY,
     ClientFiles,
     authority_digests,
@@ -70,8 +69,7 @@ def remove_with_stack(
 
 def write_after_gate(
     folders: Folders,
-    ca_certificate: pulumi.Output[str],
-    clients: Mapping[str, KeyPair],
+    clients: Mapping[str, Mapping[str, pulumi.Output[str]]],
     gate: WriteGate,
     *,
     former_ca: str = "",
@@ -94,11 +92,7 @@ def write_after_gate(
         )
 
     if not pulumi.runtime.is_dry_run():
-        texts = {
-            name: {CA: ca_certificate, CERTIFICATE: pair.certificate, KEY: pair.key}
-            for name, pair in clients.items()
-        }
-        pulumi.Output.all(texts, adopted).apply(lambda both: replace_files(*both))
+        pulumi.Output.all(clients, adopted).apply(lambda both: replace_files(*both))
     return {name: folders.clients / name for name in clients}
 
 

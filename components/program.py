@@ -152,8 +152,7 @@ class Cluster(Component, ClusterOutputs):
         former_ca = memory.last.get("ca_certificate", "")
         directories = client_files.write_after_gate(
             folders,
-            pki.issuers.client.trusted,
-            pki.clients,
+            pki.client_files,
             gate,
             former_ca=former_ca,
             adopted=adoption.authorities("client"),

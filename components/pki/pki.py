@@ -24,6 +24,7 @@ from etcd_cluster.components.pki.certificates import (
 )
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.stack.client_directories import CA, CERTIFICATE, KEY
 from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
 
 
@@ -60,6 +61,15 @@ class Pki(Component):
         self.not_after = self._expiries()
         self._request_company_certificates()
         self._register_progress(kept)
+
+    @property
+    def client_files(self) -> dict[str, dict[str, pulumi.Output[str]]]:
+        """The files of each client: the text by the name of the file."""
+        trusted = self.issuers.client.trusted
+        return {
+            name: {CA: trusted, CERTIFICATE: pair.certificate, KEY: pair.key}
+            for name, pair in self.clients.items()
+        }
 
     def control_plane(self, spec: ClusterSpec, files: Path) -> pulumi.Output[dict[str, str]]:
         """What control plane nodes have from this cluster, with these files of their client."""
