@@ -9,7 +9,6 @@ import pulumi
 import pytest
 
 from etcd_cluster.components import client_files, outputs
-from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.operations.stack.folders import Folders
 from tests.components.stacks import rollout_gate
@@ -18,9 +17,9 @@ from tests.program import Program
 PORTS = Ports(client=2379, peer=2380, metrics=2381)
 
 
-def pair(client: str) -> KeyPair:
-    texts = (pulumi.Output.from_input(f"{noun} of {client}") for noun in ("certificate", "key", "end"))
-    return KeyPair(**dict(zip(("certificate", "key", "not_after"), texts, strict=True)))
+def files(client: str, ca: str) -> dict[str, pulumi.Output[str]]:
+    texts = {"ca.crt": authority(ca), "client.crt": f"certificate of {client}", "client.key": f"key of {client}"}
+    return {name: pulumi.Output.from_input(text) for name, text in texts.items()}
 
 
 def authority(name: str) -> str:
@@ -28,10 +27,9 @@ def authority(name: str) -> str:
 
 
 async def kept(*names: str, ca="own", former_ca="", has_cluster=True, is_refused=False) -> dict[str, Path]:
-    clients = {name: pair(name) for name in {"admin", *names}}
-    trusted = pulumi.Output.from_input(authority(ca))
+    clients = {name: files(name, ca) for name in {"admin", *names}}
     gate = rollout_gate(has_cluster=has_cluster, is_refused=is_refused)
-    directories = client_files.write_after_gate(Folders("prod"), trusted, clients, gate, former_ca=authority(former_ca))
+    directories = client_files.write_after_gate(Folders("prod"), clients, gate, former_ca=authority(former_ca))
     await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
     return directories
 
