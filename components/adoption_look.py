@@ -7,14 +7,15 @@ from dataclasses import replace
 
 import pulumi
 
+from etcd_cluster.components.accounts import configured_passwords, with_users
 from etcd_cluster.components.hosts.ssh import ssh_target
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import RevisionInput, common_input, member_input
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.observe.accounts import observe_with_accounts
 from etcd_cluster.operations.observe.adoption import read_values
-from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan import adoption_configuration
 from etcd_cluster.operations.plan.adoption import refuse_before_installation
 from etcd_cluster.operations.plan.adoption_configuration import FormerBackups
@@ -71,6 +72,7 @@ async def _desired(late: LateSpec, memory: Memory) -> Desired:
         adopt=spec.adopt,
         pause_after=spec.pause_after,
     )
+    desired = with_users(desired, spec, configured_passwords(late))
     text = await desired.as_stdin().future()
     if not text:
         raise pulumi.RunError(
@@ -82,7 +84,7 @@ async def _desired(late: LateSpec, memory: Memory) -> Desired:
 
 async def _read_hosts(desired: Desired) -> tuple[Observation, Records]:
     async with Connections(desired.members, desired.limits, patience=0) as hosts:
-        seen = await observe(desired, hosts)
+        seen = await observe_with_accounts(desired, hosts)
         script = Script("adoption_record")
         values = await asyncio.gather(
             *(read_values(name, script, desired, hosts) for name in seen.reached)

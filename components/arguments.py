@@ -187,10 +187,21 @@ class CertificatesArgs(TypedDict, total=False):
     copied: Mapping[str, str]
 
 
+class ClientAccessArgs(TypedDict, total=False):
+    """What a client may do."""
+
+    all: bool
+    read: Sequence[str]
+    write: Sequence[str]
+
+
 class ClientArgs(TypedDict, total=False):
     """A client of etcd."""
 
     kind: Literal["plain", "kubeadm"]
+    access: Literal["all"] | ClientAccessArgs
+    gateway: bool
+    password: Input[str]
 
 
 class LimitsArgs(TypedDict, total=False):
@@ -272,6 +283,7 @@ class OptionalArgs(TypedDict, total=False):
     profile: Profile | None
     certificates: CertificatesArgs
     clients: Mapping[str, ClientArgs]
+    authentication: bool | None
     limits: LimitsArgs
     preflight: PreflightArgs
     pause_after: int

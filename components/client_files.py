@@ -15,6 +15,7 @@ from etcd_cluster.operations.stack import client_directories, export, recovery_f
 from etcd_cluster.operations.stack.client_directories import (
     CA,
     KEY,
+    PASSWORD,
     ClientFiles,
     authority_digests,
 )
@@ -119,3 +120,5 @@ def _write_clients(
     remove_other_clients(folders.clients, files)
     for name, texts in files.items():
         private_files.write_files(folders.clients / name, texts)
+        if PASSWORD not in texts:
+            (folders.clients / name / PASSWORD).unlink(missing_ok=True)

@@ -81,7 +81,7 @@ class ClusterOutputs:
     ca_certificate: pulumi.Output[str]
     """The certificate authority (CA) that clients trust, in PEM format."""
     clients: pulumi.Output[dict[str, dict[str, str]]]
-    """The `certificate` and the `key` of each client, by its name. A secret."""
+    """The `certificate` and `key` of each client, and its `password` with `gateway`. A secret."""
     certificates: pulumi.Output[dict[str, str]]
     """When each certificate expires."""
     kubeadm_external_etcd: pulumi.Output[str]

@@ -54,7 +54,7 @@ class LateSpec:
 
         plain = map(pulumi.Output.unsecret, outputs.values())
         result: pulumi.Output[Value] = pulumi.Output.all(*plain).apply(read_checked)
-        has_secret = any(place in late.SECRET_PLACES for place in outputs)
+        has_secret = any(map(late.is_secret_place, outputs))
         return pulumi.Output.secret(result) if has_secret else result
 
     def with_addresses(self, read: Callable[[ClusterSpec], Value]) -> pulumi.Output[Value]:

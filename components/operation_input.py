@@ -86,6 +86,18 @@ class MemberInput(InputRecord):
 
 
 @dataclass(frozen=True, kw_only=True)
+class UserInput(InputRecord):
+    """Becomes a `DesiredUser`."""
+
+    name: str
+    has_all: bool
+    read: Sequence[str]
+    write: Sequence[str]
+    gateway: bool
+    password: pulumi.Input[str] | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
 class LimitsInput(InputRecord):
     """Becomes `DesiredLimits`."""
 
@@ -131,6 +143,9 @@ class DesiredInput(InputRecord):
     pause_after: int | None = None
     restored_cluster: str | None = None
     adopt: str | None = None
+    root_tools: bool | None = None
+    authentication: bool | None = None
+    users: Sequence[UserInput] | None = None
     renewal: Rotation | None = None
     stamps: pulumi.Input[str] | None = None
     recovery_page: pulumi.Input[str] | None = None

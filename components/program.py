@@ -6,6 +6,7 @@ from typing import Any, Unpack
 import pulumi
 
 from etcd_cluster.components import (
+    accounts,
     client_files,
     former_names,
     long_output,
@@ -100,7 +101,9 @@ class Cluster(Component, ClusterOutputs):
         protection.record_version(memory)
         spec = with_default_profile(late.spec, memory)
         late.spec = spec = replace(spec, by_name=not memory.is_stack_cluster)
+        late.spec = spec = accounts.with_root_tools(spec, memory)
         warn_of_known_faults(spec.version)
+        accounts.print_warnings(spec, memory)
         promotion.check_changes(spec, memory)
         adoption = Adoption(late, memory)
         phases = adoption.phases(spec)
@@ -121,7 +124,10 @@ class Cluster(Component, ClusterOutputs):
 
         # Certificates, and the files of members
         adoption.record(spec, phases.now, self._part())
-        pki = Pki(spec, phases, memory, adopted=adoption.authorities, opts=self._part())
+        logins = accounts.client_passwords(late, self._part())
+        pki = Pki(
+            spec, phases, memory, adopted=adoption.authorities, passwords=logins, opts=self._part()
+        )
         password = backup_password(late, hosts.operator.private_key_pem, adoption.backup_password)
         client_expiry = record_copies(spec, memory, pki)
         shared = SharedInputs(
@@ -131,7 +137,7 @@ class Cluster(Component, ClusterOutputs):
 
         # The running cluster
         running = RunningCluster(
-            late, hosts, members, pki.rotation, memory, sentinel=sentinel, opts=self._part()
+            late, hosts, members, pki, memory, sentinel=sentinel, opts=self._part()
         )
         running.print_preview()
         promotion.record_history(spec, memory, running)

@@ -19,7 +19,7 @@ SECRET_PLACES = (("ssh", "private_key"), ("backup", "credentials"), ("backup", "
 LATE_ARGUMENTS = (
     "the address, ssh_address, host_key and machine_id of a member of kind ssh, "
     "the address and host_key of a jump host, ssh.private_key, "
-    "and the credentials, password and host_key of backup"
+    "the password of a client, and the credentials, password and host_key of backup"
 )
 ED25519_HEADER = b"\0\0\0\x0bssh-ed25519\0\0\0\x20"
 
@@ -47,7 +47,16 @@ def may_be_late(place: Place, arguments: Mapping[str, Any]) -> bool:
         case ("members", _, "jump", key) | ("ssh", "jump", key):
             return key in JUMP_KEYS
         case _:
-            return place in {*SECRET_PLACES, ("backup", "host_key")}
+            return is_secret_place(place) or place == ("backup", "host_key")
+
+
+def is_secret_place(place: Place) -> bool:
+    """Whether the value at this place is always a secret."""
+    match place:
+        case ("clients", _, "password"):
+            return True
+        case _:
+            return place in SECRET_PLACES
 
 
 def _is_vm(member: Mapping[str, object]) -> bool:
@@ -70,6 +79,8 @@ def parse_arguments(
         arguments = _with_value(arguments, place, value)
     for number, place in enumerate(unknown, 1):
         arguments = _with_value(arguments, place, _stand_in(place, number, arguments))
+    if _has_client_password(arguments.get("clients")):
+        secrets = {*secrets, "clients"}
     try:
         spec = parse(arguments, arguments_of=title, secrets={*ALWAYS_HIDDEN, *secrets})
     except InvalidConfigError as error:
@@ -77,6 +88,11 @@ def parse_arguments(
     for place in unknown:
         spec = _with_value(spec, place, LateValue())
     return spec
+
+
+def _has_client_password(clients: object) -> bool:
+    entries = clients.values() if isinstance(clients, Mapping) else ()
+    return any(isinstance(entry, Mapping) and "password" in entry for entry in entries)
 
 
 def _without_command(violation: Violation) -> Violation:
@@ -94,6 +110,8 @@ def _stand_in(place: Place, number: int, arguments: Mapping[str, Any]) -> str:
             return f"ssh-ed25519 {base64.b64encode(key).decode()}"
         case "credentials" if str(arguments["backup"].get("store")).strip().startswith("s3:"):
             return "ID:SECRET"
+        case "password" if place[0] == "clients":
+            return f"stand-in-{number}"
         case _:
             return f"-----BEGIN STAND-IN {number}-----"
 

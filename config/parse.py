@@ -15,6 +15,7 @@ from etcd_cluster.config.partial import Draft, apply_rule, parse_draft
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.rules import (
     access,
+    accounts,
     backup,
     images,
     membership,
@@ -40,6 +41,7 @@ RULES: tuple[Rule, ...] = (
     *images.RULES,
     *settings.RULES,
     *access.RULES,
+    *accounts.RULES,
     *backup.RULES,
 )
 ALWAYS_HIDDEN = ("ssh", "backup")  # a misspelt key below them can have a secret as its value
@@ -128,6 +130,8 @@ def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
         profile=configuration.profile,
         certificates=configuration.certificates.with_clients(configuration.clients),
         clients=configuration.clients,
+        authentication=configuration.authentication,
+        root_tools=configuration.authentication is not None,
         limits=configuration.limits,
         pause_after=configuration.pause_after,
         restored_cluster=configuration.restored_cluster,

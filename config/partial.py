@@ -44,6 +44,8 @@ class Draft:
     settings: Settings | None = None
     certificates: Certificates | None = None
     clients: Mapping[str, ClientConfig] = field(default_factory=dict)
+    declared_clients: tuple[str, ...] = ()  # the names in `clients`, valid or not
+    authentication: bool = False
     backup: BackupConfig | None = None
     pause_after: int = 0
     allow: frozenset[str] = frozenset()
@@ -107,6 +109,8 @@ def parse_draft(raw: Mapping[str, object], *, files: Files, secrets: frozenset[s
         settings=_parse_part(raw, "settings", Settings),
         certificates=_parse_part(raw, "certificates", Certificates),
         clients=_parse_entries(_entries(raw.get("clients")), _parse_client),
+        declared_clients=tuple(_entries(raw.get("clients"))),
+        authentication=raw.get("authentication") is True,
         backup=_parse_part(raw, "backup", BackupConfig),
         pause_after=pause_after if isinstance(pause_after, int) else 0,
         allow=_consents(raw.get("allow")),

@@ -132,6 +132,13 @@ class Configuration(Strict):
         description="Clients by name. Each one gets its own certificate, "
         "in addition to those of `certificates.clients`.",
     )
+    authentication: bool | None = Field(
+        default=None,
+        description="`true`: each client can use only the keys of its `access` "
+        "([access.md](access.md)). `false`: every client can use all keys. "
+        "If not set, `pulumi up` turns etcd's authentication neither on nor off, "
+        "and a new cluster has it off. A change restarts no member.",
+    )
     limits: Limits = Field(default=Limits(), description="Time limits of an operation.")
     preflight: PreflightConfig = Field(
         default=PreflightConfig(),

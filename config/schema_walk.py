@@ -34,6 +34,11 @@ def is_container(annotation: object) -> bool:
     return is_model(annotation) or bool(variants(annotation))
 
 
+def shorthand_of(annotation: object) -> str:
+    """The key of a model that can stand alone for `KEY: true`; empty if there is none."""
+    return getattr(annotation, "shorthand", "") if is_model(annotation) else ""
+
+
 def _is_union(annotation: object) -> bool:
     return get_origin(annotation) in (Union, types.UnionType)
 

@@ -176,6 +176,8 @@ class ClusterSpec:
     promotion: Promotion | None
     probe: bool
     clients: Mapping[str, ClientConfig] = field(default_factory=dict)
+    authentication: bool | None = None  # None: it stays as it is in etcd
+    root_tools: bool = False  # the tools certificates of the hosts have the common name root
     backup: BackupSpec | None = None
     metrics_textfile: str | None = None  # a directory on the hosts
     defrag: bool = True
@@ -213,6 +215,11 @@ class ClusterSpec:
         """The names of the hypervisors that run members, sorted."""
         names = {one.hypervisor for one in self.members.values() if isinstance(one, LibvirtMember)}
         return tuple(sorted(names))
+
+    @property
+    def gateway_clients(self) -> tuple[str, ...]:
+        """The clients that need etcd's gRPC gateway, sorted."""
+        return tuple(sorted(name for name, client in self.clients.items() if client.gateway))
 
     @property
     def kubernetes_client(self) -> str:

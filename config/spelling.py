@@ -11,6 +11,7 @@ from etcd_cluster.config.schema_walk import (
     field_below,
     is_container,
     is_model,
+    shorthand_of,
     tag_field,
     variants,
 )
@@ -61,6 +62,8 @@ def _normalize_value(value: object, annotation: object) -> object:
     if not isinstance(value, str) or annotation is SecretStr:
         return value
     text = value.strip()
+    if text and text.lower() == shorthand_of(annotation):
+        return {text.lower(): True}
     if annotation is bool:
         return BOOLEANS.get(text.lower(), text)
     if annotation is int and re.fullmatch(NUMBER, text):

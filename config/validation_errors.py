@@ -8,7 +8,14 @@ from pydantic_core import ErrorDetails
 
 from etcd_cluster.config import placeholders
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
-from etcd_cluster.config.schema_walk import Location, key_path, keys_at, locate, variants
+from etcd_cluster.config.schema_walk import (
+    Location,
+    key_path,
+    keys_at,
+    locate,
+    shorthand_of,
+    variants,
+)
 from etcd_cluster.etcd.model import Malformed
 
 # By the type of pydantic's error. Names in braces are keys of the context of the error.
@@ -89,6 +96,8 @@ def _problem_and_fix(detail: ErrorDetails, root: type[BaseModel]) -> tuple[str, 
         return "is missing", f"write {' or '.join(variants(location.annotation))}"
     if detail["type"] == "extra_forbidden":
         return "is not a valid key", _unknown_key_fix(str(loc[-1]), keys_at(root, loc[:-1]))
+    if detail["type"] == "model_type" and shorthand_of(location.annotation):
+        return "is not a valid value", write_value
     if detail["type"] in PROBLEMS_AND_FIXES:
         problem, fix = PROBLEMS_AND_FIXES[detail["type"]]
         return problem, fix.format_map(context)

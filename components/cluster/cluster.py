@@ -8,6 +8,7 @@ from dataclasses import replace
 import pulumi
 import pulumi_command as command
 
+from etcd_cluster.components.accounts import with_users
 from etcd_cluster.components.cluster.preview import ClusterCheck, new_mark
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.hosts import ClusterHosts
@@ -17,6 +18,7 @@ from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import DesiredInput, MemberInput, preflight_input
+from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import WITH_FORMER
@@ -44,7 +46,7 @@ class RunningCluster(Component):
         late: LateSpec,
         hosts: ClusterHosts,
         members: Mapping[str, MemberFiles],
-        rotation: Rotation,
+        pki: Pki,
         memory: Memory,
         *,
         sentinel: pulumi.Resource,
@@ -55,7 +57,8 @@ class RunningCluster(Component):
         self._cluster_name = spec.name
         self._members = members
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
-        desired = _rollout_input(spec, hosts.common_input, members, rotation)
+        desired = _rollout_input(spec, hosts.common_input, members, pki.rotation)
+        desired = with_users(desired, spec, pki.passwords)
         self._check = ClusterCheck(desired, recorded_hosts(late, memory), probe=spec.probe)
 
         stdin = _membership_input(desired).as_stdin()

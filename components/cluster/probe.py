@@ -8,6 +8,7 @@ import pulumi
 
 from etcd_cluster.components.neighbours import own_advice
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.plan_lines import plan_lines
@@ -120,7 +121,8 @@ async def observe_now(desired: Desired) -> Observation:
     # not answer in time.
     etcdctl_limits = _with_observe_at_most(desired.limits, DesiredLimits().observe)
     async with Connections(desired.members, host_limits, patience=0) as hosts:
-        return await observe(desired.model_copy(update={"limits": etcdctl_limits}), hosts)
+        limited = desired.model_copy(update={"limits": etcdctl_limits})
+        return await with_accounts(await observe(limited, hosts), limited, hosts)
 
 
 def _with_observe_at_most(limits: DesiredLimits, seconds: float) -> DesiredLimits:

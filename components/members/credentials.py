@@ -19,6 +19,7 @@ from etcd_cluster.components.pki.certificates import (
 from etcd_cluster.config.certificates import LeafLifetime
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK
+from etcd_cluster.operations.state.accounts import ROOT, tools_user
 from etcd_cluster.remote.bundle import File, pack
 
 FINGERPRINT_DIGITS = 16
@@ -44,6 +45,7 @@ class Credentials(Component):
         issuers: Issuers,
         lifetime: LeafLifetime,
         *,
+        root_tools: bool,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:members:Credentials", name, opts)
@@ -56,7 +58,7 @@ class Credentials(Component):
 
         server = issue("server", _server_holder(member, address), issuers.client)
         peer = issue("peer", _peer_holder(member, address), issuers.peer)
-        tools = issue("tools", _tools_holder(member), issuers.client)
+        tools = issue("tools", _tools_holder(member, is_root=root_tools), issuers.client)
         self.not_after = {
             f"{member}-server": server.not_after,
             f"{member}-peer": peer.not_after,
@@ -98,8 +100,10 @@ def _peer_holder(member: str, address: pulumi.Input[str]) -> CertificateHolder:
     )
 
 
-def _tools_holder(member: str) -> CertificateHolder:
-    return CertificateHolder(common_name=f"{member}-tools", uses=CLIENT_ONLY)
+def _tools_holder(member: str, *, is_root: bool) -> CertificateHolder:
+    """Every etcd with authentication has the user root: also after a restore, or an adoption."""
+    name = ROOT if is_root else tools_user(member)
+    return CertificateHolder(common_name=name, uses=CLIENT_ONLY)
 
 
 def _with_chain(certificate: pulumi.Output[str], issuer: Issuer) -> pulumi.Output[str]:

@@ -59,7 +59,10 @@ class MemberFiles(Component):
 
         def render_settings(known: ClusterSpec) -> dict[str, str]:
             etcd_member = known.etcd_member(host.name)
-            return files.settings_files(spec.etcd_settings, etcd_member, spec.version)
+            gateway = bool(spec.gateway_clients)
+            return files.settings_files(
+                spec.etcd_settings, etcd_member, spec.version, gateway=gateway
+            )
 
         settings = late.value(render_settings, ("members", host.name, "address"))
         # Not in the command line of `install`: Pulumi prints that line above every error.
@@ -77,6 +80,7 @@ class MemberFiles(Component):
             member_input(host).address,
             shared.issuers,
             spec.certificates.leaf,
+            root_tools=spec.root_tools,
             opts=self.child(),
         )
         etcd = upload("software", spec.release.store)

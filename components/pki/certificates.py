@@ -19,11 +19,13 @@ class KeyPair:
     certificate: pulumi.Output[str]
     key: pulumi.Output[str]
     not_after: pulumi.Output[str]
+    password: pulumi.Output[str] | None = None  # of a client of the gateway
 
     @property
     def files(self) -> dict[str, pulumi.Output[str]]:
-        """Both texts, as the output `clients` has them."""
-        return {"certificate": self.certificate, "key": self.key}
+        """The texts, as the output `clients` has them."""
+        password = {} if self.password is None else {"password": self.password}
+        return {"certificate": self.certificate, "key": self.key, **password}
 
 
 def key_name(owner: str, generation: int = 1) -> str:
@@ -99,7 +101,8 @@ class CertificateHolder:
     Names and addresses are sorted later, because the plugin compares them in order.
     """
 
-    common_name: str
+    common_name: str | None
+    organization: str | None = None
     uses: Sequence[str]
     names: Sequence[str] = ()
     addresses: Sequence[pulumi.Input[str]] = ()
@@ -130,7 +133,9 @@ class Leaf(Component):
         request = tls.CertRequest(
             f"{name}-request",
             private_key_pem=key.private_key_pem,
-            subject=tls.CertRequestSubjectArgs(common_name=holder.common_name),
+            subject=tls.CertRequestSubjectArgs(
+                common_name=holder.common_name, organization=holder.organization
+            ),
             dns_names=sorted(holder.names),
             ip_addresses=pulumi.Output.all(*holder.addresses).apply(sorted),
             opts=self.child(),

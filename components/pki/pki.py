@@ -1,6 +1,7 @@
 """The authorities and the client certificates of a cluster."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
@@ -24,7 +25,7 @@ from etcd_cluster.components.pki.certificates import (
 )
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.client_directories import CA, CERTIFICATE, KEY
+from etcd_cluster.operations.stack.client_directories import CA, CERTIFICATE, KEY, PASSWORD
 from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
 
 
@@ -37,6 +38,7 @@ class Pki(Component):
     rotation: Rotation  # the phase of this run
     issuers: Issuers
     clients: dict[str, KeyPair]
+    passwords: Mapping[str, pulumi.Output[str]]  # of the clients of the gateway
     # Of authorities and clients. During a rotation it also has `phase`.
     not_after: dict[str, pulumi.Output[str]]
 
@@ -47,12 +49,14 @@ class Pki(Component):
         memory: Memory,
         *,
         adopted: Callable[[Plane], pulumi.Output[list[str]]],
+        passwords: Mapping[str, pulumi.Output[str]],
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:pki:Pki", f"{spec.name}-pki", opts)
         self.rotation = phases.now
         self._spec = spec
         self._adopted = adopted  # the authorities that an adopted cluster had before
+        self.passwords = passwords
         self._completed = phases.completed
         kept = kept_keys.warn_of_kept_keys(memory, self.rotation)
         self._authorities = {plane: self._create_generations(plane) for plane in PLANES}
@@ -66,10 +70,13 @@ class Pki(Component):
     def client_files(self) -> dict[str, dict[str, pulumi.Output[str]]]:
         """The files of each client: the text by the name of the file."""
         trusted = self.issuers.client.trusted
-        return {
+        files = {
             name: {CA: trusted, CERTIFICATE: pair.certificate, KEY: pair.key}
             for name, pair in self.clients.items()
         }
+        for name, password in self.passwords.items():
+            files[name][PASSWORD] = password
+        return files
 
     def control_plane(self, spec: ClusterSpec, files: Path) -> pulumi.Output[dict[str, str]]:
         """What control plane nodes have from this cluster, with these files of their client."""
@@ -147,13 +154,17 @@ class Pki(Component):
         return authorities[new].cross_certificate(authorities[former].issuer, lifetime)
 
     def _create_client(self, name: str) -> KeyPair:
-        return Leaf(
+        holder = CertificateHolder(common_name=name, uses=CLIENT_ONLY)
+        if name in self.passwords:  # with authentication, the gateway refuses a common name
+            holder = replace(holder, common_name=None, organization=name)
+        leaf = Leaf(
             f"{self._spec.name}-client-{name}",
-            CertificateHolder(common_name=name, uses=CLIENT_ONLY),
+            holder,
             issuer=self.issuers.client,
             lifetime=self._spec.certificates.leaf,
             opts=self.child(),
-        ).pair
+        )
+        return replace(leaf.pair, password=self.passwords.get(name))
 
     def _expiries(self) -> dict[str, pulumi.Output[str]]:
         expiries = {f"client-{name}": pair.not_after for name, pair in self.clients.items()}

@@ -8,6 +8,7 @@ if TYPE_CHECKING:
 
 KEY = "tls:index/privateKey:PrivateKey"
 CERTIFICATE = "tls:index/locallySignedCert:LocallySignedCert"
+REQUEST = "tls:index/certRequest:CertRequest"
 AUTHORITY = "etcd:pki:Authority"
 PKI = "etcd:pki:Pki"
 

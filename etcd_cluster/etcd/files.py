@@ -23,13 +23,15 @@ CHECKS = sorted(path.name for path in (HERE / "check").iterdir())
 EFFECTIVE_ON_RESTART = (CONFIG, UNIT)  # scripts are read at each run
 
 
-def settings_files(settings: Settings, member: Member, version: Version) -> dict[str, str]:
+def settings_files(
+    settings: Settings, member: Member, version: Version, *, gateway: bool = False
+) -> dict[str, str]:
     """The files in the settings directory of a member, by name.
 
     Files that begin with `#!` are executable.
     """
     return {
-        CONFIG: render_config(settings, member, version),
+        CONFIG: render_config(settings, member, version, gateway=gateway),
         UNIT: (HERE / "etcd.service").read_text(),
         GUARD: (HERE / "guard.sh").read_text(),
         STOP: (HERE / "stop.sh").read_text(),

@@ -38,7 +38,9 @@ class UnknownKeys(ValueError):  # noqa: N818
     """Configuration keys that a minor version would silently ignore."""
 
 
-def render_config(settings: Settings, member: Member, version: Version) -> str:
+def render_config(
+    settings: Settings, member: Member, version: Version, *, gateway: bool = False
+) -> str:
     """The member's etcd.yml, without any `initial-*` key.
 
     Raises UnknownKeys if the minor version would ignore a key.
@@ -48,7 +50,7 @@ def render_config(settings: Settings, member: Member, version: Version) -> str:
         **_tls_keys(settings),
         **_raft_keys(settings),
         **_storage_keys(settings),
-        **_limit_and_log_keys(settings),
+        **_limit_and_log_keys(settings, gateway=gateway),
     }
     for_minor = _translate_keys(keys, _feature_gates(settings), version.minor)
     return _format_yaml(require_supported(for_minor, version.minor))
@@ -159,15 +161,14 @@ def _storage_keys(settings: Settings) -> dict[str, Value]:
     return keys
 
 
-def _limit_and_log_keys(settings: Settings) -> dict[str, Value]:
+def _limit_and_log_keys(settings: Settings, *, gateway: bool) -> dict[str, Value]:
     return {
         "max-request-bytes": settings.max_request_bytes,
         "max-txn-ops": settings.max_txn_ops,
         **_if_set("max-concurrent-streams", settings.max_concurrent_streams),
         "watch-progress-notify-interval": nanoseconds(settings.watch_progress_notify_interval),
         "warning-apply-duration": nanoseconds(settings.warning_apply_duration),
-        # The gateway would connect to etcd with the server certificate.
-        "enable-grpc-gateway": False,
+        "enable-grpc-gateway": gateway,
         "metrics": settings.metrics,
         "logger": "zap",
         "log-level": settings.log_level,

@@ -55,6 +55,7 @@ def test_only_single_values_that_decide_no_resource_can_be_outputs() -> None:
         *(f"{owner}.jump.{key}" for owner in ("members.*", "ssh") for key in ("address", "host_key")),
         *(f"backup.{key}" for key in ("credentials", "password", "host_key")),
         "ssh.private_key",
+        "clients.*.password",
     }
 
 

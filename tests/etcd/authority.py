@@ -16,7 +16,10 @@ HOUR = datetime.timedelta(hours=1)
 
 
 def write_credentials(directory: Path, addresses: Sequence[str]) -> None:
-    """One authority for clients and one for peers, each with one certificate for all uses."""
+    """One authority for clients and one for peers, each with one certificate for all uses.
+
+    The tools certificate has the common name root.
+    """
     directory.mkdir(parents=True)
     planes = {
         paths.CLIENT_AUTHORITIES: (paths.SERVER_CERTIFICATE, paths.SERVER_KEY),
@@ -30,11 +33,16 @@ def write_credentials(directory: Path, addresses: Sequence[str]) -> None:
         leaf = _leaf(_draft(certificate, authorities, leaf_key), addresses)
         _write(directory / authorities, authority.sign(authority_key, hashes.SHA256()))
         _write(directory / certificate, leaf.sign(authority_key, hashes.SHA256()))
-        (directory / key).write_bytes(
-            leaf_key.private_bytes(
-                serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
-            )
-        )
+        _write_key(directory / key, leaf_key)
+        if authorities == paths.CLIENT_AUTHORITIES:
+            tools = _leaf(_draft("root", authorities, leaf_key), addresses)
+            _write(directory / paths.TOOLS_CERTIFICATE, tools.sign(authority_key, hashes.SHA256()))
+            _write_key(directory / paths.TOOLS_KEY, leaf_key)
+
+
+def _write_key(path: Path, key: ec.EllipticCurvePrivateKey) -> None:
+    pem, form = serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8
+    path.write_bytes(key.private_bytes(pem, form, serialization.NoEncryption()))
 
 
 def _draft(subject: str, issuer: str, key: ec.EllipticCurvePrivateKey) -> x509.CertificateBuilder:

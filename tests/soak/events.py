@@ -6,6 +6,7 @@ before it changes anything. No event destroys the last copy of the data.
 
 import re
 from collections.abc import Callable, Iterable
+from copy import deepcopy
 from dataclasses import dataclass
 from random import Random
 
@@ -14,7 +15,14 @@ from tests.soak.site import UP, Site
 
 VERSIONS = ("3.5.37", "3.6.18", "3.7.5")
 BACKUP = {"store": "/srv/shared/etcd", "restic": {"archive": ".cache/restic/restic.deb"}}
-STEP = re.compile(r"\d\.\ds  (?:restart|update|add|start|promote|record|remove|move|stop|archive) ")
+CLIENTS = {"apiserver": {"access": "all"}, "calico": {"access": {"write": ["/calico/"]}}}
+# The client of the walk keeps its rights, but the tools of a stack without `authentication` get none.
+SWITCH_AUTHENTICATION = """
+if etcdctl auth status | grep -q true; then exec etcdctl auth disable; fi
+for user in root admin; do etcdctl user add $user --no-password; etcdctl user grant-role $user root; done
+etcdctl auth enable
+"""
+STEP = re.compile(r"\d\.\ds  (?:restart|update|add|start|promote|record|remove|move|stop|archive|give|take|turn) ")
 RESTORE_STEPS = (
     "restore the snapshot on",
     "close the client port",
@@ -147,6 +155,14 @@ def state_lost(site: Site, _: Random) -> str:
     return _up(site, "the state is lost, and a new stack has the same configuration")
 
 
+@event(1.5, ends_round=True)
+def authentication_switched_by_hand(site: Site, random: Random) -> str:
+    name = _one_of(_running(site), random)
+    if site.hosts.run(name, "etcdctl put by-hand 1").returncode:
+        raise ImpossibleError
+    return f"by hand on {name}: {site.hosts.run(name, SWITCH_AUTHENTICATION).stdout.splitlines()[-1:]}"
+
+
 # Changes
 
 
@@ -196,6 +212,35 @@ def _renew_authorities(site: Site) -> str:
         return "the next phase of the authorities is due"
     site.config["certificates"] = {"authority": {"generation": 2}}
     return "new authorities are asked for"
+
+
+def _change_authentication(site: Site) -> str:
+    site.config.setdefault("clients", deepcopy(CLIENTS))
+    site.config["authentication"] = not site.config.get("authentication")
+    return f"authentication is set to {site.config['authentication']}"
+
+
+@event(1.5)
+def authentication_changed(site: Site, random: Random) -> str:
+    step = random.choice([0, 0, random.randint(1, 6)])
+    words = _change_authentication(site) + f", and the run is killed in step {step}" * bool(step)
+    return _up(site, words, lambda output: 0 < step <= len(STEP.findall(output)))
+
+
+@event(1.5)
+def rights_changed(site: Site, random: Random) -> str:
+    access = {random.choice(["read", "write"]): [random.choice(["/calico/", "/service/"])]}
+    site.config["authentication"] = True
+    site.config["clients"] = CLIENTS | {"calico": {"access": access, "gateway": random.random() < 0.3}}
+    return _up(site, f"calico gets {site.config['clients']['calico']}")
+
+
+@event(1)
+def maintained(site: Site, random: Random) -> str:
+    command = random.choice(["defrag", "free-space", *["drill"] * bool(site.backups)])
+    site.run(command)
+    site.last = None  # he does not insist on it
+    return f"{command} is asked for"
 
 
 @event(1)

@@ -8,10 +8,11 @@ from random import Random
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from tests.engine import access
 from tests.engine.conftest import made
 from tests.engine.stack import PROJECT
 from tests.soak.administrator import Administrator
-from tests.soak.events import BACKUP, EVENTS, VERSIONS, ImpossibleError, release
+from tests.soak.events import BACKUP, CLIENTS, EVENTS, VERSIONS, ImpossibleError, release
 from tests.soak.findings import FindingError
 from tests.soak.history import Drawn, rounds
 from tests.soak.hosts import Hosts
@@ -22,6 +23,7 @@ LENGTH = 6  # events, at least
 MEMBERS = 3
 MACHINES = 4
 WITH_BACKUP = 0.25  # of the clusters, from their start
+WITH_AUTHENTICATION = 0.4
 JOURNAL = "journalctl --unit etcd --lines 25 --output cat | cut -c1-400; ls -l /opt/etcd /opt/etcd/data"
 
 
@@ -36,7 +38,20 @@ def first_configuration(hosts: Hosts, random: Random) -> dict[str, Any]:
         "allow": ["even_size"],
         "defrag": False,
         **({"backup": dict(BACKUP)} if random.random() < WITH_BACKUP else {}),
+        **({"authentication": True, "clients": deepcopy(CLIENTS)} if random.random() < WITH_AUTHENTICATION else {}),
     }
+
+
+def check_rights(site: Site) -> None:
+    """FindingError unless calico can do exactly what the configuration says."""
+    if "calico" not in site.config.get("clients", {}) or "authentication" not in site.config:
+        return
+    [(verb, [prefix])] = site.config["clients"]["calico"]["access"].items()
+    limited = "".join(verb[0] if one == prefix else "-" for one in access.PREFIXES)
+    wanted = limited if site.config["authentication"] else "www"
+    url = f"https://{next(iter(site.members.values()))['address']}:2379"
+    if (found := access.rights_of(site.local[0] / "calico", url)) != wanted:
+        raise FindingError(f"law 2: status has succeeded, but calico has the rights {found}, not {wanted}")
 
 
 class Walk:
@@ -85,6 +100,7 @@ class Walk:
             Administrator(site).repair()
             if lost := site.client.lost(site.restores):
                 raise FindingError(f"acknowledged writes are lost, and no restore said so: {lost}")
+            check_rights(site)
             site.restores = ""
             self.say(f"healthy, with {', '.join(sorted(site.members))}")
 

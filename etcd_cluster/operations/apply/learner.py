@@ -16,13 +16,12 @@ BEHIND = "in sync with leader"  # etcd refuses to promote a learner that has not
 
 
 async def promote_learner(
-    entry: Entry, name: str, through: ObservedHost, desired: Desired, hosts: Hosts
+    entry: Entry, name: str, through: ObservedHost, endpoint: str, desired: Desired, hosts: Hosts
 ) -> None:
     """Returns when the member is a voter.
 
     limits.step starts again whenever the member has received more data.
     """
-    endpoint = desired.member(through.name).loopback_client_url
     is_promoted = False
     reason = "not tried yet"
 

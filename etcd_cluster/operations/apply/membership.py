@@ -53,8 +53,8 @@ async def apply_membership_step(
             await hosts.run(name, _start_learner_script(seen, desired, name))
         case PromoteLearner():
             entry = _entry_at(seen, desired.member(name).peer_url)
-            through = _best_voter(seen, desired, besides=name)
-            await promote_learner(entry, name, through, desired, hosts)
+            through, endpoint = _promoter(seen, desired, name)
+            await promote_learner(entry, name, through, endpoint, desired, hosts)
         case RecordNewMember():
             await _check_and_record(name, seen, with_joined_members(seen, desired, name), hosts)
         case _:
@@ -80,6 +80,20 @@ def _best_voter(seen: Observation, desired: Desired, *, besides: str) -> Observe
         )
     best = max(applied, key=lambda name: (name not in unhealthy, applied[name], name))
     return seen[best]
+
+
+def _promoter(seen: Observation, desired: Desired, learner: str) -> tuple[ObservedHost, str]:
+    """The host that promotes the learner, and the member that it asks.
+
+    With authentication, that must be the leader: a follower does not pass on the common name.
+    """
+    voter = _best_voter(seen, desired, besides=learner)
+    through = next((host for host in seen.hosts_with_quorum if host.is_leader), voter)
+    endpoint = desired.member(through.name).loopback_client_url
+    if desired.root_tools and not through.is_leader:  # the leader leaves, or SSH does not reach it
+        urls = {entry.id: entry.client_url for entry in seen.member_list}
+        return through, urls.get(seen.statuses[through.name].leader) or endpoint
+    return through, endpoint
 
 
 def _entry_at(seen: Observation, peer_url: str) -> Entry:

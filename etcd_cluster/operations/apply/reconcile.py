@@ -4,6 +4,7 @@ import json
 from collections.abc import Callable
 from itertools import count
 
+from etcd_cluster.operations.apply.accounts import explain_denial
 from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.apply.step import apply_step
 from etcd_cluster.operations.errors import (
@@ -13,7 +14,10 @@ from etcd_cluster.operations.errors import (
     ScriptError,
     UnreachableError,
 )
+from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.account_steps import AccountStep
+from etcd_cluster.operations.plan.accounts import watch_reminders
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
@@ -51,10 +55,11 @@ async def converge(
     """
     done: list[Step] = []
     try:
-        seen = await follow_plan(plan, desired, hosts, done)
+        seen = await follow_plan(plan, desired, hosts, done, reads_accounts=True)
     except NotHealthyError as error:
         raise await _with_fix_of_next_run(error, desired, hosts) from None
-    for warning in (*warnings(seen, desired), *endpoint_reminders(done, seen, desired)):
+    reminders = (*endpoint_reminders(done, seen, desired), *watch_reminders(done))
+    for warning in (*warnings(seen, desired), *reminders):
         warn(warning)
     pauses = [step for step in plan(seen, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
@@ -97,11 +102,17 @@ async def _with_fix_of_next_run(
 
 
 async def follow_plan(
-    planner: Planner, desired: Desired, hosts: Hosts, done: list[Step] | None = None
+    planner: Planner,
+    desired: Desired,
+    hosts: Hosts,
+    done: list[Step] | None = None,
+    *,
+    reads_accounts: bool = False,
 ) -> Observation:
     """Does steps until the plan is empty, and returns the last observation.
 
     Each finished step is added to `done`. An OperationError has the reason if a step fails.
+    Only with `reads_accounts`, the planner sees etcd's users.
     """
     if done is None:
         done = []
@@ -111,11 +122,19 @@ async def follow_plan(
             await hosts.lock(
                 target.name for target in desired.members if target.name in hosts.names
             )
-        return await _do_steps(planner, desired, hosts, interrupts, done)
+        return await _do_steps(
+            planner, desired, hosts, interrupts, done, reads_accounts=reads_accounts
+        )
 
 
 async def _do_steps(
-    planner: Planner, desired: Desired, hosts: Hosts, interrupts: Interrupts, done: list[Step]
+    planner: Planner,
+    desired: Desired,
+    hosts: Hosts,
+    interrupts: Interrupts,
+    done: list[Step],
+    *,
+    reads_accounts: bool,
 ) -> Observation:
     seen: Observation | None = None
     has_begun = False
@@ -124,9 +143,11 @@ async def _do_steps(
     for turn in count():
         seen = seen or await observe(desired, hosts)
         peer_urls.update(entry.peer_url for entry in seen.member_list)
-        if turn >= STEPS_PER_MEMBER * len(peer_urls) + SPARE_STEPS:
+        account_steps = {step for step in done if isinstance(step, AccountStep)}
+        if turn - len(account_steps) >= STEPS_PER_MEMBER * len(peer_urls) + SPARE_STEPS:
             break
 
+        seen = await with_accounts(seen, desired, hosts) if reads_accounts else seen
         steps = planner(seen, desired)
         if isinstance(steps, Refusal):
             surprises += 1
@@ -156,7 +177,7 @@ async def _do_steps(
         except (UnreachableError, ScriptError, ChangedError) as error:
             surprises += 1
             if surprises > MAX_SURPRISES or not _is_surprise(error):
-                raise
+                raise explain_denial(error, step, desired) from None
             _announce_surprise(error)
             # Never repeat a step without a new observation: it may be done.
             seen = await _observe_after_pause(desired, hosts)

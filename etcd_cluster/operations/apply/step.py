@@ -6,6 +6,7 @@ Each change on a host is complete or absent, so the next run can continue an int
 import secrets
 
 from etcd_cluster.etcd.render import render_initial
+from etcd_cluster.operations.apply.accounts import apply_account_step
 from etcd_cluster.operations.apply.downgrade import apply_downgrade_step
 from etcd_cluster.operations.apply.identity import record_members
 from etcd_cluster.operations.apply.leader import disarm_alarms, move_leader
@@ -21,6 +22,7 @@ from etcd_cluster.operations.apply.scripts import (
 from etcd_cluster.operations.errors import ChangedError, NotHealthyError
 from etcd_cluster.operations.observe.packets import find_packet_losses
 from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.account_steps import AccountStep
 from etcd_cluster.operations.plan.adoption_steps import GiveBack, TakeOver
 from etcd_cluster.operations.plan.firewall import desired_firewall
 from etcd_cluster.operations.plan.restore.steps import FinishAbort, StartRestored
@@ -65,6 +67,9 @@ async def apply_step(
         from etcd_cluster.operations.apply import adoption  # noqa: PLC0415  slow to import
 
         await adoption.apply_adoption_step(step, seen, desired, hosts)
+        return None
+    if isinstance(step, AccountStep):
+        await apply_account_step(step, seen, desired, hosts)
         return None
     if isinstance(step, RestoreStep):
         return await apply_restore_step(step, seen, desired, hosts)

@@ -6,18 +6,19 @@ from collections import defaultdict
 
 import yaml
 
+from etcd_cluster.etcd import paths
 from etcd_cluster.operations.observe import parse
 from etcd_cluster.operations.observe.adoption_certificates import parse_certificate
 from etcd_cluster.operations.observe.adoption_process import parse_process
 from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.accounts import is_denial
 from etcd_cluster.operations.state.adoption import MANIFESTS, FormerEtcd, FormerProcess
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import ObservedHost, Unreachable
 
 SERVER_OPTIONS = ("cert-file", "key-file", "trusted-ca-file")
-AUTHENTICATION = ("authentication failed", "user name is empty", "permission denied")
 
 
 async def with_former_etcd(
@@ -50,7 +51,8 @@ async def with_former_etcd(
         "version": status.version if status else "",
         "revision": host.running or "",
         "members": _listed_members(answers["members"]),
-        "has_authentication": any(text in "".join(errors) for text in AUTHENTICATION),
+        "has_authentication": bool(answers["authentication"]) or is_denial("".join(errors)),
+        "is_denied": is_denial("".join(errors)),
         "complaint": "" if entries else complaint,
     }
     changes: dict[str, object] = {"former": former.model_copy(update=answered)}
@@ -65,13 +67,17 @@ def request_variables(
     """The variables of shell/adoption_etcdctl.sh, for an etcd that can be asked."""
     if former.server is None or former.tools is None:
         raise ValueError(f"the etcd on {name} has no certificate for etcdctl")
+    certificate, key = former.tools.path, former.tools.key_path
+    if former.process.starter == "stack":  # with authentication, its server certificate is no user
+        certificate = str(paths.SSL / paths.TOOLS_CERTIFICATE)
+        key = str(paths.SSL / paths.TOOLS_KEY)
     return {
         "FORMER_ETCDCTL": former.process.etcdctl,
         "ENDPOINT": desired.member(name).client_url,
         "SECONDS_EACH": str(seconds),
         "CLIENT_CA": former.server.authorities_path,
-        "TOOLS_CRT": former.tools.path,
-        "TOOLS_KEY": former.tools.key_path,
+        "TOOLS_CRT": certificate,
+        "TOOLS_KEY": key,
     }
 
 

@@ -5,7 +5,7 @@ from datetime import datetime
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPublicKey
 from cryptography.hazmat.primitives.serialization import Encoding
-from cryptography.x509.oid import ExtendedKeyUsageOID
+from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from etcd_cluster.operations.state.adoption import FormerCertificate
 
@@ -35,7 +35,14 @@ def parse_certificate(
         addresses=_addresses(chain[0]),
         is_for_clients=_is_for_clients(chain[0]),
         is_rsa=isinstance(chain[0].public_key(), RSAPublicKey),
+        common_name=common_name(chain[0]),
     )
+
+
+def common_name(certificate: x509.Certificate) -> str:
+    """The name that etcd takes as the user; empty if the certificate has none."""
+    names = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
+    return str(names[-1].value) if names else ""
 
 
 def _authority_expiry(

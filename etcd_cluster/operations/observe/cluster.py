@@ -30,7 +30,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
     member = desired.member(name)
     values = {
         "ENDPOINT": member.loopback_client_url,
-        "SECONDS_EACH": str(_request_seconds(desired)),
+        "SECONDS_EACH": str(request_seconds(desired)),
         "STORES": " ".join(desired.target(name).revision.stores),
         "CLIENT": urlsplit(member.client_url).netloc,
         "PEER": urlsplit(member.peer_url).netloc,
@@ -42,7 +42,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
             return host
         from etcd_cluster.operations.observe import adoption  # noqa: PLC0415  slow to import
 
-        return await adoption.with_former_etcd(host, desired, hosts, _request_seconds(desired))
+        return await adoption.with_former_etcd(host, desired, hosts, request_seconds(desired))
     except UnreachableError as error:
         return Unreachable(name=name, reason=error.reason, refused=error.refused)
     except ScriptError as error:
@@ -61,7 +61,7 @@ async def _failed_peer_urls(seen: Observation, desired: Desired, hosts: Hosts) -
     if not leaving or through is None:
         return ()
     endpoint = desired.member(through).loopback_client_url
-    healths = await etcdctl.read_health(through, endpoint, hosts, _request_seconds(desired))
+    healths = await etcdctl.read_health(through, endpoint, hosts, request_seconds(desired))
     healthy_urls = {health.client_url for health in healths if health.healthy}
     if not healthy_urls:  # this may be an election
         return ()
@@ -72,7 +72,8 @@ async def _failed_peer_urls(seen: Observation, desired: Desired, hosts: Hosts) -
     )
 
 
-def _request_seconds(desired: Desired) -> int:
+def request_seconds(desired: Desired) -> int:
+    """The time limit for one request of an observation."""
     return max(1, int(desired.limits.observe / REQUESTS))
 
 

@@ -1,5 +1,7 @@
 """Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total."""
 
+from etcd_cluster.operations.plan.adoption_accounts import refuse_former_accounts
+from etcd_cluster.operations.plan.adoption_look import former_etcds
 from etcd_cluster.operations.plan.adoption_refusals import refuse_release, refuse_takeover
 from etcd_cluster.operations.plan.adoption_steps import GiveBack, TakeOver
 from etcd_cluster.operations.plan.installation import refuse_missing_files
@@ -21,7 +23,11 @@ def plan_adoption(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The steps until this program runs all members. The usual plan follows them."""
     if unfinished := _plan_unfinished(seen, desired):
         return unfinished
-    refusal = refuse_takeover(seen, desired) or refuse_missing_files(seen, seen.reached)
+    refusal = (
+        refuse_takeover(seen, desired)
+        or refuse_former_accounts(seen, desired, former_etcds(seen))
+        or refuse_missing_files(seen, seen.reached)
+    )
     if refusal:
         return refusal
     order = restart_order(seen, members_to_take_over(seen, desired), unhealthy=())

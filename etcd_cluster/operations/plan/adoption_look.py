@@ -101,7 +101,8 @@ def describe_takeovers(formers: Mapping[str, FormerEtcd]) -> str:
         lines.append("A member that is not healthy after its takeover is given back.")
     if any(former.process.starter != "stack" for former in formers.values()):
         lines.append(
-            "Afterwards, etcd has no gRPC gateway (JSON over HTTP), which Patroni and APISIX need. "
+            "Afterwards, etcd has no gRPC gateway (JSON over HTTP), which Patroni and APISIX need, "
+            "unless a client has `gateway: true`. "
             "A firewall closes the peer port to other hosts, "
             "and the metrics port to all but `metrics_networks`."
         )

@@ -1,6 +1,7 @@
 """Why one etcd cannot be taken over as it runs, and the way that works. Pure."""
 
 import re
+import shlex
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
@@ -9,6 +10,7 @@ from urllib.parse import urlsplit
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK, Member
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.state.accounts import tools_user
 from etcd_cluster.operations.state.adoption import FormerEtcd, FormerProcess
 
 PLAIN_PATH = re.compile(r"/[\w./@+:-]+")
@@ -49,7 +51,7 @@ def first_obstacle(former: FormerEtcd, member: Member, clock: float) -> Adoption
     for obstacles in (
         _tls_obstacles(former),
         _certificate_obstacles(former, member, now),
-        _answer_obstacles(former),
+        _answer_obstacles(former, member),
         _starter_obstacles(former.process),
         _data_obstacles(former.process),
         _option_obstacles(former.process),
@@ -103,25 +105,39 @@ def _certificate_obstacles(
         )
 
 
-def _answer_obstacles(former: FormerEtcd) -> Iterator[AdoptionObstacle]:
+def _answer_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionObstacle]:
     if not former.process.etcdctl:
         yield AdoptionObstacle(
             "install_etcdctl",
             "the host has no etcdctl, so this program cannot ask etcd",
             "install etcdctl on the host (on Debian, the package etcd-client)",
         )
-    if former.has_authentication:
-        yield AdoptionObstacle(
-            "disable_authentication",
-            "authentication is enabled, and this program has no user in etcd",
-            "run 'etcdctl auth disable' as the user root of etcd. Users and roles stay",
-        )
+    if former.is_denied and former.tools:
+        is_of_stack = former.process.starter == "stack"
+        yield _denial_obstacle(tools_user(member.name) if is_of_stack else former.tools.common_name)
     if former.complaint or not former.cluster_id:
         yield AdoptionObstacle(
             "repair_former",
             f"etcd does not answer, or has no quorum ({former.complaint or 'no error output'})",
             "repair the cluster until 'etcdctl endpoint health --cluster' passes",
         )
+
+
+def _denial_obstacle(user: str) -> AdoptionObstacle:
+    if not user:
+        return AdoptionObstacle(
+            "disable_authentication",
+            "authentication is enabled, and the certificate of the member has no common name",
+            "run 'etcdctl auth disable' as the user root of etcd. Users and roles stay",
+        )
+    word = shlex.quote(user)
+    return AdoptionObstacle(
+        "grant_root",
+        f"authentication is enabled, and the common name {word} does not have the role root. "
+        "This program asks etcd with that certificate of the member",
+        f"run 'etcdctl user add {word} --no-password' and 'etcdctl user grant-role {word} root' "
+        "as the user root of etcd",
+    )
 
 
 def _starter_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:

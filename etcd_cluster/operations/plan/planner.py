@@ -1,6 +1,7 @@
 """Plans the steps from the observed state to the desired state, or refuses. Pure, and total."""
 
 from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.accounts import with_account_steps
 from etcd_cluster.operations.plan.adoption import plan_adoption
 from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootstrap
 from etcd_cluster.operations.plan.firewall import with_firewall_step
@@ -22,6 +23,10 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
 
     Run only the first step, then plan again.
     """
+    return with_account_steps(_plan_hosts(seen, desired), seen, desired)
+
+
+def _plan_hosts(seen: Observation, desired: Desired) -> Plan | Refusal:
     if members_to_take_over(seen, desired):
         return plan_adoption(seen, desired)
     return with_firewall_step(_plan_members(seen, desired), seen, desired)

@@ -113,7 +113,7 @@ def _plan_after_replacements(
     rejoining = [
         host.model_copy(update={"journal": ""}) for host in seen.hosts if host.name in joining
     ]
-    expected = Observation(hosts=seen.with_hosts(*rejoining).hosts, failed=seen.failed)
+    expected = seen.with_hosts(*rejoining).model_copy(update={"unreachable": ()})
     planned = plan(expected, reached)
     if not isinstance(planned, Refusal) or not seen.has_quorum:
         return planned

@@ -10,6 +10,7 @@ from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.desired import Record
 
 CA, CERTIFICATE, KEY = FILES = ("ca.crt", "client.crt", "client.key")
+PASSWORD = "password"  # noqa: S105  a further file, only for a client of the gateway
 ARCHIVE = "clients"  # in `.recovery`, with a date: keys that were in the way of another stack
 PEM = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 DIGITS = 16
@@ -40,7 +41,7 @@ def trusts_any(directory: Path, authorities: Collection[str]) -> bool:
 
 def remove_client(directory: Path) -> None:
     """Removes the files of this client. Other files stay."""
-    for name in reversed(FILES):  # until the end, the authority shows whose they are
+    for name in (PASSWORD, *reversed(FILES)):  # until the end, the authority shows whose they are
         (directory / name).unlink(missing_ok=True)
     if not any(directory.iterdir()):
         directory.rmdir()

@@ -1,7 +1,6 @@
 """The users of an etcd with authentication, and whom they lock out. Pure.
 
 etcd takes the common name of a client certificate as the name of the user.
-This program creates no users.
 """
 
 from collections.abc import Iterable, Mapping
@@ -10,28 +9,55 @@ from pydantic import Field
 
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.desired import Desired, Record
-from etcd_cluster.operations.state.fixes import ByHand, way
+from etcd_cluster.operations.state.desired import Desired, DesiredUser, Record
+from etcd_cluster.operations.state.fixes import UP, ByHand, SetKey, way
 
-ROOT = "root"  # the role with all rights
+ROOT = "root"  # the role with all rights, and a user that has it while authentication is on
+# Begins the name of a role that this program has added for one user. So the users of former
+# configurations are known, also in the data of a snapshot.
+OWN_ROLE = "etcd-cluster:"
 READ, WRITE, READ_AND_WRITE = 0, 1, 2  # as etcd numbers them
 PERMISSION_VERBS = {READ: "read", WRITE: "write", READ_AND_WRITE: "read and write"}
-UNLOCK = (
-    way(
-        ByHand(
-            task="disable_auth",
-            words="run 'etcdctl --user root auth disable' on the host of a member",
-        ),
-        when="you have the password of etcd's user root",
+NO_END = r"\x00"  # as the end of a range: all keys from its first one on
+DENIALS = (
+    "etcdserver: permission denied",
+    "auth: permission denied",
+    "user name is empty",
+    "user name not found",
+    "auth: user not found",
+)
+PAGE = manual_page("access")
+OPEN_WATCHES = (
+    "a watch that is open keeps receiving values, also after its client has lost the right to "
+    "read them. It ends when the client reconnects, or when the members restart"
+)
+DISABLE_AS_ROOT = way(
+    ByHand(
+        task="disable_auth", words="run 'etcdctl --user root auth disable' on the host of a member"
     ),
+    when="you have the password of etcd's user root",
+)
+UNLOCK = (
+    DISABLE_AS_ROOT,
     way(
-        ByHand(
-            task="disable_auth_by_restore",
-            words=f"follow 'Authentication' in {manual_page('recovery')}",
-        ),
+        SetKey(key="authentication", value="false"),
+        UP,
         when="you do not",
+        note=f"To keep authentication on, follow {PAGE}.",
     ),
 )
+
+
+def escaped(raw: bytes) -> str:
+    r"""One word for any bytes. `printf %b` reads it: a blank is \x20."""
+    return "".join(
+        chr(byte) if ord("!") <= byte <= ord("~") and byte != ord("\\") else f"\\x{byte:02x}"
+        for byte in raw
+    )
+
+
+def _prefix_end(prefix: str) -> str:
+    return prefix[:-1] + escaped(bytes([ord(prefix[-1]) + 1]))
 
 
 class Permission(Record):
@@ -39,10 +65,32 @@ class Permission(Record):
 
     kind: int
     key: str
+    end: str = ""  # the first key after the range; empty for one key
+
+    @classmethod
+    def for_prefix(cls, kind: int, prefix: str) -> "Permission":
+        """The permission for all keys that begin with the prefix."""
+        return cls(kind=kind, key=prefix, end=_prefix_end(prefix))
+
+    @property
+    def keys(self) -> str:
+        """Its keys in words."""
+        if not self.end:
+            return f"the key {self.key}"
+        if self.end == NO_END:
+            return "all keys" if self.key == NO_END else f"all keys from {self.key} on"
+        if self.end == _prefix_end(self.key):
+            return self.key
+        return f"the keys from {self.key} to {self.end}"
+
+    @property
+    def verb(self) -> str:
+        """What it allows."""
+        return PERMISSION_VERBS.get(self.kind, "use")
 
     def __str__(self) -> str:
-        """The right in words."""
-        return f"{PERMISSION_VERBS.get(self.kind, 'use')} {self.key!r}"
+        """The right in words, with only its first key."""
+        return f"{self.verb} {self.key!r}"
 
 
 class Accounts(Record):
@@ -66,27 +114,73 @@ class Accounts(Record):
             user for user in users if not self.is_root(user) and not self.permissions(user)
         )
 
+    @property
+    def own_users(self) -> set[str]:
+        """The users for which this program has added a role."""
+        roles = [role for role in self.roles if role.startswith(OWN_ROLE)]
+        return {role.removeprefix(OWN_ROLE) for role in roles} - {ROOT}
+
+    def other_users(self, desired: Desired) -> list[str]:
+        """The users that the configuration does not have."""
+        return sorted(self.users.keys() - {ROOT, *(user.name for user in desired.users)})
+
+
+class ObservedAccounts(Record):
+    """What etcd has answered about its authentication."""
+
+    through: str = ""  # the member that was asked
+    accounts: Accounts | None = None  # None: they could not be read
+    is_enabled: bool = False
+    wrong_passwords: tuple[str, ...] = ()  # users that cannot log in with the desired password
+    complaint: str = ""  # why the accounts could not be read
+
+    @property
+    def is_denied(self) -> bool:
+        """Whether authentication is on, and the certificate that has asked is not root."""
+        return is_denial(self.complaint)
+
+
+def is_denial(error: str) -> bool:
+    """Whether this error of etcd says that a certificate lacks a right."""
+    return any(text in error for text in DENIALS)
+
+
+def own_role(user: str) -> str:
+    """The role with the prefixes of this user."""
+    return f"{OWN_ROLE}{user}"
+
+
+def desired_permissions(user: DesiredUser) -> list[Permission]:
+    """The permissions of its own role."""
+    return [
+        *(Permission.for_prefix(READ, prefix) for prefix in user.read),
+        *(Permission.for_prefix(READ_AND_WRITE, prefix) for prefix in user.write),
+    ]
+
 
 def tools_user(member: str) -> str:
-    """The common name of the certificate that this program uses on the host of the member."""
+    """The common name of the member's tools certificate, unless `Desired.root_tools` is set."""
     return f"{member}-tools"
 
 
 def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
     """The certificates of the stack that cannot do their work."""
-    tools_users = [tools_user(target.name) for target in desired.members]
+    tools_users = [] if desired.root_tools else list(map(tools_user, desired.names))
     # Backups and changes of members need the role root.
     limited_tools = [user for user in tools_users if not accounts.is_root(user)]
     return accounts.without_rights(desired.clients) + limited_tools
 
 
-def describe_denial(names: Iterable[str]) -> str:
-    """What is wrong with a running cluster that locks these certificates out, and what to do."""
+def describe_denial(names: Iterable[str], *, has_plan: bool = False) -> str:
+    """What is wrong with a cluster that locks these certificates out, and what to do.
+
+    `has_plan`: the configuration has the key `authentication`, so the plan has the fix.
+    """
     problem = (
         "authentication is on in etcd, "
         f"and these certificates get 'permission denied': {', '.join(sorted(names))}"
     )
-    return problem_with_fix(problem, UNLOCK)
+    return problem_with_fix(problem, () if has_plan else UNLOCK)
 
 
 def describe_limits(accounts: Accounts, desired: Desired) -> list[str]:

@@ -57,6 +57,7 @@ class FormerCertificate(Record):
     addresses: tuple[str, ...]
     is_for_clients: bool
     is_rsa: bool
+    common_name: str = ""
 
     @property
     def valid_until(self) -> datetime:
@@ -78,6 +79,7 @@ class FormerEtcd(Record):
     # Name, peer URLs and client URLs of all members.
     members: tuple[tuple[str, str, str], ...] = ()
     has_authentication: bool = False
+    is_denied: bool = False  # it has authentication, and the certificate that asks is not root
     complaint: str = ""
 
     @property

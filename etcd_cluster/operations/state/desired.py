@@ -98,6 +98,17 @@ class DesiredMember(Record):
     revision: Revision = UNDECIDED  # `shutdown` and `guard` get none
 
 
+class DesiredUser(Record):
+    """The user of one client in etcd."""
+
+    name: str
+    has_all: bool = False  # the role root
+    read: tuple[str, ...] = ()  # prefixes
+    write: tuple[str, ...] = ()  # prefixes that it can also read
+    gateway: bool = False  # it logs in with its password, and not with its common name
+    password: SecretStr = SecretStr("")  # empty also while the stack has not created it
+
+
 LimitName = Literal["connect", "observe", "bootstrap", "step", "whole"]
 _DEFAULT = configured.Limits.model_construct()
 
@@ -175,6 +186,9 @@ class Desired(Record):
     # `pulumi up` renews these certificates so long before they expire.
     renew_clients: timedelta = timedelta(0)
     renewal: Rotation | None = None  # the rotation of the certificate authorities, if there is one
+    root_tools: bool = False  # the desired tools certificates have the common name root
+    authentication: bool | None = None  # None: no plan changes it, or any user
+    users: tuple[DesiredUser, ...] = ()  # only with authentication
     # How to get a backup from the store when the stack is gone.
     recovery_page: SecretStr = SecretStr("")
     # The configured login to the backup store. Hosts may have a former one.

@@ -5,6 +5,7 @@ from statistics import median_low
 
 from pydantic import Field, computed_field
 
+from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.adoption import ADOPTED, FormerEtcd, Takeover
 from etcd_cluster.operations.state.backups import BackupSummary, HostBackups, summarize_backups
 from etcd_cluster.operations.state.desired import Record
@@ -257,6 +258,8 @@ class Observation(Record):
     hosts: tuple[ObservedHost, ...]
     unreachable: tuple[Unreachable, ...] = ()
     failed: tuple[str, ...] = ()  # peer URLs of leaving members that do not answer
+    # None: etcd was not asked. Each question is an entry in its log, so no health check asks.
+    authentication: ObservedAccounts | None = Field(default=None, exclude_if=_is_none)
 
     @computed_field  # type: ignore[prop-decorator]
     @property

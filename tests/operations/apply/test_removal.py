@@ -73,11 +73,11 @@ def test_a_stopped_member_starts_again_if_it_cannot_be_removed() -> None:
 
     async def refuse(name: str, script: Script, seconds: float | None = None) -> str:
         if "remove" in script.values.get("ARGUMENTS", ""):
-            raise ScriptError(name, script.name, 1, "etcdserver: permission denied")
+            raise ScriptError(name, script.name, 1, "etcdserver: too many requests")
         return await ask(name, script, seconds)
 
     place.run = refuse  # type: ignore[method-assign]
-    with pytest.raises(ScriptError, match="permission denied"):
+    with pytest.raises(ScriptError, match="too many requests"):
         asyncio.run(leave_cluster("m2", place.wanted, place))
     assert removals(place)[-1] == ("start", "m2")
     assert place.machines["m2"].running

@@ -79,7 +79,7 @@ def test_an_unknown_topic_names_the_nearest_one(typed: str, nearest: str) -> Non
 
 @pytest.mark.parametrize("typed", ["???", "../README.md"])
 def test_what_is_no_page_of_the_manual_gets_the_list_of_topics(typed: str) -> None:
-    with pytest.raises(InvalidInputError, match=r"\nThe topics are: adoption, alerts, "):
+    with pytest.raises(InvalidInputError, match=r"\nThe topics are: access, adoption, alerts, "):
         answer_of("help", typed)
 
 

@@ -48,7 +48,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
     async def observe(*_: object) -> Observation:
         return Observation(hosts=hosts)
 
-    async def follow(*_: object) -> Observation:
+    async def follow(*_: object, **__: object) -> Observation:
         assert (tmp_path / FILE).exists()
         return Observation(hosts=tuple(one.model_copy(update={"restore": record}) for one in hosts))
 

@@ -62,9 +62,9 @@ def test_an_error_that_does_not_end_stops_the_run() -> None:
 
 
 def test_any_other_error_of_etcd_stops_the_run_at_once() -> None:
-    place = troubled(3, "Error: etcdserver: permission denied")
+    place = troubled(3, "Error: etcdserver: too many requests")
     place.wanted = desired(3, revision("faster"))
-    with pytest.raises(ScriptError, match="permission denied"):
+    with pytest.raises(ScriptError, match="too many requests"):
         run(place)
 
 

@@ -1,38 +1,67 @@
-"""`status` of a cluster in which somebody has turned etcd's authentication on."""
-
-from datetime import UTC, datetime
+"""`status` compares etcd's authentication and its users with the configuration."""
 
 import pytest
 
 from etcd_cluster.operations.commands.status import inspection
-from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
+from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import wide_table
-from tests.operations.drawn import confirmed
+from etcd_cluster.operations.state.accounts import UNLOCK, Accounts
+from etcd_cluster.operations.state.fixes import UP, way
+from tests.operations.targets import revision
+from tests.operations.users import ROLES, USERS, situation
 
-ROLES = 'role {"perm":[{"permType":2,"key":"Lw==","range_end":"MA=="}]} all keys\nrole {"header":{}} nothing\n'
 
-
-def status_with(printed: str) -> ClusterStatus:
-    seen, desired = confirmed()
-    desired = desired.model_copy(update={"clients": {"apiserver": datetime(2030, 1, 1, tzinfo=UTC)}})
+def status_of(seen, desired, printed: str = "authentication on\n"):
     return build_status(seen, {"m1": inspection.parse_inspection(printed)}, desired)
 
 
+def test_users_that_match_the_configuration_are_as_desired() -> None:
+    status = status_of(*situation())
+    assert status.as_desired
+    assert "authentication is on\n" in wide_table(status)
+    assert "watch" not in wide_table(status)
+
+
+@pytest.mark.parametrize("roles", [None, (), ("nothing",)])
+def test_without_the_key_a_client_that_is_denied_is_reported_with_the_way_out(roles: tuple[str, ...] | None) -> None:
+    users = {"admin": ("root",)} | ({} if roles is None else {"calico": roles})
+    status = status_of(*situation(Accounts(users=users, roles={"nothing": ()}), authentication=None))
+    assert (status.as_desired, status.preview.fix) == (False, UNLOCK)
+    assert "get 'permission denied': calico.\nIf you have the password" in wide_table(status)
+
+
+def test_denied_tools_come_before_a_change_that_would_fail_without_them() -> None:
+    seen, desired = situation(None, authentication=None, complaint="etcdserver: permission denied")
+    members = tuple(member.model_copy(update={"revision": revision("other")}) for member in desired.members)
+    status = status_of(seen, desired.model_copy(update={"members": members}), "authentication denied\n")
+    assert (status.denied, status.preview.fix, status.authentication.enabled) == (("m1-tools",), UNLOCK, True)
+
+
+def test_without_the_key_authentication_with_rights_for_every_client_is_only_reported() -> None:
+    status = status_of(*situation(authentication=None))
+    assert status.as_desired
+    assert "authentication is on in etcd, but the configuration has no key" in wide_table(status)
+
+
 @pytest.mark.parametrize(
-    ("printed", "denied"),
-    [
-        ("authentication denied\n", "m1-tools"),
-        (f"{ROLES}authentication on\n", "apiserver"),
-        (f'user apiserver {{"header":{{}}}}\n{ROLES}authentication on\n', "apiserver"),
-        (f'user apiserver {{"roles":["nothing"]}}\n{ROLES}authentication on\n', "apiserver"),
-    ],
+    ("is_enabled", "words"), [(True, "on in etcd, but the configuration has it off"), (False, "off in etcd, but")]
 )
-def test_a_healthy_cluster_that_denies_a_certificate_is_not_as_desired(printed: str, denied: str) -> None:
-    status = status_with(printed)
+def test_authentication_that_was_switched_by_hand_is_repaired_by_up(*, is_enabled: bool, words: str) -> None:
+    status = status_of(*situation(is_enabled=is_enabled, authentication=not is_enabled))
+    assert (status.as_desired, status.preview.fix) == (False, (way(UP),))
+    assert f"authentication is {words}" in wide_table(status)
+
+
+def test_rights_that_were_given_by_hand_are_named_with_what_an_open_watch_keeps() -> None:
+    users = USERS | {"calico": (*USERS["calico"], "root"), "alice": ("root",)}
+    status = status_of(*situation(Accounts(users=users, roles=ROLES)))
+    assert (status.authentication.differing, status.authentication.other_users) == (("calico",), ("alice",))
     assert not status.as_desired
-    assert f"get 'permission denied': {denied}.\nIf you have the password" in wide_table(status)
+    assert "a watch that is open keeps receiving values" in wide_table(status)
+    assert "plan: take from calico the role root" in wide_table(status)
 
 
-@pytest.mark.parametrize("role", ["root", "all keys"])
-def test_authentication_with_rights_for_every_client_is_no_problem(role: str) -> None:
-    assert status_with(f'user apiserver {{"roles":["{role}"]}}\n{ROLES}authentication on\n').as_desired
+def test_users_that_cannot_be_read_are_not_called_right() -> None:
+    status = status_of(*situation(None, complaint="context deadline exceeded"))
+    assert not status.as_desired
+    assert "it is not known whether authentication is on" in wide_table(status)

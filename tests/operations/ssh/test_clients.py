@@ -41,3 +41,12 @@ def test_the_scripts_find_a_connected_program_and_one_that_will_connect(tmp_path
         assert client_sources(place.run("connections", PORT=str(port)).stdout, port) == {source}
     assert loopback_programs(printed, port) >= {"cat", Path("/proc/self/comm").read_text().strip()}
     assert client_addresses(printed, port) == set()
+
+
+def test_the_gateway_of_etcd_is_no_client_of_a_restore() -> None:
+    printed = "".join(
+        f'0 0 {address}:{local} {address}:{peer} users:(("etcd",pid=1,fd=9))\n'
+        for address in ("127.0.0.1", "192.0.2.1")
+        for local, peer in ((2379, 5001), (5001, 2379))
+    )
+    assert (client_addresses(printed, 2379), loopback_programs(printed, 2379)) == (set(), set())

@@ -9,10 +9,12 @@ from functools import partial
 from pathlib import Path
 
 from etcd_cluster.operations.state import fixes
+from tests.operations.walk.accounts import change_users
 from tests.operations.walk.commands import UP, Line
 from tests.operations.walk.events import RELEASES, bring_back, lose_state
 from tests.operations.walk.scripts import save_snapshot
 from tests.operations.walk.stack import Configuration, Declared
+from tests.operations.walk.users import CLIENT
 from tests.operations.walk.world import Machine, Restore, World
 
 Work = Callable[[], object] | Line  # by hand, or a command
@@ -27,6 +29,7 @@ ADOPTION_TASKS = {
     "update_urls",
 }
 ADOPTION_KEYS = {"adopt", "adopted_certificates", "certificates.authority.revoke_former"}
+ACCOUNT_TASKS = {"disable_auth", "grant_root", "name_clients", "delete_users", "write_passwords"}
 VALUED = ("--from", "--lost")
 
 
@@ -45,7 +48,7 @@ def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
         case fixes.ByHand() if action.task in ADOPTION_TASKS:
             return _adoption_task(world, action)
         case fixes.ByHand():
-            return _by_hand(world, action, line)
+            return _account_task(world, action) if action.task in ACCOUNT_TASKS else _by_hand(world, action, line)
         case fixes.BringBack():
             machines = [world.machines[name] for name in action.members]
             return [partial(bring_back, machine) for machine in machines if machine.power != "lost"] or None
@@ -155,6 +158,29 @@ def _adoption_task(world: World, action: fixes.ByHand) -> list[Work] | None:
             return None  # that stack is lost, and all URLs have addresses
 
 
+def _account_task(world: World, action: fixes.ByHand) -> list[Work] | None:
+    """The administrator does not have the password of root, unless he adopts the cluster."""
+    name = next((name for name in world.configuration.names if world.has_quorum(name)), None)
+    if name is None or action.task == "disable_auth":
+        return None
+    users = world.machines[name].data.users
+    match action.task:
+        case "grant_root":
+            user = action.words.split()[4]
+            requests = [f"user add --no-password {user}", f"user grant-role {user} root"]
+        case "name_clients" if "each of them" not in action.words:
+            requests = []
+        case "name_clients":
+            is_missing = "other" in users.roles_of and not world.configuration.other_client
+            return [partial(_set, world, other_client="read")] if is_missing else None
+        case "delete_users":
+            named = {"root", "admin", CLIENT, "other", *(f"{one}-tools" for one in world.configuration.names)}
+            requests = [f"user delete {user}" for user in users.roles_of.keys() - named]
+        case _:  # the client and the configuration get the same password
+            requests = ["user delete other", "user add --interactive=false other"]
+    return [partial(change_users, world, name, *requests, password="secret")]
+
+
 def _repair_by_hand(world: World) -> list[Work] | None:
     """What an administrator can do for members without this program; None if that changes nothing."""
     machines = [world.machines[name] for name in world.configuration.names]
@@ -200,6 +226,8 @@ def _edited(now: Configuration, former: Configuration | None, action: fixes.Acti
             return now._replace(quota=now.quota + 1)
         case fixes.RemoveKey(), ["pause_after"]:
             return now._replace(pause_after=0)
+        case fixes.SetKey(), ["authentication"]:
+            return now._replace(authentication=action.value == "true")
         case fixes.SetKey(), ["probe"]:
             return None  # it is never false
         case fixes.SetKey(), ["release", "downgrade"]:

@@ -13,6 +13,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from tests.operations.targets import etcd
+from tests.operations.walk.accounts import DENIED, are_tools_root
 from tests.operations.walk.observed import CLOCK, members_json, status_json
 from tests.operations.walk.world import Kept
 
@@ -61,7 +62,9 @@ class AdoptionScripts:
         status = status_json(cluster, self.name, self.machine)
         if self.name not in cluster.joined or self.name not in cluster.voters:
             return _printed(status=status, members_error="context deadline exceeded")
-        return _printed(status=status, members=members_json(cluster), read="{}")
+        read = {"read": "{}"} if are_tools_root(self.world, self.name) else {"read_error": DENIED}
+        authentication = "on" if self.machine.data.users.is_enabled else ""
+        return _printed(status=status, members=members_json(cluster), authentication=authentication, **read)
 
     def _adoption_request(self: Any) -> str | None:
         if "hashkv" not in self["ARGUMENTS"]:

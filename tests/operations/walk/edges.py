@@ -18,6 +18,7 @@ from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.observe.snapshot import SnapshotContents
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.accounts import Accounts
 from etcd_cluster.operations.state.health import health_issues
 from tests.operations.walk.hosts import Connections, Run
 from tests.operations.walk.stack import Configuration, written
@@ -42,8 +43,11 @@ def _connections(targets, *_: object, **__: object) -> Connections:
 
 async def _contents(name: str, *_: object) -> SnapshotContents:
     world = runs[-1].world
-    minor = world.snapshots[world.machines[name].restore.snapshot].minor
-    return SnapshotContents(minor=f"3.{minor}" if minor > 5 else "")
+    data = world.snapshots[world.machines[name].restore.snapshot]
+    minor = f"3.{data.minor}" if data.minor > 5 else ""
+    if not data.users.is_enabled:
+        return SnapshotContents(minor=minor)
+    return SnapshotContents(minor=minor, accounts=Accounts(users=data.users.roles_of), auth_switch=1)
 
 
 def _preview(seen, desired, *more: object) -> Preview:

@@ -62,6 +62,7 @@ class Up:
         self.run, self.world = run, run.world
         self.configuration, self.stack = run.world.configuration, run.world.stack
         self.is_takeover = bool(self.configuration.adopt) and not self.stack.rollout
+        self.stack.root_tools |= self.configuration.authentication is not None
         self.renewal = self._phase()
         if self.is_takeover:
             self.stack.adopted = self._look_at_former_cluster()

@@ -151,7 +151,7 @@ def _elect(world: World, cluster: Cluster) -> None:
     voters = cluster.voters
     candidates = sorted(
         (name for name in running if name in voters),
-        key=lambda name: (-len(machines[name].data.writes), name != cluster.leader),
+        key=lambda name: (-len(machines[name].data.writes), -machines[name].data.users.changes, name != cluster.leader),
     )
     cluster.leader, cluster.joined = "", ()
     for leader in candidates:
@@ -176,8 +176,8 @@ def _govern(world: World, cluster: Cluster) -> None:
 
 
 def _replicate(world: World, cluster: Cluster) -> None:
-    writes = world.machines[cluster.leader].data.writes
+    writes, users = world.machines[cluster.leader].data.writes, world.machines[cluster.leader].data.users
     for name in cluster.joined:
         data = world.machines[name].data
-        if data.writes != writes or data.minor != cluster.minor:
-            world.machines[name].data = data._replace(writes=writes, minor=cluster.minor)
+        if data.writes != writes or data.minor != cluster.minor or data.users.changes != users.changes:
+            world.machines[name].data = data._replace(writes=writes, minor=cluster.minor, users=users)

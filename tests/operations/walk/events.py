@@ -7,9 +7,11 @@ possible in this state.
 from collections.abc import Callable
 from random import Random
 
+from tests.operations.walk.accounts import change_users
 from tests.operations.walk.commands import UP, command
 from tests.operations.walk.scripts import back_up
 from tests.operations.walk.stack import GIB, NAMES, Declared, Stack
+from tests.operations.walk.users import CLIENT
 from tests.operations.walk.world import Machine, World
 
 Event = Callable[[World, Random], str | None]
@@ -156,6 +158,58 @@ def the_adopted_certificates_are_replaced_or_kept(world: World, random: Random) 
 ADOPTION_EVENTS: dict[Event, int] = {
     a_new_stack_adopts_the_cluster: 20,
     the_adopted_certificates_are_replaced_or_kept: 8,
+}
+
+
+# users
+
+
+def authentication_changes(world: World, random: Random) -> None:
+    _change(world, random, authentication=random.choice([True, True, True, False, None]))
+
+
+def the_rights_of_a_client_change(world: World, random: Random) -> None:
+    _change(world, random, authentication=True, other_client=random.choice(["", "read", "write"]))
+
+
+def authentication_is_switched_by_hand(world: World, random: Random) -> str | None:
+    if not world.serving:
+        return None
+    name = random.choice(world.serving)
+    if world.machines[name].data.users.is_enabled:
+        change_users(world, name, "auth disable")
+        return "somebody turns authentication off"
+    enable_by_hand(world, name)
+    return "somebody turns authentication on, and forgets the tools"
+
+
+def enable_by_hand(world: World, name: str) -> None:
+    for user in ("root", CLIENT, "stranger"):
+        if user not in world.machines[name].data.users.roles_of:
+            change_users(world, name, f"user add --interactive=false {user}", password="theirs")
+        change_users(world, name, f"user grant-role {user} root")
+    change_users(world, name, "auth enable")
+
+
+def a_user_is_replaced_by_hand(world: World, random: Random) -> str | None:
+    name = random.choice(world.serving or [""])
+    if not name or "other" not in world.machines[name].data.users.roles_of:
+        return None
+    change_users(world, name, "user delete other", "user add --no-password other", "user grant-role other root")
+    return "somebody replaces the user of a client"
+
+
+def maintenance(world: World, random: Random) -> None:
+    _run(world, random, random.choice(["defrag", "free-space"]))
+
+
+ACCOUNT_EVENTS: dict[Event, int] = {
+    authentication_changes: 8,
+    the_rights_of_a_client_change: 8,
+    authentication_is_switched_by_hand: 6,
+    a_user_is_replaced_by_hand: 3,
+    maintenance: 2,
+    a_new_stack_adopts_the_cluster: 2,
 }
 
 

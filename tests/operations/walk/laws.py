@@ -6,6 +6,9 @@ from typing import TYPE_CHECKING
 
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.plan.steps import WaitHealthy
+from etcd_cluster.operations.stack.clusters import find_cluster
+from etcd_cluster.operations.stack.export import newest_desired, stack_resources
+from etcd_cluster.operations.state.accounts import OPEN_WATCHES
 from etcd_cluster.operations.state.fixes import UP, way
 from tests.operations.walk.scripts import token_of
 from tests.operations.walk.world import Machine, Restore, World
@@ -22,6 +25,7 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
     for law in (
         a_refusal_changes_nothing,
         success_is_what_a_client_sees,
+        success_means_the_configured_rights,
         our_hand_never_makes_it_worse,
         no_endless_wait,
     ):
@@ -54,7 +58,7 @@ def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") ->
     if outcome.code:
         return
     match outcome.line:
-        case ["pulumi", *_] if "warning: " not in outcome.progress:  # such as a pause, or an unreachable host
+        case ["pulumi", *_] if not _has_warning(outcome):  # such as a pause, or an unreachable host
             claimed = after.configuration.names
         case ["status", *_]:
             claimed = list(outcome.repairs)
@@ -67,6 +71,34 @@ def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") ->
             return
     if failing := [name for name in claimed if name not in after.serving]:
         yield f"law 2: the command has succeeded, but a client cannot write at {', '.join(failing)}"
+
+
+def _has_warning(outcome: "Outcome") -> bool:
+    return "warning: " in outcome.progress.replace(f"warning: {OPEN_WATCHES}", "")
+
+
+def success_means_the_configured_rights(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """Commands know the configuration that the last `pulumi up` has recorded."""
+    is_restored = outcome.line[0] == "restore" and "open the client port on" in outcome.progress
+    is_claimed = outcome.line[0] == "status" or (outcome.line[0] == "pulumi" and not _has_warning(outcome))
+    if outcome.code or not after.stack.root_tools or not (is_claimed or is_restored):
+        return
+    if "--abort" in outcome.line or any(one.restore.undo == "impossible" for one in before.machines.values()):
+        return  # the data are those of an earlier run
+    desired = newest_desired(find_cluster(stack_resources(after.stack.exported()), "c"))
+    if desired.authentication is None:
+        return
+    users = after.machines[after.serving[0]].data.users
+    if users.is_enabled != desired.authentication:
+        yield f"law 2: the command has succeeded, but authentication is {'on' if users.is_enabled else 'off'}"
+    for user in desired.users:
+        rights = {*(f"read {one}" for one in user.read), *(f"readwrite {one}" for one in user.write)}
+        has_password = not user.gateway or users.passwords.get(user.name) == user.password.get_secret_value()
+        if users.rights(user.name) != ({"root"} if user.has_all else rights) or not has_password:
+            yield f"law 2: the command has succeeded, but {user.name} has another password or other rights"
+    unwanted = {"other", *(["stranger"] if is_restored and not desired.adopt else [])}
+    if desired.users and (left := unwanted & users.roles_of.keys() - {user.name for user in desired.users}):
+        yield f"law 2: the command has succeeded, but these users are left: {left}"
 
 
 def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome") -> Iterator[str]:

@@ -3,7 +3,7 @@
 import base64
 import hashlib
 import json
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from functools import cache
 
@@ -17,13 +17,15 @@ from etcd_cluster.operations.state.desired import Revision
 from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.targets import etcd
-from tests.operations.walk import adoption
+from tests.operations.walk import accounts, adoption
+from tests.operations.walk.accounts import DENIED, are_tools_root
 from tests.operations.walk.etcd import cluster_with, initial_of, names_in, settle
 from tests.operations.walk.observed import CLOCK, has_lost_former_data, observed
 from tests.operations.walk.world import Data, Entry, Machine, Restore, World
 from tests.operations.world import TEXTS
 
 READING = {
+    *accounts.READING,
     *adoption.READING,
     "observe",
     "health",
@@ -42,7 +44,7 @@ DATA = "/opt/etcd/data"
 
 def save_snapshot(world: World, data: Data) -> bytes:
     """The content of a snapshot file. The same data give the same file."""
-    pages = repr((data.cluster, data.minor, sorted(data.writes))).encode().ljust(4096)
+    pages = repr((data.cluster, data.minor, sorted(data.writes), data.users.changes)).encode().ljust(4096)
     content = pages + hashlib.sha256(pages).digest()
     world.snapshots[hashlib.sha256(content).hexdigest()] = data
     return content
@@ -56,7 +58,7 @@ def _certificate() -> bytes:
 
 
 @dataclass
-class Shell(adoption.AdoptionScripts):
+class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     """One script on one host."""
 
     world: World
@@ -148,7 +150,7 @@ class Shell(adoption.AdoptionScripts):
         """The model has no connections, no single keys, and no v2 data."""
 
     _connections = _clients = _disconnect = _fail_handshake = _try_packets = _nothing
-    _inspect = _check_v2store = _is_busy = _nothing
+    _check_v2store = _is_busy = _nothing
 
     # members
 
@@ -230,6 +232,7 @@ class Shell(adoption.AdoptionScripts):
 
     def _etcdctl(self) -> None:
         self.require(self.world.has_quorum(self.name), "context deadline exceeded", 1)
+        self.require(self.is_root(), DENIED, 1)
         cluster = self.world.cluster_of(self.name)
         names = {f"{entry.member:x}": name for name, entry in cluster.entries.items()}
         match self["ARGUMENTS"].split():
@@ -240,6 +243,8 @@ class Shell(adoption.AdoptionScripts):
                 self.require(2 * len(rest & {*cluster.joined}) > len(rest), "etcdserver: unhealthy cluster", 1)
                 del cluster.entries[names[member]]
             case ["member", "promote", member]:
+                asks_leader = cluster.leader == self.name or self["ENDPOINT"] == etcd(cluster.leader).client_url
+                self.require(asks_leader or not self.machine.data.users.is_enabled, "context deadline exceeded", 1)
                 self.require(names[member] in cluster.joined, "can only promote a learner in sync with leader", 1)
                 cluster.entries[names[member]].learner = False
             case ["move-leader", member]:
@@ -268,10 +273,12 @@ class Shell(adoption.AdoptionScripts):
 
     def _try_client(self) -> None:
         self.require(self.world.has_quorum(self.name), "context deadline exceeded")
+        self.require(are_tools_root(self.world, self.name), DENIED)
         self.require(self.world.serves(self.name), "etcdserver: mvcc: database space exceeded")
 
     def _snapshot(self) -> str:
         self.require(self.machine.opened, "context deadline exceeded")
+        self.require(self.is_root(), DENIED, 1)
         return f"/opt/etcd/snapshots/{self['NAME']}"
 
     def _rescue_snapshot(self) -> str:
@@ -281,9 +288,11 @@ class Shell(adoption.AdoptionScripts):
         return "/opt/etcd/snapshots/last.db"
 
     def _compact(self) -> None:
+        self.require(are_tools_root(self.world, self.name), DENIED)
         self.world.cluster_of(self.name).size = 1
 
-    _defrag = _key_sizes = _nothing
+    _defrag = _nothing
+    _key_sizes = _received
 
     # restores
 
@@ -298,7 +307,8 @@ class Shell(adoption.AdoptionScripts):
         cluster = cluster_with(self.world, token, names_in(self["MEMBERS"]), snapshot.minor)
         entry = cluster.entries[self.name]
         entry.started = True
-        restore.beside = snapshot._replace(cluster=cluster.number, member=entry.member)
+        users = snapshot.users if self["AUTH_SWITCH"] == "0" else replace(snapshot.users, is_enabled=False)
+        restore.beside = snapshot._replace(cluster=cluster.number, member=entry.member, users=users)
         ids = {"revision": 1, "cluster_id": f"{cluster.number:x}", "member_id": f"{entry.member:x}"}
         restore.prepared = json.dumps(json.loads(self["RECORD"]) | ids)
 
@@ -402,7 +412,7 @@ class Shell(adoption.AdoptionScripts):
 def back_up(world: World, name: str) -> bool:
     """Whether the host has made a backup. An empty cluster makes none: the store may wait for a restore."""
     machine = world.machines[name]
-    if not (machine.backups and world.has_quorum(name) and machine.data.writes):
+    if not (machine.backups and world.has_quorum(name) and machine.data.writes and are_tools_root(world, name)):
         return False
     checksum = hashlib.sha256(save_snapshot(world, machine.data)).hexdigest()
     world.store = [*(one for one in world.store if one != checksum), checksum]

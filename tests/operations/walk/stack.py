@@ -10,6 +10,7 @@ from etcd_cluster.operations.stack.export import COMMAND
 from etcd_cluster.operations.state.adoption import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import WITH_FORMER, Revision
+from tests.operations.walk.users import CLIENT, CLIENT_PREFIX
 
 NAMES = ("m1", "m2", "m3", "m4", "m5")
 GIB = 1024**3
@@ -42,6 +43,8 @@ class Configuration(NamedTuple):
     backup: bool = True
     adopt: str = ""
     replace: bool = False  # the certificates of an adopted cluster
+    authentication: bool | None = None
+    other_client: str = "read"  # what a client of the gateway may do; empty: there is none
 
     @property
     def names(self) -> list[str]:
@@ -88,6 +91,7 @@ class Stack:
     completed: Rotation = field(default_factory=Rotation)  # the output `authorities`
     begun: Rotation = field(default_factory=Rotation)  # the phase of the last run
     adopted: Adopted | None = None
+    root_tools: bool = False
 
     @property
     def prefix(self) -> str:
@@ -130,10 +134,11 @@ def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> R
     adopted = stack.adopted.authorities["peer"] if stack.adopted and renewal.trusts_adopted("peer") else ()
     trusted = "+".join([*adopted, *(f"{stack.number}g{generation}" for generation in trust.trusted)])
     settings = f"{configuration.settings}-{configuration.quota}"
+    tools = "-root" * stack.root_tools
     return Revision(
         release=configuration.version,
         settings=settings,
-        credentials=f"{stack.number}g{trust.signs}-{trusted}{WITH_FORMER * renewal.serves_adopted}",
+        credentials=f"{stack.number}g{trust.signs}-{trusted}{tools}{WITH_FORMER * renewal.serves_adopted}",
         restart=f"{configuration.version}-{settings}-{trusted}",
     )
 
@@ -149,11 +154,20 @@ def common(stack: Stack) -> dict[str, Any]:
     return {"cluster": "c", "stack": STACK, "limits": LIMITS, "founder": stack.prefix}
 
 
+def _accounts(configuration: Configuration, stack: Stack) -> dict[str, Any]:
+    users = [{"name": "admin", "has_all": True}, {"name": CLIENT, "write": [CLIENT_PREFIX]}]
+    if configuration.other_client:
+        users.append({"name": "other", configuration.other_client: ["/other/"], "gateway": True, "password": "secret"})
+    keys = {"authentication": configuration.authentication, "users": users if configuration.authentication else []}
+    return keys | {"root_tools": True} if stack.root_tools else {}
+
+
 def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dict[str, Any]:
     """The input of the memberships."""
     made = revision(configuration, stack, renewal).model_dump()
     return common(stack) | {
         **({"adopt": configuration.adopt or stack.adopted.cluster_id} if renewal.serves_adopted else {}),
+        **_accounts(configuration, stack),
         "downgrade": configuration.downgrade,
         "pause_after": configuration.pause_after,
         "preflight": {"quota": configuration.quota * GIB},

@@ -11,7 +11,13 @@ def state_of(world: World) -> int:
     ranks: dict[int, int] = {}
 
     def data_of(data: Data | None) -> Hashable:
-        return data and (ranks.setdefault(data.cluster, len(ranks)), data.minor, data.damaged, bool(data.writes))
+        return data and (
+            ranks.setdefault(data.cluster, len(ranks)),
+            data.minor,
+            data.damaged,
+            bool(data.writes),
+            data.users,
+        )
 
     def host_of(name: str, machine: Machine) -> Hashable:
         restore, cluster = machine.restore, world.cluster_of(name)

@@ -17,14 +17,15 @@ DRAWS = 10  # of events, until one is possible
 REPAIRED = 0.25  # how often the walk goes on from the repaired cluster. Otherwise faults add up
 
 
-def walk(seed: int, solved: set[tuple[int, Line]], events: Mapping[Event, int] = EVENTS) -> None:
+def walk(seed: int, solved: set[tuple[int, Line]], events: Mapping[Event, int] = EVENTS, **keys: object) -> None:
     """AssertionError with the seed and the history if the product breaks a law.
 
     `solved` has the states that earlier walks have found a way out of, each with the administrator's first command.
+    `keys` are those of the first configuration.
     """
     random = Random(seed)  # noqa: S311
     members = tuple(map(Declared, NAMES[: random.choice(SIZES)]))
-    world = World(Configuration(members, random.choice(["3.5.35", "3.6.16"]), backup=random.random() < 0.7))
+    world = World(Configuration(members, random.choice(["3.5.35", "3.6.16"]), backup=random.random() < 0.7, **keys))
     world.history.append(f"a new stack: {world.configuration}")
     current = world
     try:

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from etcd_cluster.operations.state.desired import Revision
 from tests.operations.walk.stack import NAMES, Configuration, Stack
+from tests.operations.walk.users import CLIENT, CLIENT_PREFIX, Users
 
 WIDTH = 220  # of a line of the history
 
@@ -23,6 +24,7 @@ class Data(NamedTuple):
     minor: int  # the version of etcd that the data need
     writes: frozenset[int] = frozenset()
     damaged: bool = False
+    users: Users = Users()
 
 
 @dataclass
@@ -191,7 +193,8 @@ class World:
         """Whether a client can write at this member."""
         cluster = self.cluster_of(name)
         votes = cluster is not None and name in cluster.joined and name in cluster.voters
-        return votes and not cluster.alarm and not self.machines[name].closed
+        has_right = votes and self.machines[name].data.users.allows(CLIENT, f"readwrite {CLIENT_PREFIX}")
+        return has_right and not cluster.alarm and not self.machines[name].closed
 
     @property
     def serving(self) -> list[str]:

@@ -26,7 +26,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.version import VERSION
 
-NAMED = ("hypervisors", "members")  # keys of the configuration with maps whose keys are names
+NAMED = ("clients", "hypervisors", "members")  # keys of the configuration with maps by name
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -12,7 +12,8 @@ from etcd_cluster.operations.state.sockets import parse_sockets
 
 LOOPBACK = "127.0.0.1"
 PROGRAM = re.compile(r"^program (.*)$", re.MULTILINE)
-NO_CLIENTS = {"etcdctl", "grep"}  # a single command, and the search of clients.sh
+GATEWAY = "etcd"  # its gRPC gateway connects to the client port
+NO_CLIENTS = {GATEWAY, "etcdctl", "grep"}  # also a single command, and the search of clients.sh
 
 
 async def connected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
@@ -32,7 +33,9 @@ async def connected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
 
 def client_addresses(printed: str, port: int) -> set[str]:
     """The addresses of the clients in the output of clients.sh, except 127.0.0.1."""
-    addresses = {socket.peer_address for socket in parse_sockets(printed) if socket.is_at(port)}
+    sockets = parse_sockets(printed)
+    gateway = {one.local for one in sockets if one.program == GATEWAY and one.leads_to(port)}
+    addresses = {one.peer_address for one in sockets if one.is_at(port) and one.peer not in gateway}
     return addresses - {LOOPBACK}
 
 

@@ -106,7 +106,7 @@ async def _finish_restore(
 ) -> RestoreResult:
     """`restored` is `desired` with the revisions that the members start with."""
     try:
-        seen = await follow_plan(planner, restored, hosts)
+        seen = await follow_plan(planner, restored, hosts, reads_accounts=True)
     except (NotHealthyError, ScriptError) as error:
         seen = await observe(restored, hosts)
         if begun_restore(seen) is None:
@@ -185,7 +185,8 @@ def _client_test_error(error: ScriptError, desired: Desired) -> OperationError:
         free_space = Command(arguments=("free-space",), stack=desired.stack)
         return OperationError(f"{problem}The database is full.", way(free_space))
     if "permission denied" in error.stderr:
-        problem += f"The cause: {describe_denial([tools_user(error.name)])}"
+        has_plan = desired.authentication is not None
+        problem += f"The cause: {describe_denial([tools_user(error.name)], has_plan=has_plan)}"
     status = Command(arguments=("status",), stack=desired.stack)
     return OperationError(problem, way(status, note="It shows what to do."))
 

@@ -37,6 +37,7 @@ from etcd_cluster.operations.plan.restore.planner import (
 from etcd_cluster.operations.plan.restore.revisions import not_as_configured, with_healthy_revisions
 from etcd_cluster.operations.plan.restore.snapshot import (
     refuse_authentication,
+    refuse_disabling,
     refuse_distant_minors,
     refuse_later_data,
 )
@@ -56,6 +57,8 @@ async def prepare_restore(
 ) -> PreparedRestore | Answer:
     """The prepared restore; an Answer if the cluster was restored from this snapshot before."""
     _check_hosts(seen, desired)
+    if options.disable_auth and (contradiction := refuse_disabling(desired)):
+        raise contradiction.error()
     clients = await connected_clients(desired, hosts)
     await hosts.lock(desired.names)
     source = await choose_source(
@@ -70,7 +73,7 @@ async def prepare_restore(
         await deliver_snapshot(source, desired.names, hosts)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
         restored = await choose_revisions(options, desired, seen, contents.minor, hosts)
-        accounts = None if options.disable_auth else contents.accounts
+        accounts = None if _starts_without_authentication(options, desired) else contents.accounts
         _check_snapshot(contents.minor, accounts, seen, desired, restored)
         snapshot = describe_snapshot(options, desired, seen, source, contents)
         ready = await follow_plan(
@@ -105,6 +108,8 @@ async def prepare_restore(
         kept=not_as_configured(restored, desired),
         untried=untried_members(seen, restored),
         auth_limits=auth_limits,
+        sets_users=bool(desired.authentication),
+        keeps_other_users=bool(desired.adopt),
         corrupt=contents.corrupt,
         blamed=_blamed_member(source, seen),
         releases=_changed_releases(seen, restored),
@@ -148,9 +153,14 @@ def describe_snapshot(
         source=source.words,
         bump=skipped_revisions(highest_revision, source.revision, len(former_ids)),
         minor=contents.minor,
-        auth_switch=contents.auth_switch if options.disable_auth else 0,
+        auth_switch=contents.auth_switch if _starts_without_authentication(options, desired) else 0,
         again=options.again,
     )
+
+
+def _starts_without_authentication(options: RestoreOptions, desired: Desired) -> bool:
+    """With the key `authentication`, the restore sets the users before any client can connect."""
+    return options.disable_auth or desired.authentication is not None
 
 
 def _check_hosts(seen: Observation, desired: Desired) -> None:

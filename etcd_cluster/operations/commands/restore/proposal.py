@@ -34,6 +34,8 @@ class Proposal:
     # Members that start with a revision with which they were never healthy.
     untried: tuple[str, ...] = ()
     auth_limits: tuple[str, ...] | None = None  # what clients may do; None: authentication is off
+    sets_users: bool = False  # the configuration has `authentication: true`
+    keeps_other_users: bool = False
     corrupt: bool = False  # the snapshot has the alarm CORRUPT
     blamed: str = ""  # the member that saved the snapshot, if the alarm names it
     # The version of etcd now and after the restore, where they differ.
@@ -138,7 +140,13 @@ class Proposal:
                 f"Warning: the alarm names {self.blamed}, so its data may be the damaged ones. "
                 "Use another member."
             )
-        if self.snapshot.auth_switch:
+        if self.sets_users:
+            others = "stay" if self.keeps_other_users else "are deleted"
+            yield (
+                "Authentication: it is on, with the users and rights of the configuration. "
+                f"Other users of the snapshot {others}."
+            )
+        elif self.snapshot.auth_switch:
             yield (
                 "Authentication: it is on in the snapshot, and is turned off. "
                 "Every client can use all keys."

@@ -2,12 +2,10 @@
 
 import asyncio
 import base64
-import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime
-from typing import Any
 
 from cryptography import x509
 from cryptography.x509.oid import NameOID
@@ -17,7 +15,6 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.accounts import READ, Accounts, Permission
 from etcd_cluster.operations.state.desired import Desired, Record
 
 
@@ -33,8 +30,7 @@ class Inspection(Record):
     held: str = ""  # the run that has locked this host
     # Authentication is on, and the tools certificate of this host does not have the role root.
     denied: bool = False
-    # Of the clients, if authentication is on and this host can read them.
-    accounts: Accounts | None = None
+    has_authentication: bool = False
 
 
 async def inspect_hosts(desired: Desired, hosts: Hosts) -> dict[str, Inspection]:
@@ -45,11 +41,7 @@ async def inspect_hosts(desired: Desired, hosts: Hosts) -> dict[str, Inspection]
 
 
 async def _inspect_host(name: str, desired: Desired, hosts: Hosts) -> Inspection | None:
-    values = {
-        "ENDPOINT": desired.member(name).loopback_client_url,
-        "CLIENTS": " ".join(desired.clients),
-        "TEST_KEY": TEST_KEY,
-    }
+    values = {"ENDPOINT": desired.member(name).loopback_client_url, "TEST_KEY": TEST_KEY}
     try:
         printed = await hosts.run(name, Script("inspect", values), desired.limits.observe)
     except (UnreachableError, ScriptError):
@@ -65,7 +57,6 @@ def parse_inspection(printed: str) -> Inspection:
         if blank:
             values[word].append(value)
     quotas = filter(str.isdigit, values["quota"])
-    has_accounts = "on" in values["authentication"]
     return Inspection(
         since=next(map(float, values["since"]), None),
         quota=next(map(int, quotas), None),
@@ -73,29 +64,8 @@ def parse_inspection(printed: str) -> Inspection:
         changed=tuple(sorted(values["changed"])),
         held=next(iter(values["held"]), ""),
         denied="denied" in values["authentication"],
-        accounts=_parse_accounts(values["user"], values["role"]) if has_accounts else None,
+        has_authentication=bool(values["authentication"]),
     )
-
-
-def _parse_accounts(user_lines: list[str], role_lines: list[str]) -> Accounts | None:
-    """The users and roles in the output; None if etcd did not answer every question."""
-    users = {}
-    roles = {}
-    try:
-        for line in user_lines:
-            name, answer = line.split(" ", 1)
-            users[name] = json.loads(answer).get("roles", ())
-        for line in role_lines:
-            answer, name = line.split(" ", 1)
-            roles[name] = tuple(map(_parse_permission, json.loads(answer).get("perm", ())))
-        return Accounts(users=users, roles=roles)
-    except ValueError:
-        return None
-
-
-def _parse_permission(printed: dict[str, Any]) -> Permission:
-    key = base64.b64decode(printed.get("key", "")).decode(errors="replace")
-    return Permission(kind=printed.get("permType", READ), key=key)
 
 
 def _parse_certificates(lines: list[str]) -> dict[str, datetime]:

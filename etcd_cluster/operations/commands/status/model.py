@@ -7,13 +7,19 @@ from datetime import datetime
 from pydantic import Field
 
 from etcd_cluster.operations.commands.shared.rejections import rejected_clients
+from etcd_cluster.operations.commands.status.accounts import (
+    AuthenticationStatus,
+    authentication_status,
+    denied_users,
+    read_authentication,
+)
 from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, health_summary, only_voters
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state import space
-from etcd_cluster.operations.state.accounts import UNLOCK, tools_user
+from etcd_cluster.operations.state.accounts import UNLOCK
 from etcd_cluster.operations.state.alarms import reported_alarms
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.backups import BackupSummary
@@ -78,6 +84,10 @@ class ClusterStatus(Record):
     rejected: tuple[str, ...] = ()  # clients that cannot connect because of a certificate
     # Certificates that get 'permission denied', because authentication is on in etcd.
     denied: tuple[str, ...] = ()
+    # None: it is neither configured nor on.
+    authentication: AuthenticationStatus | None = Field(
+        default=None, exclude_if=lambda value: value is None
+    )
     warnings: tuple[str, ...] = ()  # about the size of the database
     renewal: Rotation | None = Field(default=None, exclude_if=lambda value: value is None)
     backups: BackupSummary | None = Field(default=None, exclude_if=lambda value: value is None)
@@ -95,6 +105,8 @@ async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
     seen, inspections, rejected = await asyncio.gather(
         observe(desired, hosts), inspect_hosts(desired, hosts), rejected_clients(desired, hosts)
     )
+    authentication = await read_authentication(seen, inspections, desired, hosts)
+    seen = seen.model_copy(update={"authentication": authentication})
     return build_status(seen, inspections, desired).model_copy(update={"rejected": rejected})
 
 
@@ -109,14 +121,16 @@ def build_status(
         )
         for target in desired.members
     )
-    denied = _denied_users(inspections, desired)
+    denied = denied_users(seen, inspections, desired)
+    is_locked_out = bool(denied) and desired.authentication is None
     return ClusterStatus(
         cluster=desired.cluster,
         state=health_summary(seen, desired),
-        preview=_with_findings(preview(seen, desired), members, denied),
+        preview=_with_findings(preview(seen, desired), members, is_locked_out=is_locked_out),
         members=members,
         clients=desired.clients,
         denied=denied,
+        authentication=authentication_status(seen, desired),
         expiring=expiry_warnings(desired, seen.clock),
         warnings=space.space_warnings(seen, desired),
         renewal=desired.renewal,
@@ -133,13 +147,14 @@ def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIs
 
 
 def _with_findings(
-    planned: Preview, members: tuple[MemberStatus, ...], denied: tuple[str, ...]
+    planned: Preview, members: tuple[MemberStatus, ...], *, is_locked_out: bool
 ) -> Preview:
     """The preview with a fix for what only `status` finds, if the plan has nothing to do."""
+    # `pulumi up` alone would get 'permission denied' too.
+    if is_locked_out and planned.fix in {(), (way(UP),)}:
+        return planned.model_copy(update={"fix": UNLOCK})
     if planned.fix:
         return planned
-    if denied:
-        return planned.model_copy(update={"fix": UNLOCK})
     for member in members:
         # One member at a time: until `pulumi up` has ended, etcd may lack a file.
         if member.changed and member.fix:
@@ -156,15 +171,6 @@ def _changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
         actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
     note = "Move the files to another directory."
     return (way(*actions, UP, when="you do not need these changes", note=note),)
-
-
-def _denied_users(inspections: dict[str, Inspection], desired: Desired) -> tuple[str, ...]:
-    users = [tools_user(name) for name, inspection in inspections.items() if inspection.denied]
-    for inspection in inspections.values():
-        if inspection.accounts:  # all hosts read the same accounts
-            users += inspection.accounts.without_rights(desired.clients)
-            break
-    return tuple(sorted(users))
 
 
 def _member_status(

@@ -5,6 +5,7 @@ from datetime import datetime
 
 from etcd_cluster.operations.commands.shared.tables import draw_table, table_width
 from etcd_cluster.operations.commands.shared.wrapping import wrap_text
+from etcd_cluster.operations.commands.status.accounts import authentication_notes
 from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
 from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.plan.preview import Preview
@@ -120,8 +121,12 @@ def _host_notes(members: Sequence[MemberStatus]) -> Iterator[str]:
 def _client_notes(status: ClusterStatus) -> Iterator[str]:
     for client in status.rejected:
         yield f"this client cannot connect: {client}"
+    authentication = status.authentication
     if status.denied:
-        yield describe_denial(status.denied)
+        has_plan = authentication is not None and authentication.configured is not None
+        yield describe_denial(status.denied, has_plan=has_plan)
+    if authentication:
+        yield from authentication_notes(authentication)
     for warning in (*status.warnings, *status.expiring):
         yield f"warning: {warning}"
     if status.clients:

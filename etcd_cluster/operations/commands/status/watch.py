@@ -9,6 +9,7 @@ from datetime import datetime
 
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
 from etcd_cluster.operations.commands.shared.rejections import rejected_clients
+from etcd_cluster.operations.commands.status.accounts import read_authentication
 from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import WIDTH, status_table, wide_table
@@ -17,6 +18,7 @@ from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.desired import Desired
 
 PAUSE = 2  # seconds between two observations
@@ -58,6 +60,7 @@ class StatusView:
         self._wide = wide
         self._inspections: dict[str, Inspection] = {}
         self._rejected: tuple[str, ...] = ()
+        self._authentication: ObservedAccounts | None = None
 
     async def refresh_until_other_hosts(self, hosts: Hosts) -> None:
         """Shows new tables, until the stack has another member, or another login to a host."""
@@ -69,14 +72,19 @@ class StatusView:
                     inspect_hosts(self.desired, hosts), rejected_clients(self.desired, hosts)
                 )
                 inspect_at = hosts.clock() + RARELY
-                await self._show_table(hosts)
+                await self._show_table(hosts, reads_accounts=True)
                 await self._read_stack()
             else:
                 await self._show_table(hosts)
                 await hosts.sleep(PAUSE)
 
-    async def _show_table(self, hosts: Hosts) -> None:
+    async def _show_table(self, hosts: Hosts, *, reads_accounts: bool = False) -> None:
         seen = await observe(self.desired, hosts)
+        if reads_accounts:
+            self._authentication = await read_authentication(
+                seen, self._inspections, self.desired, hosts
+            )
+        seen = seen.model_copy(update={"authentication": self._authentication})
         status = build_status(seen, self._inspections, self.desired)
         columns, lines = shutil.get_terminal_size()
         status = status.model_copy(update={"rejected": self._rejected})

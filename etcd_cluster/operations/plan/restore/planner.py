@@ -7,6 +7,8 @@ opens, a restore can be given up.
 
 from collections.abc import Collection
 
+from etcd_cluster.operations.plan.account_steps import CompareAccounts
+from etcd_cluster.operations.plan.accounts import plan_restored_accounts
 from etcd_cluster.operations.plan.firewall import restore_firewall
 from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.restore.participants import (
@@ -65,10 +67,11 @@ def plan_restore(
     waiting = tuple(sorted(seen.reached.keys() - replaced))
     if not waiting and not begun:
         return ()
-    return (
+    steps = (
         *_replace_steps(seen, desired, waiting, snapshot),
         *_start_steps(seen, desired, replaced),
     )
+    return _with_last_steps(steps, seen, desired)
 
 
 def plan_preparation(seen: Observation, desired: Desired, snapshot: Snapshot) -> Plan | Refusal:
@@ -119,7 +122,7 @@ def _replace_steps(
 
 
 def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str]) -> Plan:
-    """The steps until clients can connect. The `replaced` members have the restored data now."""
+    """The steps until all members are healthy. The `replaced` ones have the restored data now."""
     names = desired.names
     outdated = []
     stopped = []
@@ -138,7 +141,16 @@ def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str])
         steps.append(StartRestored(members=tuple(stopped)))
     if stopped or not _has_passed_check(seen, desired):
         steps.append(CheckRestored(members=names))
-    return (*steps, FinishRestore(members=names))
+    return tuple(steps)
+
+
+def _with_last_steps(steps: Plan, seen: Observation, desired: Desired) -> Plan | Refusal:
+    """No client connects before the users are those of the configuration."""
+    finish = FinishRestore(members=desired.names)
+    if steps:  # so the observation does not have the users of the snapshot
+        return (*steps, CompareAccounts(), finish) if desired.authentication else (*steps, finish)
+    accounts = plan_restored_accounts(seen, desired)
+    return accounts if isinstance(accounts, Refusal) else (*accounts, finish)
 
 
 def _has_passed_check(seen: Observation, desired: Desired) -> bool:

@@ -10,7 +10,8 @@ from collections.abc import Mapping
 
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan.members import names_of
-from etcd_cluster.operations.state.desired import Desired, DesiredMember, Revision
+from etcd_cluster.operations.state.accounts import tools_user
+from etcd_cluster.operations.state.desired import Desired, DesiredMember, DesiredUser, Revision
 from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
 from etcd_cluster.operations.state.restores import LastGood
@@ -32,7 +33,16 @@ def with_healthy_revisions(
             members.append(target.model_copy(update={"revision": former.revision}))
         else:
             members.append(target)
-    return desired.model_copy(update={"members": tuple(members)})
+    restored = desired.model_copy(update={"members": tuple(members)})
+    return _with_former_tools(restored, not_as_configured(restored, desired))
+
+
+def _with_former_tools(restored: Desired, kept: tuple[str, ...]) -> Desired:
+    """A last good revision can be from before the tools became root. `pulumi up` ends this."""
+    if not restored.authentication:
+        return restored
+    tools = [DesiredUser(name=tools_user(name), has_all=True) for name in kept]
+    return restored.model_copy(update={"users": (*restored.users, *tools)})
 
 
 def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:

@@ -71,3 +71,14 @@ def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusa
             "can read and write all keys. The users and roles stay in the data.",
         ),
     )
+
+
+def refuse_disabling(desired: Desired) -> Refusal | None:
+    """The refusal of --disable-auth, if the restore would turn authentication on again."""
+    if not desired.authentication:
+        return None
+    return refusal(
+        "--disable-auth contradicts `authentication: true`. The restore does not need it: "
+        "it gives any snapshot the users of the configuration.",
+        way(Again(remove=("--disable-auth",))),
+    )

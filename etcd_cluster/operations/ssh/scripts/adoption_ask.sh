@@ -16,4 +16,8 @@ ask members member list &
 # and etcdctl ignores a login if authentication is off.
 ask read --user=etcd-cluster:none get "$TEST_KEY" --keys-only &
 wait
+if grep -qs "authentication failed" "$scratch/read_error"; then
+  echo on >"$scratch/authentication"
+  ask read user list # it needs quorum too, and the role root
+fi
 for file in "$scratch"/*; do print_value "${file##*/}" <"$file"; done

@@ -32,8 +32,8 @@ cmp -s "$revision/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
 find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n' 2>/dev/null || true
 
 # Health says nothing about rights. A read that needs no quorum shows whether authentication is on:
-# etcd then denies it at least for the server certificate, whose name is no user. Needs ENDPOINT,
-# CLIENTS and TEST_KEY.
+# etcd then denies it at least for the server certificate, whose name is no user. Needs ENDPOINT
+# and TEST_KEY.
 ask() { here --command-timeout=2s "$@"; }
 
 is_denied() { [[ "$(ask "$@" 2>&1)" =~ "permission denied"|"user name"|"user not found" ]]; }
@@ -45,27 +45,7 @@ has_authentication() {
   is_denied --cert="$revision/ssl/server.crt" --key="$revision/ssl/server.key" "${read[@]}"
 }
 
-print_accounts() {
-  local name answer
-  if is_denied user list; then
-    echo "authentication denied"
-    return
-  fi
-  for name in $CLIENTS; do
-    if answer=$(ask user get --write-out=json -- "$name" 2>&1); then
-      echo "user $name $answer"
-    elif [[ "$answer" != *"user name not found"* ]]; then
-      return 0 # no quorum: the rights are not known
-    fi
-  done
-  answer=$(ask role list) || return 0
-  while IFS= read -r name; do
-    [[ -z "$name" ]] || echo "role $(ask role get --write-out=json -- "$name") $name"
-  done <<<"$answer"
-  echo "authentication on"
-}
-
 if [[ "$(systemctl show -p ActiveState --value etcd.service)" == active ]] &&
   has_authentication; then
-  print_accounts
+  if is_denied user list; then echo "authentication denied"; else echo "authentication on"; fi
 fi

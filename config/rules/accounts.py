@@ -1,0 +1,159 @@
+"""The rights of clients: every client has some, and none gets more than is written."""
+
+from collections.abc import Iterator, Mapping
+from itertools import permutations
+
+from etcd_cluster.config.accounts import ClientAccess
+from etcd_cluster.config.certificates import ADMIN
+from etcd_cluster.config.errors import HIDDEN, Violation
+from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
+
+KUBERNETES_PREFIX = "/registry/"
+WRITE_ACCESS = "write `access: all`, or prefixes: `access: {write: [/example/]}`"
+
+
+def check_every_client_has_access(draft: Draft) -> Iterator[Violation]:
+    """A client without rights would be locked out."""
+    if not draft.authentication:
+        return
+    problem = "is missing, so with `authentication: true` this client could use no key"
+    for name, client in draft.clients.items():
+        if client.access is None and name != ADMIN:
+            yield _violation(name, "access", problem, WRITE_ACCESS)
+    listed = draft.certificates.clients if draft.certificates else ()
+    for name in set(listed) - {ADMIN, *draft.declared_clients}:
+        unneeded = "If you do not need this client, write certificates.clients without it, or as []"
+        yield _violation(name, "access", problem, f"{WRITE_ACCESS}. {unneeded}")
+
+
+def check_access(draft: Draft) -> Iterator[Violation]:
+    """`access` has either all keys or some."""
+    for name, client in draft.clients.items():
+        access = client.access
+        if access is None:
+            continue
+        if access.all and access.prefixes:
+            yield _violation(name, "access", "has `all` and prefixes", "remove one of the two")
+        elif not access.all and not access.prefixes:
+            yield _violation(name, "access", "gives no right", WRITE_ACCESS)
+        elif name == ADMIN and not access.all:
+            fix = "remove this key, and declare another client with these prefixes"
+            yield _violation(name, "access", "limits admin, which always has all rights", fix)
+
+
+def check_client_names(draft: Draft) -> Iterator[Violation]:
+    """etcd knows a client only by the common name of its certificate."""
+    if not draft.authentication:
+        return
+    problems = {"root": "is etcd's user with all rights, which the tools on the hosts use"}
+    for member in draft.member_names:
+        shared = f"is the common name of a certificate of the member {member}, which would get "
+        problems[member] = problems[f"{member}-tools"] = f"{shared}the rights of this client"
+    listed = draft.certificates.clients if draft.certificates else ()
+    for name in {*listed, *draft.declared_clients} & problems.keys() - {ADMIN}:
+        key = f"clients.{name}" if name in draft.declared_clients else "certificates.clients"
+        fix = "give the client another name"
+        yield Violation(key=key, value=name, problem=problems[name], fix=fix)
+
+
+def check_compaction(draft: Draft) -> Iterator[Violation]:
+    """Only the role root may compact. An API server without it works, and only logs the error."""
+    if not draft.authentication or draft.settings is None or draft.settings.auto_compaction:
+        return
+    accesses = {name: draft.clients[name].access for name in _kubernetes_clients(draft)}
+    if any(access and access.all for access in accesses.values()):
+        return
+    for name, access in accesses.items():
+        if access and access.prefixes:
+            yield _violation(
+                name,
+                "access",
+                "limits Kubernetes to prefixes, so its API server cannot compact, "
+                "and the database grows until it is full",
+                "write `access: all`. Or set settings.auto_compaction, "
+                "and start the API servers with --etcd-compaction-interval=0",
+            )
+
+
+def check_gateway(draft: Draft) -> Iterator[Violation]:
+    """etcdctl and API servers need the common name that a client of the gateway does not get."""
+    for name in {ADMIN, *_kubernetes_clients(draft)} & draft.clients.keys():
+        if draft.clients[name].gateway:
+            problem = "removes the common name from a certificate that needs it to log in"
+            fix = "remove this key, and declare another client for the gateway"
+            yield _violation(name, "gateway", problem, fix)
+
+
+def check_passwords(draft: Draft) -> Iterator[Violation]:
+    """A password is a secret, and only clients of the gateway use one."""
+    for name, client in draft.clients.items():
+        if client.password is None:
+            continue
+        key = f"clients.{name}.password"
+        if not client.gateway:
+            problem = "is only for a client of the gateway"
+            fix = "remove this key, or write `gateway: true`"
+            yield Violation(key=key, value=HIDDEN, problem=problem, fix=fix)
+        elif "clients" not in draft.secrets:
+            fix = f"set it with `pulumi config set --secret --path '{NAMESPACE}:{key}'`"
+            yield Violation(key=key, value=HIDDEN, problem="is not a secret", fix=fix)
+
+
+def _kubernetes_clients(draft: Draft) -> list[str]:
+    return [
+        name
+        for name, client in draft.clients.items()
+        if name == KUBERNETES_CLIENT or client.kind == "kubeadm"
+    ]
+
+
+def _violation(client: str, key: str, problem: str, fix: str) -> Violation:
+    return Violation(key=f"clients.{client}.{key}", value=None, problem=problem, fix=fix)
+
+
+RULES = (
+    check_every_client_has_access,
+    check_access,
+    check_client_names,
+    check_compaction,
+    check_gateway,
+    check_passwords,
+)
+
+
+def access_warnings(spec: ClusterSpec) -> list[str]:
+    """What is valid, but may open more keys than the user thinks."""
+    accesses = {name: one.access for name, one in sorted(spec.clients.items()) if one.access}
+    if spec.authentication:
+        return [*_open_prefix_warnings(accesses), *_overlap_warnings(accesses, spec)]
+    limited = [name for name, access in accesses.items() if access.prefixes]
+    if limited and spec.authentication is None:
+        names = ", ".join(limited)
+        return [f"`access` of {names} has no effect without `authentication: true`"]
+    return []
+
+
+def _open_prefix_warnings(accesses: Mapping[str, ClientAccess]) -> Iterator[str]:
+    for name, access in accesses.items():
+        for prefix in access.prefixes:
+            if not prefix.endswith("/"):
+                yield (
+                    f"clients.{name}.access: the prefix {prefix} does not end with /, "
+                    f"so it also opens keys such as {prefix}-other/. Write {prefix}/"
+                )
+
+
+def _overlap_warnings(accesses: Mapping[str, ClientAccess], spec: ClusterSpec) -> Iterator[str]:
+    prefixes = [(name, prefix) for name, access in accesses.items() for prefix in access.prefixes]
+    kubernetes = spec.kubernetes_client
+    if kubernetes in accesses and accesses[kubernetes].all:
+        prefixes.append((kubernetes, KUBERNETES_PREFIX))
+    for (name, outer), (other, inner) in permutations(sorted(prefixes), 2):
+        is_repetition = outer == inner and name > other
+        if name != other and inner.startswith(outer) and not is_repetition:
+            yield (
+                f"clients: the prefix {outer} of {name} overlaps the prefix {inner} of {other}, "
+                f"so both clients can read the keys below {inner}"
+            )

@@ -1,0 +1,131 @@
+"""Does the steps for etcd's users."""
+
+from collections.abc import Iterable
+
+from etcd_cluster.etcd import paths
+from etcd_cluster.operations.errors import (
+    ChangedError,
+    OperationError,
+    ScriptError,
+    UnreachableError,
+)
+from etcd_cluster.operations.plan.account_steps import (
+    AccountStep,
+    ChangeUser,
+    DisableAuthentication,
+    EnableAuthentication,
+)
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.accounts import UNLOCK, Accounts, is_denial
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, MoveAway, Way, way
+from etcd_cluster.operations.state.observed import Observation
+
+TOOLS_FILES = tuple(str(paths.SSL / name) for name in (paths.TOOLS_CERTIFICATE, paths.TOOLS_KEY))
+
+
+async def apply_account_step(
+    step: AccountStep, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    match step, seen.authentication:
+        case ChangeUser(), observed if observed:
+            await _change_user(step, observed.through, desired, hosts)
+        case DisableAuthentication(), observed if observed:
+            await _send(["auth disable"], observed.through, desired, hosts)
+        case EnableAuthentication(), observed if observed and observed.accounts:
+            await _enable(step, observed.accounts, desired, hosts)
+        case _:
+            raise ChangedError("the users of etcd were not read")
+
+
+def explain_denial(error: OperationError, step: Step, desired: Desired) -> OperationError:
+    """The error of any step, with its cause and a fix if etcd has denied the tools of a host."""
+    if not isinstance(error, ScriptError) or not is_denial(error.stderr):
+        return error
+    if isinstance(step, AccountStep):  # etcd has the same words if the user to change is missing
+        return error
+    problem = (
+        "authentication is on in etcd, "
+        f"and the tools certificate on the host of {error.name} gets 'permission denied'."
+    )
+    if desired.authentication is None:
+        return OperationError(problem, *UNLOCK)
+    return OperationError(problem, way(UP, note="It installs a certificate for root."))
+
+
+async def _send(
+    requests: Iterable[str], through: str, desired: Desired, hosts: Hosts, password: str = ""
+) -> None:
+    values = {
+        "ENDPOINT": desired.member(through).loopback_client_url,
+        "REQUESTS": "\n".join(requests),
+        "PASSWORD": password,
+    }
+    await hosts.run(through, Script("change_accounts", values))
+
+
+async def _change_user(step: ChangeUser, through: str, desired: Desired, hosts: Hosts) -> None:
+    passwords = {user.name: user.password.get_secret_value() for user in desired.users}
+    await _send(step.requests, through, desired, hosts, passwords.get(step.user, ""))
+
+
+async def _enable(
+    step: EnableAuthentication, accounts: Accounts, desired: Desired, hosts: Hosts
+) -> None:
+    through = await _host_with_root(accounts, desired, hosts)
+    for renewal in step.renewals:
+        await _change_user(renewal, through, desired, hosts)
+    await _send(["auth enable"], through, desired, hosts)
+
+    def test_script(name: str) -> Script:
+        return Script("try_tools", {"ENDPOINT": desired.member(name).loopback_client_url})
+
+    try:
+        await run_on_hosts(hosts, desired.names, test_script)
+    except (ScriptError, UnreachableError) as error:
+        print_progress(f"the tools on {error.name} do not work, turning authentication off again")
+        await _send(["auth disable"], through, desired, hosts)
+        raise _undone_error(error) from None
+
+
+async def _host_with_root(accounts: Accounts, desired: Desired, hosts: Hosts) -> str:
+    """The first member whose host is sure to be able to turn authentication off again."""
+    for name in desired.names:
+        if accounts.is_root(_common_name(await hosts.run(name, Script("tools_certificate")))):
+            return name
+    raise OperationError(
+        "authentication is not turned on, because no host has a tools certificate for root.",
+        _reinstall_way(desired.names),
+    )
+
+
+def _common_name(text: str) -> str:
+    # Slow to import.
+    from cryptography import x509  # noqa: PLC0415
+
+    from etcd_cluster.operations.observe.adoption_certificates import common_name  # noqa: PLC0415
+
+    try:
+        return common_name(x509.load_pem_x509_certificate(text.encode()))
+    except ValueError:
+        return ""
+
+
+def _undone_error(error: ScriptError | UnreachableError) -> OperationError:
+    if not isinstance(error, ScriptError) or not is_denial(error.stderr):
+        return ChangedError(f"authentication is off again, because a test has failed: {error}")
+    return OperationError(
+        f"with authentication, etcd denies the tools certificate on the host of {error.name}, "
+        "which backups and changes need. So authentication is off again, "
+        "and every client can use all keys.",
+        _reinstall_way((error.name,)),
+    )
+
+
+def _reinstall_way(names: tuple[str, ...]) -> Way:
+    note = "These files were changed on the host, and that installs them again."
+    return way(MoveAway(members=names, paths=TOOLS_FILES), UP, note=note)

@@ -1,0 +1,106 @@
+"""What `status` reports of etcd's authentication."""
+
+from collections.abc import Iterator, Mapping
+
+from etcd_cluster.operations.commands.status.inspection import Inspection
+from etcd_cluster.operations.observe.accounts import read_accounts
+from etcd_cluster.operations.plan.account_changes import plan_grants, plan_revocations
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.accounts import (
+    OPEN_WATCHES,
+    PAGE,
+    ROOT,
+    ObservedAccounts,
+    tools_user,
+)
+from etcd_cluster.operations.state.desired import Desired, Record
+from etcd_cluster.operations.state.observed import Observation
+
+Inspections = Mapping[str, Inspection]
+
+
+class AuthenticationStatus(Record):
+    """etcd's authentication, compared with the configuration."""
+
+    enabled: bool | None  # None: etcd did not answer
+    configured: bool | None  # None: the configuration does not have the key
+    differing: tuple[str, ...] = ()  # users whose rights or password are not the configured ones
+    excessive: tuple[str, ...] = ()  # those of them with more rights than are configured
+    other_users: tuple[str, ...] = ()  # that the configuration never had
+
+
+async def read_authentication(
+    seen: Observation, inspections: Inspections, desired: Desired, hosts: Hosts
+) -> ObservedAccounts | None:
+    """The accounts; None if authentication is neither configured nor on."""
+    is_on = any(inspection.has_authentication for inspection in inspections.values())
+    if desired.authentication is None and not is_on:
+        return None
+    return await read_accounts(seen, desired, hosts)
+
+
+def authentication_status(seen: Observation, desired: Desired) -> AuthenticationStatus | None:
+    """None if the observation does not have the accounts."""
+    observed = seen.authentication
+    if observed is None:
+        return None
+    accounts = observed.accounts
+    configured = desired.authentication
+    if accounts is None:
+        return AuthenticationStatus(enabled=observed.is_denied or None, configured=configured)
+    if not configured:
+        return AuthenticationStatus(enabled=observed.is_enabled, configured=configured)
+    missing = {step.user for step in plan_grants(accounts, desired, observed.wrong_passwords)}
+    excessive = {step.user for step in plan_revocations(accounts, desired)}
+    return AuthenticationStatus(
+        enabled=observed.is_enabled,
+        configured=configured,
+        differing=tuple(sorted(missing | excessive)),
+        excessive=tuple(sorted(excessive)),
+        other_users=tuple(name for name in accounts.other_users(desired) if name not in excessive),
+    )
+
+
+def denied_users(seen: Observation, inspections: Inspections, desired: Desired) -> tuple[str, ...]:
+    """The certificates of the stack that cannot do their work."""
+    users = [tools_user(name) for name, inspection in inspections.items() if inspection.denied]
+    observed = seen.authentication
+    if observed and observed.accounts and observed.is_enabled:
+        users += observed.accounts.without_rights(set(desired.clients) - {ROOT})
+    return tuple(sorted(users))
+
+
+def authentication_notes(status: AuthenticationStatus) -> Iterator[str]:
+    """The lines below the table."""
+    if state := _state_text(status):
+        yield state
+    if status.differing:
+        names = ", ".join(status.differing)
+        yield f"the rights or the password of these users differ from the configuration: {names}"
+    if status.other_users:
+        names = ", ".join(status.other_users)
+        yield f"etcd has users that the configuration never had, and they stay: {names}"
+    if status.excessive or (status.configured and status.enabled is False):
+        yield OPEN_WATCHES
+
+
+def _state_text(status: AuthenticationStatus) -> str:
+    match status.enabled, status.configured:
+        case True, True:
+            return "authentication is on"
+        case True, False:
+            return "authentication is on in etcd, but the configuration has it off"
+        case True, None:
+            return (
+                "warning: authentication is on in etcd, but the configuration has no key "
+                f"`authentication`. So 'pulumi up' changes neither it nor any user ({PAGE})"
+            )
+        case False, True:
+            return (
+                "authentication is off in etcd, but the configuration has it on: "
+                "every client can use all keys"
+            )
+        case None, _:
+            return "it is not known whether authentication is on: etcd did not answer"
+        case _:
+            return ""

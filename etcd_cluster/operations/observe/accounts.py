@@ -1,0 +1,105 @@
+"""Reads whether etcd has authentication, and its users and roles."""
+
+import base64
+import json
+from typing import Any
+
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.observe.cluster import observe, request_seconds
+from etcd_cluster.operations.observe.parse import parse_etcdctl_error
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.accounts import (
+    READ,
+    Accounts,
+    ObservedAccounts,
+    Permission,
+    escaped,
+)
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+
+WRONG_LOGIN = "authentication failed"
+
+
+async def observe_with_accounts(desired: Desired, hosts: Hosts) -> Observation:
+    """What every host reports, with all that a whole plan needs."""
+    return await with_accounts(await observe(desired, hosts), desired, hosts)
+
+
+async def with_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+    """The observation with the accounts, if the configuration has the key `authentication`."""
+    if desired.authentication is None:
+        return seen
+    return seen.model_copy(update={"authentication": await read_accounts(seen, desired, hosts)})
+
+
+async def read_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> ObservedAccounts:
+    """The answers of the first member with quorum whose host is not denied."""
+    observed = ObservedAccounts(complaint="no member has quorum")
+    for host in sorted(seen.hosts_with_quorum, key=lambda host: host.former is not None):
+        try:
+            printed = await hosts.run(host.name, _script(host, desired), desired.limits.observe)
+        except (UnreachableError, ScriptError) as error:
+            return ObservedAccounts(through=host.name, complaint=str(error))
+        observed = parse_accounts(host.name, printed, desired)
+        if not observed.is_denied:
+            break
+    return observed
+
+
+def _script(host: ObservedHost, desired: Desired) -> Script:
+    passwords = {user.name: user.password.get_secret_value() for user in desired.users}
+    logins = "\n".join(f"{name} {password}" for name, password in passwords.items() if password)
+    seconds = request_seconds(desired)
+    if host.former is None:
+        endpoint = desired.member(host.name).loopback_client_url
+        values = {"ENDPOINT": endpoint, "SECONDS_EACH": str(seconds), "LOGINS": logins}
+        return Script("accounts", values)
+    from etcd_cluster.operations.observe import adoption  # noqa: PLC0415  slow to import
+
+    values = adoption.request_variables(host.former, desired, host.name, seconds)
+    is_enabled = json.dumps(host.former.has_authentication)
+    return Script("adoption_accounts", {**values, "LOGINS": logins, "IS_ENABLED": is_enabled})
+
+
+def parse_accounts(through: str, printed: str, desired: Desired) -> ObservedAccounts:
+    """Parses the output of shell/accounts.sh."""
+    answers: dict[str, dict[str, str]] = {"status": {}, "user": {}, "role": {}, "login": {}}
+    try:
+        for line in filter(None, printed.split("\n")):
+            kind, answer, name = line.split("\t", 2)
+            if kind in answers:
+                answers[kind][escaped(name.encode())] = answer
+            elif kind != "login failed" or WRONG_LOGIN not in answer:
+                complaint = parse_etcdctl_error(answer).removeprefix("Error: ")
+                return ObservedAccounts(through=through, complaint=complaint or "no error output")
+        is_enabled = json.loads(answers["status"][""]).get("enabled", False)
+        accounts = Accounts(
+            users={name: _parse_roles(answer) for name, answer in answers["user"].items()},
+            roles={name: _parse_permissions(answer) for name, answer in answers["role"].items()},
+        )
+    except (ValueError, KeyError, TypeError, AttributeError) as error:
+        complaint = f"the output of etcdctl is not valid: {type(error).__name__}"
+        return ObservedAccounts(through=through, complaint=complaint)
+    with_password = {user.name for user in desired.users if user.gateway and is_enabled}
+    wrong_passwords = with_password.intersection(accounts.users).difference(answers["login"])
+    return ObservedAccounts(
+        through=through,
+        accounts=accounts,
+        is_enabled=is_enabled,
+        wrong_passwords=tuple(sorted(wrong_passwords)),
+    )
+
+
+def _parse_roles(answer: str) -> tuple[str, ...]:
+    return tuple(escaped(role.encode()) for role in json.loads(answer).get("roles", ()))
+
+
+def _parse_permissions(answer: str) -> tuple[Permission, ...]:
+    return tuple(map(_parse_permission, json.loads(answer).get("perm", ())))
+
+
+def _parse_permission(printed: dict[str, Any]) -> Permission:
+    key, end = (escaped(base64.b64decode(printed.get(name, ""))) for name in ("key", "range_end"))
+    return Permission(kind=printed.get("permType", READ), key=key, end=end)

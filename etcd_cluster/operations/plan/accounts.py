@@ -1,0 +1,91 @@
+"""Places the steps for etcd's users in a plan. Pure.
+
+Rights are given before other steps can hand files to a client. They are taken, and authentication
+is turned on, after all other steps: until then, clients and tools may have their former files.
+"""
+
+from collections.abc import Iterable, Iterator
+
+from etcd_cluster.operations.plan import account_changes
+from etcd_cluster.operations.plan.account_steps import (
+    CompareAccounts,
+    DisableAuthentication,
+    EnableAuthentication,
+    TakeRights,
+)
+from etcd_cluster.operations.plan.adoption_accounts import refuse_enabling
+from etcd_cluster.operations.plan.refusals import refusal
+from etcd_cluster.operations.plan.steps import Bootstrap, Plan, Refusal, Step
+from etcd_cluster.operations.state.accounts import (
+    DISABLE_AS_ROOT,
+    OPEN_WATCHES,
+    Accounts,
+    ObservedAccounts,
+)
+from etcd_cluster.operations.state.adoption_stages import members_to_take_over
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Wait, way
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.observed import Observation
+
+
+def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The plan with the steps for the users; the same if the observation does not have them."""
+    observed = seen.authentication
+    if isinstance(plan, Refusal) or observed is None or desired.authentication is None:
+        return plan
+    if any(isinstance(step, Bootstrap) for step in plan):
+        observed = ObservedAccounts(accounts=Accounts())
+    if observed.accounts is None:
+        return (*plan, CompareAccounts()) if plan else _refuse_unread(observed)
+    # A cluster that needs a repair may not answer for long, and the repair needs no user.
+    is_settled = not (health_issues(seen, desired) or members_to_take_over(seen, desired))
+    if is_settled and (refused := refuse_enabling(observed, desired)):
+        return refused
+    opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
+    if is_settled and len(seen.identities) == len(desired.members):
+        return (*opening, *plan, *closing)
+    return (*plan, *opening, *closing)
+
+
+def plan_restored_accounts(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The steps until healthy members with restored data have exactly the desired users."""
+    observed = seen.authentication
+    if observed is None or desired.authentication is None:
+        return ()
+    if observed.accounts is None:
+        return _refuse_unread(observed)
+    # The clients of an adopted cluster may still log in as users that they had before.
+    is_restore = not desired.adopt
+    opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=is_restore)
+    return (*opening, *closing)
+
+
+def _plan_changes(
+    observed: ObservedAccounts, accounts: Accounts, desired: Desired, *, is_restore: bool
+) -> tuple[Plan, Plan]:
+    """The steps that give rights, and those that take some."""
+    if not desired.authentication:
+        return (DisableAuthentication(),) if observed.is_enabled else (), ()
+    grants = account_changes.plan_grants(accounts, desired, observed.wrong_passwords)
+    revocations = account_changes.plan_revocations(accounts, desired, deletes_others=is_restore)
+    if observed.is_enabled:
+        return tuple(grants), tuple(revocations)
+    # In a snapshot, any user can have a password that other people know.
+    users = (account_changes.ROOT_USER, *desired.users)
+    renewals = [account_changes.plan_renewal(one) for one in users if one.gateway or is_restore]
+    return tuple(grants), (*revocations, EnableAuthentication(renewals=tuple(renewals)))
+
+
+def _refuse_unread(observed: ObservedAccounts) -> Refusal:
+    problem = f"the users of etcd cannot be read: {observed.complaint}."
+    if observed.is_denied:
+        return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)
+    return refusal(problem, way(Wait(until="etcd answers again"), AGAIN))
+
+
+def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:
+    """A warning if these steps take rights from clients that may be connected."""
+    kinds = set(map(type, steps))
+    if kinds & {TakeRights, EnableAuthentication} and Bootstrap not in kinds:
+        yield OPEN_WATCHES

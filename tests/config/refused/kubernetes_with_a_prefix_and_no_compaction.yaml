@@ -1,0 +1,3 @@
+change: {authentication: true, clients: {apiserver: {access: {write: [/registry/]}}}}
+want:
+  - {key: clients.apiserver.access, text: "its API server cannot compact"}

@@ -1,0 +1,55 @@
+"""The rights of clients: their spellings, the warnings, and the examples of the manual."""
+
+import re
+from typing import Any
+
+import pytest
+import yaml
+
+from etcd_cluster.config.parse import parse
+from etcd_cluster.config.rules.accounts import access_warnings
+from etcd_cluster.config.spec import ClusterSpec
+from tests.config.fixtures import HERE, FakeFiles, base
+
+
+def spec_with(clients: dict[str, Any], **keys: Any) -> ClusterSpec:
+    all_clients = {"apiserver": {"access": "all"}} | {name: {"access": one} for name, one in clients.items()}
+    return parse(base() | {"authentication": True, "clients": all_clients} | keys, files=FakeFiles())
+
+
+def test_other_spellings_mean_the_same() -> None:
+    typed = spec_with({"a": " ALL ", "b": {"read": "/a/, /b/", "write": " /c/"}}, authentication="Yes")
+    assert typed == spec_with({"a": {"all": True}, "b": {"read": ["/a/", "/b/"], "write": ["/c/"]}})
+
+
+def test_kubernetes_can_have_a_prefix_if_etcd_compacts() -> None:
+    compaction = {"auto_compaction": {"mode": "periodic", "retention": "1h"}}
+    assert not access_warnings(spec_with({"apiserver": {"write": ["/registry/"]}}, settings=compaction))
+
+
+@pytest.mark.parametrize(
+    ("clients", "warning"),
+    [
+        ({"a": {"write": ["/a"]}}, "the prefix /a does not end with /, so it also opens keys such as /a-other/"),
+        ({"a": {"write": ["/a/"]}, "b": {"read": ["/a/b/"]}}, "/a/ of a overlaps the prefix /a/b/ of b"),
+        ({"a": {"write": ["/a/"]}, "b": {"write": ["/a/"]}}, "/a/ of a overlaps the prefix /a/ of b"),
+        ({"a": {"read": ["/"]}}, "/ of a overlaps the prefix /registry/ of apiserver"),
+    ],
+)
+def test_a_prefix_that_opens_more_than_it_seems_gets_one_warning(clients: dict[str, Any], warning: str) -> None:
+    [printed] = access_warnings(spec_with(clients))
+    assert warning in printed
+
+
+def test_prefixes_without_authentication_get_a_warning() -> None:
+    [printed] = access_warnings(spec_with({"a": {"write": ["/a/"]}}, authentication=None))
+    assert "has no effect without `authentication: true`" in printed
+
+
+def test_the_examples_of_the_manual_are_accepted_without_a_warning() -> None:
+    page = (HERE.parents[1] / "docs/access.md").read_text()
+    examples = re.findall(r"```yaml\n(  etcd-cluster:.*?)```", page, re.DOTALL)
+    assert len(examples) >= 2
+    for example in examples:
+        keys = {key.partition(":")[2]: value for key, value in yaml.safe_load(example).items()}
+        assert access_warnings(parse(base() | keys, files=FakeFiles())) == []

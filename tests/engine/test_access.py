@@ -1,0 +1,47 @@
+"""Each client gets its own keys only. test_access_crossings.py has the long scenarios."""
+
+from collections.abc import Iterator
+
+import pytest
+
+from tests.engine import access
+from tests.engine.conftest import Machines, lab
+from tests.engine.members import voters
+from tests.engine.restores import restore
+from tests.engine.stack import Stack
+
+
+@pytest.fixture(scope="module")
+def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
+    lab("restic")
+    config = machines.config("test", clients=access.CLIENTS, backup=access.BACKUP)
+    made = Stack("access", tmp_path_factory.mktemp("access"), config)
+    made.secret("ssh.private_key", machines.key)
+    made.up()
+    yield made
+    made.forget()
+
+
+def test_authentication_is_turned_on_changed_and_turned_off_while_clients_write(
+    stack: Stack, machines: Machines
+) -> None:
+    assert access.rights(stack, machines) == access.WITHOUT_LIMITS
+    access.turn_on_change_and_turn_off(stack, machines)
+
+
+def test_a_member_joins_and_a_restore_brings_the_users_of_the_configuration(stack: Stack, machines: Machines) -> None:
+    stack.configure({"authentication": True})
+    stack.up()
+    machines.run("m1", "etcdctl user grant-role calico root && etcdctl user add former --no-password")
+    status = stack.attempt_operation("status")
+    assert (status.returncode, "plan: take from calico the role root" in status.stdout) == (4, True)
+    stack.operation("backup")
+
+    members = machines.config("test")["members"]
+    stack.configure({"members": members | {"m3": members["m3"] | {"rebuild": 1}}})
+    stack.up()
+    assert (voters(machines), access.rights(stack, machines, "m3")) == (list(access.NAMES), access.RIGHTS)
+
+    printed = restore(stack).stderr
+    assert printed.index("s  turn authentication on") < printed.index("s  open the client port")
+    assert (access.users(machines), access.rights(stack, machines)) == (access.USERS, access.RIGHTS)
