@@ -195,6 +195,16 @@ class ClientAccessArgs(TypedDict, total=False):
     write: Sequence[str]
 
 
+class ClientHostArgs(TypedDict, total=False):
+    """A host of a client. Without keys, it is the host of the member with its name."""
+
+    address: Input[str]
+    port: int
+    user: str
+    host_key: Input[str]
+    jump: JumpArgs
+
+
 class ClientArgs(TypedDict, total=False):
     """A client of etcd."""
 
@@ -202,6 +212,13 @@ class ClientArgs(TypedDict, total=False):
     access: Literal["all"] | ClientAccessArgs
     gateway: bool
     password: Input[str]
+    hosts: Mapping[str, ClientHostArgs]
+    directory: str
+    owner: str
+    reload: str
+    check: str
+    timeout: Duration
+    switch_to: str
 
 
 class LimitsArgs(TypedDict, total=False):

@@ -12,14 +12,9 @@ from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.private_files import WriteGate
 from etcd_cluster.operations.stack import client_directories, export, recovery_files
-from etcd_cluster.operations.stack.client_directories import (
-    CA,
-    KEY,
-    PASSWORD,
-    ClientFiles,
-    authority_digests,
-)
+from etcd_cluster.operations.stack.client_directories import ClientFiles, files_stay_note
 from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.state.client_texts import CA, KEY, PASSWORD, authority_digests
 from etcd_cluster.version import VERSION
 
 REMOVAL = "-client-files"
@@ -33,10 +28,14 @@ def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
 
 
 def files_of_all_runs(
-    folders: Folders, signer: KeyPair, memory: Memory
+    folders: Folders, signer: KeyPair, memory: Memory, places: tuple[str, ...] = ()
 ) -> pulumi.Output[ClientFiles]:
-    """Where this run and all earlier ones have written files, and which authorities signed."""
+    """Where this run and all earlier ones have written files, and which authorities signed.
+
+    `places` are the directories on the hosts of clients.
+    """
     recorded = memory.recorded_input(REMOVAL)
+    _warn_of_removed_hosts(recorded.get("places", ()), places)
     # Releases before 0.3.0 have recorded the name of the stack only for their other commands.
     last_name = memory.recorded_input(export.ROLLOUT).get("stack", folders.stack)
     stacks = {folders.stack, last_name.rpartition("/")[2], *recorded.get("stacks", ())}
@@ -47,9 +46,16 @@ def files_of_all_runs(
             cluster=folders.cluster,
             stacks=tuple(sorted(stacks)),
             authorities=tuple(sorted(authorities)),
+            places=places,
         )
 
     return signer.certificate.apply(with_authorities)
+
+
+def _warn_of_removed_hosts(before: Sequence[str], now: Collection[str]) -> None:
+    if removed := [place for place in before if place not in now]:
+        reason = "they are not in the configuration any more, so no run renews them"
+        pulumi.log.warn(files_stay_note(removed, reason))
 
 
 def remove_with_stack(

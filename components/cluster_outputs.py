@@ -43,7 +43,9 @@ class ClusterParts:
     def kubeadm_external_etcd(self, spec: ClusterSpec) -> str:
         """The lines for a ClusterConfiguration of kubeadm."""
         files = self.client_directories[spec.kubernetes_client]
-        return outputs.kubeadm_external_etcd(spec.etcd_members, files)
+        client = spec.clients.get(spec.kubernetes_client)
+        nodes = sorted(client.hosts) if client and client.kind == "kubeadm" else []
+        return outputs.kubeadm_external_etcd(spec.etcd_members, files, nodes)
 
     def control_plane(self, spec: ClusterSpec) -> pulumi.Output[dict[str, str]]:
         """What control plane nodes have from this cluster, by place."""

@@ -6,7 +6,7 @@ Each command gets only the fields that it needs, so that other changes do not ru
 """
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, fields, replace
 from typing import Any, Literal
 
@@ -98,6 +98,40 @@ class UserInput(InputRecord):
 
 
 @dataclass(frozen=True, kw_only=True)
+class ClientHostInput(InputRecord):
+    """Becomes a `DesiredClientHost`."""
+
+    name: str
+    login: AccessInput
+    patience: float | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClientInput(InputRecord):
+    """Becomes a `DesiredClient`."""
+
+    name: str
+    kind: str
+    hosts: Sequence[ClientHostInput]
+    files: Mapping[str, pulumi.Input[str]]
+    directory: str
+    owner: str
+    reload: str
+    check: str
+    timeout: float
+    switch_to: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClientHostsInput:
+    """The fields of a `DesiredInput` that only stacks with hosts of clients have."""
+
+    clients: Sequence[ClientInput]
+    authorities: Sequence[pulumi.Input[str]]
+    revokes: bool
+
+
+@dataclass(frozen=True, kw_only=True)
 class LimitsInput(InputRecord):
     """Becomes `DesiredLimits`."""
 
@@ -146,9 +180,23 @@ class DesiredInput(InputRecord):
     root_tools: bool | None = None
     authentication: bool | None = None
     users: Sequence[UserInput] | None = None
+    declared: Sequence[ClientInput] | None = None
+    client_authorities: Sequence[pulumi.Input[str]] | None = None
+    revokes_clients: bool | None = None
     renewal: Rotation | None = None
     stamps: pulumi.Input[str] | None = None
     recovery_page: pulumi.Input[str] | None = None
+
+    def with_client_hosts(self, hosts: ClientHostsInput | None) -> "DesiredInput":
+        """The same with the hosts of clients, if there are any."""
+        if hosts is None:
+            return self
+        return replace(
+            self,
+            declared=hosts.clients,
+            client_authorities=hosts.authorities,
+            revokes_clients=hosts.revokes,
+        )
 
     def as_stdin(self) -> pulumi.Output[str]:
         """The JSON. It is secret, because it has the private keys for the hosts."""
@@ -199,9 +247,9 @@ def preflight_input(spec: ClusterSpec) -> PreflightInput:
 
 def member_input(host: SshTarget) -> MemberInput:
     """The member on this host, without its revision. It has the same login as uploads."""
-    access = _access_input(host, host.private_key)
+    access = access_input(host, host.private_key)
     if host.jump is not None:
-        access = replace(access, jump=_access_input(host.jump, host.private_key))
+        access = replace(access, jump=access_input(host.jump, host.private_key))
     return MemberInput(
         name=host.name,
         address=host.address if host.member_address is None else host.member_address,
@@ -211,9 +259,10 @@ def member_input(host: SshTarget) -> MemberInput:
     )
 
 
-def _access_input(
+def access_input(
     host: SshTarget | JumpTarget, private_key: pulumi.Input[str] | None
 ) -> AccessInput:
+    """The login to this host, without its jump host."""
     return AccessInput(
         address=host.address,
         port=host.port,

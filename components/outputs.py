@@ -4,16 +4,17 @@ import hashlib
 from collections.abc import Sequence
 from pathlib import Path
 
+from etcd_cluster.etcd.kubeadm import (
+    CA_FILE,
+    CERT_FILE,
+    CONFIG_MAP,
+    EDIT_CONFIG_MAP,
+    KEY_FILE,
+    MANIFEST,
+)
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.invocation import manual_page
 
-KUBERNETES_PKI = "/etc/kubernetes/pki"
-CA_FILE = f"{KUBERNETES_PKI}/etcd/ca.crt"
-CERT_FILE = f"{KUBERNETES_PKI}/apiserver-etcd-client.crt"
-KEY_FILE = f"{KUBERNETES_PKI}/apiserver-etcd-client.key"
-MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
-CONFIG_MAP = "kubeadm-config"
-EDIT_CONFIG_MAP = f"kubectl --namespace kube-system edit configmap {CONFIG_MAP}"
 ROTATION_PAGE = manual_page("certificates")
 
 
@@ -34,9 +35,31 @@ def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
     }
 
 
-def kubeadm_external_etcd(members: Sequence[Member], credentials: Path) -> str:
-    """The part of a kubeadm ClusterConfiguration (v1beta4) for this cluster, with its files."""
+def kubeadm_external_etcd(
+    members: Sequence[Member], credentials: Path, nodes: Sequence[str] = ()
+) -> str:
+    """The part of a kubeadm ClusterConfiguration (v1beta4) for this cluster, with its files.
+
+    `nodes` are the control plane nodes on which `pulumi up` writes these files.
+    """
     entries = "".join(f"      - {url}\n" for url in endpoints(members))
+    comment = _copy_instructions(members, credentials)
+    if nodes:
+        comment = f"# 'pulumi up' keeps these files and endpoints current on {', '.join(nodes)}.\n"
+    return (
+        f"{comment}"
+        "apiVersion: kubeadm.k8s.io/v1beta4\n"
+        "kind: ClusterConfiguration\n"
+        "etcd:\n"
+        "  external:\n"
+        f"    endpoints:\n{entries}"
+        f"    caFile: {CA_FILE}\n"
+        f"    certFile: {CERT_FILE}\n"
+        f"    keyFile: {KEY_FILE}\n"
+    )
+
+
+def _copy_instructions(members: Sequence[Member], credentials: Path) -> str:
     return (
         "# On every control plane node, before 'kubeadm init' or 'join', "
         "copied from where 'pulumi up' ran:\n"
@@ -50,14 +73,6 @@ def kubeadm_external_etcd(members: Sequence[Member], credentials: Path) -> str:
         f"# and once the endpoints in the ConfigMap {CONFIG_MAP}, "
         "from which kubeadm writes this file again:\n"
         f"#   {EDIT_CONFIG_MAP}\n"
-        "apiVersion: kubeadm.k8s.io/v1beta4\n"
-        "kind: ClusterConfiguration\n"
-        "etcd:\n"
-        "  external:\n"
-        f"    endpoints:\n{entries}"
-        f"    caFile: {CA_FILE}\n"
-        f"    certFile: {CERT_FILE}\n"
-        f"    keyFile: {KEY_FILE}\n"
     )
 
 
@@ -103,6 +118,15 @@ def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
         f"  openssl x509 -noout -issuer -in {CERT_FILE}\n"
         f"  openssl crl2pkcs7 -nocrl -certfile {CA_FILE} | openssl pkcs7 -print_certs -noout\n"
         f"{ROTATION_PAGE} has the details"
+    )
+
+
+def other_clients_warning(folder: Path, clients: Sequence[str]) -> str:
+    """The same warning if this run gives some clients their files, but not these."""
+    return (
+        f"these clients have no hosts in the configuration, and need new files: "
+        f"{', '.join(clients)}. Copy them from {folder}/CLIENT, then restart the client "
+        f"({ROTATION_PAGE})"
     )
 
 

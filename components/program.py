@@ -18,6 +18,7 @@ from etcd_cluster.components import (
 )
 from etcd_cluster.components.adoption import Adoption
 from etcd_cluster.components.arguments import ClusterArgs
+from etcd_cluster.components.client_hosts import client_hosts_input, client_places
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.component import Component, is_inside_apply
@@ -136,16 +137,25 @@ class Cluster(Component, ClusterOutputs):
         members = member_files(late, own_hosts, shared, installed, self._part())
 
         # The running cluster
+        folders = cluster_folders(spec)
+        signer = pki.issuers.client.signs
+        files = client_files.files_of_all_runs(folders, signer, memory, client_places(spec))
+        adopted = adoption.authorities("client")
         running = RunningCluster(
-            late, hosts, members, pki, memory, sentinel=sentinel, opts=self._part()
+            late,
+            hosts,
+            members,
+            pki,
+            memory,
+            client_hosts=client_hosts_input(late, hosts.hosts, pki, files, adopted),
+            sentinel=sentinel,
+            opts=self._part(),
         )
         running.print_preview()
         promotion.record_history(spec, memory, running)
         record_phase(memory, phases, running)
 
         # What `pulumi destroy` does, from last to first
-        folders = cluster_folders(spec)
-        files = client_files.files_of_all_runs(folders, pki.issuers.client.signs, memory)
         everything: protection.Resources = [sentinel, hosts, hosts.complete, pki]
         everything += [*members.values(), running]
         removal = client_files.remove_with_stack(spec.name, files, self._part(*everything))
@@ -161,7 +171,7 @@ class Cluster(Component, ClusterOutputs):
             pki.client_files,
             gate,
             former_ca=former_ca,
-            adopted=adoption.authorities("client"),
+            adopted=adopted,
         )
         recovery_sheet.write_after_gate(late, password, gate)
         former_names.clear_former_folders(late, files, password, gate)

@@ -1,11 +1,23 @@
 """The configuration of clients: each one gets a certificate, and `pulumi up` can deliver it."""
 
-from typing import Literal
+from typing import Any, Literal
 
 from pydantic import Field
 
 from etcd_cluster.config.accounts import ClientAccess, ClientPassword
+from etcd_cluster.config.adoption import ClusterId
+from etcd_cluster.config.client_hosts import (
+    ClientDirectory,
+    ClientHostConfig,
+    ClientHostName,
+    Owner,
+    ShellCommand,
+)
+from etcd_cluster.etcd import kubeadm
 from etcd_cluster.etcd.model import Strict
+from etcd_cluster.etcd.quantities import Seconds
+
+TIMEOUTS = {"plain": 60.0, "kubeadm": 240.0}  # kubeadm itself waits as long for an API server
 
 
 class ClientConfig(Strict):
@@ -35,3 +47,57 @@ class ClientConfig(Strict):
         "Set it as a secret: "
         "`pulumi config set --secret --path 'etcd-cluster:clients.NAME.password'`.",
     )
+    hosts: dict[ClientHostName, ClientHostConfig] = Field(
+        default={},
+        description="The hosts of the client, by name. `pulumi up` keeps its certificate, key, "
+        "authorities and endpoints current there, on one host at a time "
+        "([clients.md](clients.md)).",
+    )
+    directory: ClientDirectory | None = Field(
+        default=None,
+        description="The directory on each host that gets ca.crt, client.crt, client.key and "
+        "endpoints. Required for the kind `plain` with `hosts`.",
+        examples=["/etc/patroni/etcd"],
+    )
+    owner: Owner | None = Field(
+        default=None,
+        description="The owner of these files. Only this user can read the key. "
+        "If not set, root is the owner.",
+        examples=["postgres"],
+    )
+    reload: ShellCommand | None = Field(
+        default=None,
+        description="A command that root runs in `directory` after a file has changed.",
+        examples=["systemctl reload patroni"],
+    )
+    check: ShellCommand | None = Field(
+        default=None,
+        description="A command that root repeats after `reload`, until it succeeds. "
+        "If it does not, the former files come back, and no other host is changed.",
+        examples=["curl -fsS http://127.0.0.1:8008/liveness"],
+    )
+    timeout: Seconds | None = Field(
+        default=None,
+        description="Time for `reload`, and again for `check`; or until a restarted API server is "
+        "ready. If not set, it is 60s, and 240s for the kind `kubeadm`.",
+        examples=["5m"],
+    )
+    switch_to: ClusterId | None = Field(
+        default=None,
+        description="The ID of this cluster, to switch hosts that use another etcd now. "
+        "Without it, they are not changed, and `pulumi up` prints the line.",
+        examples=["cdf818194e3a8c32"],
+    )
+
+    @property
+    def on_hosts(self) -> dict[str, Any]:
+        """The values that are the same on all hosts, with their defaults."""
+        return {
+            "kind": self.kind,
+            "directory": self.directory or kubeadm.PKI,
+            "owner": self.owner or "root",
+            "reload": self.reload or "",
+            "check": self.check or "",
+            "timeout": self.timeout or TIMEOUTS[self.kind],
+            "switch_to": self.switch_to or "",
+        }

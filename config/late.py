@@ -14,11 +14,11 @@ from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
 
 # None of these decides which resources exist.
 MEMBER_KEYS = ("address", "ssh_address", "host_key", "machine_id")
-JUMP_KEYS = ("address", "host_key")
+LOGIN_KEYS = ("address", "host_key")  # of a jump host, and of the host of a client
 SECRET_PLACES = (("ssh", "private_key"), ("backup", "credentials"), ("backup", "password"))
 LATE_ARGUMENTS = (
     "the address, ssh_address, host_key and machine_id of a member of kind ssh, "
-    "the address and host_key of a jump host, ssh.private_key, "
+    "the address and host_key of a jump host or of the host of a client, ssh.private_key, "
     "the password of a client, and the credentials, password and host_key of backup"
 )
 ED25519_HEADER = b"\0\0\0\x0bssh-ed25519\0\0\0\x20"
@@ -45,7 +45,9 @@ def may_be_late(place: Place, arguments: Mapping[str, Any]) -> bool:
         case ("members", name, key):
             return key in MEMBER_KEYS and not _is_vm(arguments["members"][name])
         case ("members", _, "jump", key) | ("ssh", "jump", key):
-            return key in JUMP_KEYS
+            return key in LOGIN_KEYS
+        case ("clients", _, "hosts", _, key) | ("clients", _, "hosts", _, "jump", key):
+            return key in LOGIN_KEYS
         case _:
             return is_secret_place(place) or place == ("backup", "host_key")
 

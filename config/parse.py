@@ -17,6 +17,7 @@ from etcd_cluster.config.rules import (
     access,
     accounts,
     backup,
+    client_hosts,
     images,
     membership,
     names,
@@ -43,6 +44,7 @@ RULES: tuple[Rule, ...] = (
     *access.RULES,
     *accounts.RULES,
     *backup.RULES,
+    *client_hosts.RULES,
 )
 ALWAYS_HIDDEN = ("ssh", "backup")  # a misspelt key below them can have a secret as its value
 

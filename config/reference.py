@@ -56,7 +56,7 @@ If a text or key is too long, other errors are reported only after you have corr
 # Errors print these texts with the description of a key. The page has them once, under "Values".
 SHARED_TEXTS = (HOST_KEY_HELP, CHECKSUM_HELP)
 # The description of such a mapping names the place where the page lists its keys.
-LISTED_ELSEWHERE = {"<name>.jump"}
+LISTED_ELSEWHERE = {"<name>.jump", "<name>.hosts.<host>.jump"}
 CONSENTS = {
     "even_size": "an even number of members",
     "many_members": "more than seven members",
@@ -122,6 +122,9 @@ def _rows(prefix: str, model: type[BaseModel]) -> Iterator[str]:
             if field.get_default() is None:  # its keys are required only if it is set
                 yield _row(key, field)
             yield from _rows(f"{key}.", annotation)
+        elif get_origin(annotation) is dict and is_model(entry := get_args(annotation)[1]):
+            yield _row(key, field)
+            yield from _rows(f"{key}.<{name.removesuffix('s')}>.", entry)
         else:
             yield _row(key, field)
             for variant in variants(annotation).values():

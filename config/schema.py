@@ -51,7 +51,8 @@ class Ssh(Strict):
         "If not set, the SSH agent provides the key.",
     )
     jump: Jump | None = Field(
-        default=None, description="The jump host for all members of kind ssh."
+        default=None,
+        description="The jump host for all members of kind ssh, and all hosts of clients.",
     )
 
 
@@ -83,7 +84,10 @@ class Configuration(Strict):
         default=None, description="The image of the VMs. Required for members of kind libvirt."
     )
     machine: MachineSpec = Field(default=MachineSpec(), description="The settings of the VMs.")
-    ssh: Ssh = Field(default=Ssh(), description="The SSH login to members of kind ssh.")
+    ssh: Ssh = Field(
+        default=Ssh(),
+        description="The SSH login to members of kind ssh, and to the hosts of clients.",
+    )
     client_networks: tuple[HostSubnet, ...] = Field(
         default=(),
         description="The networks that can reach the client port, "

@@ -222,6 +222,17 @@ class ClusterSpec:
         return tuple(sorted(name for name, client in self.clients.items() if client.gateway))
 
     @property
+    def clients_with_hosts(self) -> dict[str, ClientConfig]:
+        """The clients whose files `pulumi up` writes on their hosts, sorted by name."""
+        return {name: client for name, client in sorted(self.clients.items()) if client.hosts}
+
+    @property
+    def clients_by_hand(self) -> list[str]:
+        """The clients whose files a person copies. People use those of admin where they are."""
+        names = [name for name in self.certificates.clients if name != ADMIN] or [ADMIN]
+        return [name for name in names if name not in self.clients_with_hosts]
+
+    @property
     def kubernetes_client(self) -> str:
         """The client whose certificate is for Kubernetes."""
         for name, client in self.clients.items():

@@ -9,6 +9,7 @@ import pulumi
 import pulumi_command as command
 
 from etcd_cluster.components.accounts import with_users
+from etcd_cluster.components.client_hosts import last_delivered
 from etcd_cluster.components.cluster.preview import ClusterCheck, new_mark
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.hosts import ClusterHosts
@@ -17,7 +18,12 @@ from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation import command_line, local_command
-from etcd_cluster.components.operation_input import DesiredInput, MemberInput, preflight_input
+from etcd_cluster.components.operation_input import (
+    ClientHostsInput,
+    DesiredInput,
+    MemberInput,
+    preflight_input,
+)
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import Rotation
@@ -49,6 +55,7 @@ class RunningCluster(Component):
         pki: Pki,
         memory: Memory,
         *,
+        client_hosts: ClientHostsInput | None,
         sentinel: pulumi.Resource,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -58,8 +65,9 @@ class RunningCluster(Component):
         self._members = members
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
         desired = _rollout_input(spec, hosts.common_input, members, pki.rotation)
-        desired = with_users(desired, spec, pki.passwords)
-        self._check = ClusterCheck(desired, recorded_hosts(late, memory), probe=spec.probe)
+        desired = with_users(desired, spec, pki.passwords).with_client_hosts(client_hosts)
+        recorded = recorded_hosts(late, memory)
+        self._check = ClusterCheck(desired, recorded, last_delivered(memory), probe=spec.probe)
 
         stdin = _membership_input(desired).as_stdin()
         self._memberships = []

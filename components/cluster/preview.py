@@ -6,7 +6,7 @@ It is slow to import, so it is imported only if there is a host to check.
 
 import asyncio
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import pulumi
@@ -29,9 +29,17 @@ Recorded = Mapping[str, Mapping[str, Any]]  # members on existing hosts, as the 
 class ClusterCheck:
     """One check of all hosts, when it is first needed; none with `probe: false`."""
 
-    def __init__(self, desired: DesiredInput, recorded: Recorded, *, probe: bool) -> None:
+    def __init__(
+        self,
+        desired: DesiredInput,
+        recorded: Recorded,
+        delivered: Mapping[str, Any],
+        *,
+        probe: bool,
+    ) -> None:
         self._desired = desired
         self._recorded = recorded
+        self._delivered = delivered  # to the hosts of clients
         self._probe = probe
         self._result: asyncio.Future[ProbeResult | None] | None = None
         self._future_hosts: list[str] = []  # all members, if none of their hosts can be checked
@@ -51,7 +59,9 @@ class ClusterCheck:
             return None
         from etcd_cluster.components.cluster.probe import probe_hosts  # noqa: PLC0415
 
-        return await probe_hosts(Desired.model_validate(resolved), existing, recreated)
+        _mark_future_client_hosts(resolved, recreated)
+        desired = Desired.model_validate({**resolved, "delivered": self._delivered})
+        return await probe_hosts(desired, existing, recreated)
 
     def print_preview(
         self,
@@ -143,6 +153,13 @@ async def _resolve_hosts(
         if not has_login or _has_placeholder(member["host_identity"]):
             recreated.add(name)
     return resolved, existing, recreated
+
+
+def _mark_future_client_hosts(resolved: Mapping[str, Any], recreated: Collection[str]) -> None:
+    new_logins = [member["host"] for member in resolved["members"] if member["name"] in recreated]
+    for client in resolved.get("declared", ()):
+        for host in client["hosts"]:
+            host["is_future"] = _has_placeholder(host["login"]) or host["login"] in new_logins
 
 
 def _unchecked_text(cluster: str, members: Sequence[str], *, is_new: bool) -> str:

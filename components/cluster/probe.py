@@ -9,7 +9,7 @@ import pulumi
 from etcd_cluster.components.neighbours import own_advice
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.accounts import with_accounts
-from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.plan.planner import plan
@@ -19,6 +19,7 @@ from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, describe_clu
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.client_hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 from etcd_cluster.operations.state.health import health_issues
@@ -26,6 +27,7 @@ from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
 
 SECONDS = 10  # that this check may add to a run
+CLIENT_SECONDS = 8  # less, so that the host of a client cannot prevent the check of the members
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -105,7 +107,7 @@ async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:
 
 async def _observe_stack(stack: str, cluster: str) -> tuple[Desired, Observation]:
     """The desired state of the stack's last run, and what its hosts report now."""
-    desired = await asyncio.to_thread(export.read_desired, stack, cluster)
+    desired = without_client_hosts(await asyncio.to_thread(export.read_desired, stack, cluster))
     try:
         # A host that hangs is an issue like any other: its own limit has to end first.
         async with asyncio.timeout(SECONDS + desired.limits.observe):
@@ -120,9 +122,10 @@ async def observe_now(desired: Desired) -> Observation:
     # etcdctl waits for a part of limits.observe. With a high limit, a member without quorum would
     # not answer in time.
     etcdctl_limits = _with_observe_at_most(desired.limits, DesiredLimits().observe)
-    async with Connections(desired.members, host_limits, patience=0) as hosts:
-        limited = desired.model_copy(update={"limits": etcdctl_limits})
-        return await with_accounts(await observe(limited, hosts), limited, hosts)
+    limited = desired.model_copy(update={"limits": etcdctl_limits})
+    async with Connections(all_logins(desired), host_limits, patience=0) as hosts:
+        seen = await observe_with_clients(limited, hosts, CLIENT_SECONDS)
+        return await with_accounts(seen, limited, hosts)
 
 
 def _with_observe_at_most(limits: DesiredLimits, seconds: float) -> DesiredLimits:

@@ -13,6 +13,7 @@ from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.config.hosts import Jump
 from etcd_cluster.config.late import is_new_machine
+from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.stack import export
 from etcd_cluster.remote.host import JumpTarget, SshTarget
@@ -74,8 +75,8 @@ def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> Ssh
         port=declared.port,
         user=declared.user,
         host_key=own(lambda known: known.host_key, "host_key"),
-        private_key=_private_key(late),
-        jump=_jump_target(member, late),
+        private_key=ssh_private_key(late),
+        jump=jump_target(late, lambda known: _declared(known, member).jump, ("members", member)),
         identity=identity,
         data_identity=pulumi.Output.concat(identity, rebuild),
         patience=int(spec.limits.boot if is_new_machine(declared) else spec.limits.connect),
@@ -121,7 +122,9 @@ def _declared(spec: ClusterSpec, member: str) -> SshMember:
     return declared
 
 
-def _private_key(late: LateSpec) -> pulumi.Output[str] | None:
+def ssh_private_key(late: LateSpec) -> pulumi.Output[str] | None:
+    """The key for all existing hosts; None if the SSH agent has it."""
+
     def read(spec: ClusterSpec) -> str:
         if spec.ssh.private_key is None:
             raise pulumi.RunError(f"{late.title}: the Output of ssh.private_key has no value")
@@ -132,14 +135,17 @@ def _private_key(late: LateSpec) -> pulumi.Output[str] | None:
     return late.value(read, ("ssh", "private_key"))
 
 
-def _jump_target(member: str, late: LateSpec) -> JumpTarget | None:
-    has_own = _declared(late.spec, member).jump is not None
+def jump_target(
+    late: LateSpec, own: Callable[[ClusterSpec], Jump | None], host_place: Place
+) -> JumpTarget | None:
+    """The jump host of the host at this place: its `own`, or else that of all hosts."""
+    has_own = own(late.spec) is not None
     if not has_own and late.spec.ssh.jump is None:
         return None
-    place = ("members", member, "jump") if has_own else ("ssh", "jump")
+    place = (*host_place, "jump") if has_own else ("ssh", "jump")
 
     def jump(spec: ClusterSpec) -> Jump:
-        configured = _declared(spec, member).jump or spec.ssh.jump
+        configured = own(spec) or spec.ssh.jump
         assert configured is not None  # noqa: S101  no Output decides this
         return configured
 

@@ -7,6 +7,7 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.components.client_hosts import expiries_behind
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
@@ -26,7 +27,10 @@ from etcd_cluster.operations.state.client_copies import (
 def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[ExpiryByClient]:
     """When the first certificate of each client expires that may be in use."""
     current = pulumi.Output.all(**{client: pair.not_after for client, pair in pki.clients.items()})
-    in_use = current.apply(partial(in_use_after_run, spec, memory.last, pki.rotation))
+    behind = expiries_behind(spec, memory)
+    in_use = current.apply(
+        partial(in_use_after_run, spec, memory.last, pki.rotation, behind=behind)
+    )
     memory.outputs[COPIES_OUTPUT] = in_use.apply(copies_output)
     return in_use.apply(_first_expiry)
 
@@ -36,16 +40,27 @@ def _first_expiry(in_use: Mapping[str, ExpiryByGeneration]) -> ExpiryByClient:
 
 
 def in_use_after_run(
-    spec: ClusterSpec, last: Mapping[str, Any], phase: Rotation, current: Mapping[str, str | None]
+    spec: ClusterSpec,
+    last: Mapping[str, Any],
+    phase: Rotation,
+    current: Mapping[str, str | None],
+    *,
+    behind: ExpiryByClient | None = None,
 ) -> dict[str, ExpiryByGeneration]:
-    """The certificates in use. Prints a warning for each client whose copies are not replaced."""
+    """The certificates in use. Prints a warning for each client whose copies are not replaced.
+
+    This run replaces the copies on the hosts of clients. `behind` has those that the last one left.
+    """
     trust = phase.trust("client")
     folder = str(cluster_folders(spec).clients)
-    in_use = {}
+    in_use: dict[str, ExpiryByGeneration] = {}
     for client, not_after in current.items():
         if not_after is None:
             continue  # with --target, Pulumi can leave out a new certificate
         end = datetime.fromisoformat(not_after)
+        if client in spec.clients_with_hosts:
+            in_use[client] = {trust.signs: min(end, (behind or {}).get(client, end))}
+            continue
         # People use the files of admin in .clients, and make no copies.
         has_copies = client != ADMIN or client == spec.kubernetes_client
         before = _in_use_before(last, client) if has_copies else {}

@@ -25,8 +25,8 @@ from etcd_cluster.components.pki.certificates import (
 )
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.client_directories import CA, CERTIFICATE, KEY, PASSWORD
 from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
+from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE, KEY, PASSWORD
 
 
 class Pki(Component):

@@ -8,6 +8,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components import outputs, stack_state
+from etcd_cluster.components.client_hosts import client_host_names
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki import company
@@ -103,13 +104,17 @@ def _require_company_files(folder: str | None, before: Rotation, now: Rotation) 
 
 def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation) -> None:
     quiet = format_duration(timedelta(seconds=spec.limits.quiet))
-    if description := describe_phase(before, now, quiet):
+    if description := describe_phase(before, now, quiet, by_hand=bool(spec.clients_by_hand)):
         pulumi.log.info(description)
     if spec.certificates.authority.revoke_former and now.phase == "done":
         pulumi.log.warn(REMOVE_REVOKE_FORMER)
-    if now.phase == "sign" or now.revoked:
-        files = cluster_folders(spec).clients
+    if now.phase != "sign" and not now.revoked:
+        return
+    files = cluster_folders(spec).clients
+    if not spec.clients_with_hosts:
         pulumi.log.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
+    elif spec.clients_by_hand:
+        pulumi.log.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
 
 
 def completed_phase(last: Mapping[str, Any]) -> Rotation:
@@ -148,6 +153,8 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
         return False
     if last.accepted is None:
         reason = "an earlier version of this program made the last check, at only one member"
+    elif unchecked := [name for name in client_host_names(spec) if name not in last.accepted]:
+        reason = f"these hosts of clients are new since the last check: {', '.join(unchecked)}"
     elif pulumi.runtime.is_dry_run() and not spec.probe:
         reason = ""
     else:

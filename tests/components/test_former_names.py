@@ -13,9 +13,10 @@ import pytest
 from etcd_cluster.components import client_files, former_names, operation, recovery_sheet
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.stack.client_directories import ClientFiles, authority_digests
+from etcd_cluster.operations.stack.client_directories import ClientFiles
 from etcd_cluster.operations.stack.export import LOCAL_COMMAND
 from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.state.client_texts import authority_digests
 from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, S3, existing, memory
 from tests.config.fixtures import FakeFiles

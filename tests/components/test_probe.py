@@ -74,7 +74,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     monkeypatch.setattr(probe, "observe", observed)
 
     async def up(*, rolled_out: bool) -> str:
-        check = ClusterCheck(as_input(wanted), {}, probe=True)
+        check = ClusterCheck(as_input(wanted), {}, {}, probe=True)
         looked = await check.result()
         assert looked
         assert not differs(looked.observation, wanted)

@@ -5,6 +5,11 @@ from collections.abc import Callable
 from itertools import count
 
 from etcd_cluster.operations.apply.accounts import explain_denial
+from etcd_cluster.operations.apply.client_hosts_waits import (
+    started_api_servers,
+    wait_for_api_servers,
+    wait_for_new_machines,
+)
 from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.apply.step import apply_step
 from etcd_cluster.operations.errors import (
@@ -15,9 +20,11 @@ from etcd_cluster.operations.errors import (
     UnreachableError,
 )
 from etcd_cluster.operations.observe.accounts import with_accounts
+from etcd_cluster.operations.observe.client_hosts import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.account_steps import AccountStep
 from etcd_cluster.operations.plan.accounts import watch_reminders
+from etcd_cluster.operations.plan.client_hosts import config_map_reminders
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
@@ -30,12 +37,14 @@ from etcd_cluster.operations.plan.summary import (
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
+from etcd_cluster.operations.state.client_hosts import DELIVERED, delivered_hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 MAX_SURPRISES = 3  # how often the cluster may change unexpectedly during a run
 SURPRISE_PAUSE = 2.0  # seconds until the next observation after such a change
-# A run has at most so many steps for each member, leaving ones included, and the spare ones.
+# A run has at most so many steps for each member, leaving ones included, and for each host of a
+# client, and the spare ones.
 STEPS_PER_MEMBER = 4
 SPARE_STEPS = 8
 ENDLESS = (
@@ -56,10 +65,20 @@ async def converge(
     done: list[Step] = []
     try:
         seen = await follow_plan(plan, desired, hosts, done, reads_accounts=True)
+        if await wait_for_new_machines(seen, desired, hosts):
+            seen = await follow_plan(plan, desired, hosts, done, reads_accounts=True)
     except NotHealthyError as error:
         raise await _with_fix_of_next_run(error, desired, hosts) from None
-    reminders = (*endpoint_reminders(done, seen, desired), *watch_reminders(done))
-    for warning in (*warnings(seen, desired), *reminders):
+    started = await wait_for_api_servers(started_api_servers(done), desired, hosts)
+    not_ready = [
+        f"{name} was started, but is not ready: {why}" for name, why in started.items() if why
+    ]
+    reminders = (
+        *endpoint_reminders(done, seen, desired),
+        *config_map_reminders(done, desired),
+        *watch_reminders(done),
+    )
+    for warning in (*warnings(seen, desired), *not_ready, *reminders):
         warn(warning)
     pauses = [step for step in plan(seen, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
@@ -71,7 +90,11 @@ def outcome_json(seen: Observation, desired: Desired, paused: tuple[str, ...] = 
     """The IDs of the cluster and its members, and the members that wait for `pause_after`."""
     [cluster_id] = {identity.cluster_id for identity in seen.identities.values()}
     members = {target.name: seen.identities[target.name].member_id for target in desired.members}
-    outcome = {"cluster_id": cluster_id, "members": members, "waiting": paused}
+    outcome: dict[str, object] = {"cluster_id": cluster_id, "members": members, "waiting": paused}
+    if delivered := delivered_hosts(seen.client_hosts, desired):
+        outcome[DELIVERED] = {
+            name: host.model_dump(mode="json") for name, host in delivered.items()
+        }
     return json.dumps(outcome, sort_keys=True)
 
 
@@ -141,10 +164,11 @@ async def _do_steps(
     surprises = 0
     peer_urls = {member.peer_url for member in desired.voters}
     for turn in count():
-        seen = seen or await observe(desired, hosts)
+        seen = await with_client_hosts(seen or await observe(desired, hosts), desired, hosts)
         peer_urls.update(entry.peer_url for entry in seen.member_list)
         account_steps = {step for step in done if isinstance(step, AccountStep)}
-        if turn - len(account_steps) >= STEPS_PER_MEMBER * len(peer_urls) + SPARE_STEPS:
+        parts = len(peer_urls) + len(seen.client_hosts)
+        if turn - len(account_steps) >= STEPS_PER_MEMBER * parts + SPARE_STEPS:
             break
 
         seen = await with_accounts(seen, desired, hosts) if reads_accounts else seen

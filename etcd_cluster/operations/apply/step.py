@@ -24,6 +24,7 @@ from etcd_cluster.operations.observe.packets import find_packet_losses
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.account_steps import AccountStep
 from etcd_cluster.operations.plan.adoption_steps import GiveBack, TakeOver
+from etcd_cluster.operations.plan.client_hosts_steps import ClientStep
 from etcd_cluster.operations.plan.firewall import desired_firewall
 from etcd_cluster.operations.plan.restore.steps import FinishAbort, StartRestored
 from etcd_cluster.operations.plan.steps import (
@@ -70,6 +71,11 @@ async def apply_step(
         return None
     if isinstance(step, AccountStep):
         await apply_account_step(step, seen, desired, hosts)
+        return None
+    if isinstance(step, ClientStep):
+        from etcd_cluster.operations.apply import client_hosts  # noqa: PLC0415  slow to import
+
+        await client_hosts.apply_client_step(step, seen, desired, hosts)
         return None
     if isinstance(step, RestoreStep):
         return await apply_restore_step(step, seen, desired, hosts)

@@ -7,14 +7,14 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
-from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 
 
 async def show_observation(_options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
     """The observation as JSON, also without --json."""
-    seen = await observe(desired, hosts)
+    seen = await observe_with_clients(desired, hosts)
     return Answer(seen.model_dump_json(indent=2))
 
 
@@ -24,5 +24,5 @@ COMMAND = Subcommand(
     summary="show everything that is read from the hosts, as JSON",
     example="--stack production",
     options=CommandOptions,
-    action=OnHosts(show_observation),
+    action=OnHosts(show_observation, with_clients=True),
 )

@@ -9,7 +9,8 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.observe.accounts import observe_with_accounts
+from etcd_cluster.operations.observe.accounts import with_accounts
+from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Plan, Refusal, plan_json
 from etcd_cluster.operations.plan.summary import describe_cluster
@@ -26,7 +27,7 @@ async def show_steps(
     planner: Planner, options: CommandOptions, desired: Desired, hosts: Hosts
 ) -> Answer:
     """The state of the cluster, and the steps or the refusal of this planner."""
-    seen = await observe_with_accounts(desired, hosts)
+    seen = await with_accounts(await observe_with_clients(desired, hosts), desired, hosts)
     steps = planner(seen, desired)
     code = RefusalError.exit_code if isinstance(steps, Refusal) else 0
     if options.json:
@@ -46,5 +47,5 @@ COMMAND = Subcommand(
     summary="show the steps that `converge` would do, or why it refuses; changes nothing",
     example="--json --stack production",
     options=CommandOptions,
-    action=OnHosts(show_plan),
+    action=OnHosts(show_plan, with_clients=True),
 )

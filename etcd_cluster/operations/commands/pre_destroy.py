@@ -19,9 +19,14 @@ from etcd_cluster.operations.commands.shared.declaration import (
     CommandOptions,
     Subcommand,
 )
+from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import version
-from etcd_cluster.operations.stack.client_directories import ClientFiles, remove_own_clients
+from etcd_cluster.operations.stack.client_directories import (
+    ClientFiles,
+    files_stay_note,
+    remove_own_clients,
+)
 from etcd_cluster.operations.stack.folders import Folders
 
 # `vacate` imports them only when it needs them.
@@ -59,6 +64,8 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
             f"{error.filename} cannot be deleted on this machine: {error.strerror}. "
             f"Repair this, {AGAIN}"
         ) from None
+    if files.places:
+        warn(files_stay_note(files.places, "their cluster is destroyed now"))
     return NO_RESULT
 
 

@@ -132,6 +132,17 @@ def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: st
     )
 
 
+def postponed_text(cluster: str, problems: Iterable[str]) -> str:
+    """The result if hosts of clients lack their new files. Then no member is tried."""
+    lines = "".join(f"\n{problem}" for problem in problems)
+    return (
+        f"the check has not begun, and all members of {cluster} keep the former authorities, "
+        f"because these clients would be locked out:{lines}\n"
+        "If they may be locked out, set certificates.authority.revoke_former to now: "
+        "the next run then needs no check"
+    )
+
+
 def success_text(generation: int, accepted: Collection[str]) -> str:
     """The result if there are no obstacles."""
     clients = "No client connected"

@@ -8,6 +8,12 @@ from etcd_cluster.operations.plan.adoption_look import (
     former_etcds,
 )
 from etcd_cluster.operations.plan.blocked import refuse_replacements
+from etcd_cluster.operations.plan.client_hosts import client_problems
+from etcd_cluster.operations.plan.client_hosts_preview import (
+    describe_first_files,
+    describe_leaving,
+    with_steps_after_leaving,
+)
 from etcd_cluster.operations.plan.members import with_only
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.planner import plan
@@ -19,6 +25,7 @@ from etcd_cluster.operations.plan.unreachable import issues_blocking_quorum, way
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.adoption_stages import members_to_take_over
 from etcd_cluster.operations.state.causes import known_cause
+from etcd_cluster.operations.state.client_hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.fixes import UP, Fix, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action
@@ -60,12 +67,12 @@ def preview(
             blind = seen.unreachable_text or "their machines are recreated"
             return Preview(state=state, blind=blind)
         text = f"bootstrap the cluster when the machines of {comma_list(recreated)} are created"
-        return Preview(state=state, steps=text)
+        return Preview(state=state, steps=", then ".join([text, *describe_first_files(desired)]))
 
     planned = (
         refuse_foreign(seen, desired)
         or refuse_replacements(seen, desired, recreated, joining)
-        or _plan_after_replacements(seen, desired, joining)
+        or _plan_with_clients(seen, desired, recreated, joining)
     )
     if isinstance(planned, Refusal):
         return Preview(state=state, refusal=planned.words, fix=planned.fix)
@@ -75,7 +82,13 @@ def preview(
     if issues := _issues_for_a_person(seen, desired, {*recreated, *joining}):
         advice = _describe_fixes(issues).rstrip()
         return Preview(state=state, steps=text, advice=advice, fix=(way(repair_action(issues)),))
-    return Preview(state=state, steps=text, fix=_ways_to_continue(steps, seen, desired))
+    fix = _ways_to_continue(steps, seen, desired) or _way_for_clients(seen, desired)
+    return Preview(state=state, steps=text, fix=fix)
+
+
+def _way_for_clients(seen: Observation, desired: Desired) -> Fix:
+    """The warning about this host has the text."""
+    return next((problem.fix for problem in client_problems(seen, desired)), ())
 
 
 def _preview_adoption(seen: Observation, desired: Desired) -> Preview:
@@ -102,6 +115,19 @@ def _preview_unreachable(
     reasons = [f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable]
     advice = problem_with_fix(_describe_fixes(issues), fix)
     return Preview(state=state, blind="; ".join(reasons), advice=advice, fix=fix)
+
+
+def _plan_with_clients(
+    seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
+) -> Plan | Refusal:
+    """The plan of the rollout. Before it, `leave` takes replaced members from the clients."""
+    if not recreated and not joining:
+        return _plan_after_replacements(seen, desired, joining)
+    planned = _plan_after_replacements(seen, without_client_hosts(desired), joining)
+    if isinstance(planned, Refusal):
+        return planned
+    planned = _without_steps_of_pulumi(planned, seen, desired, recreated, joining)
+    return with_steps_after_leaving(planned, seen, desired, joining)
 
 
 def _plan_after_replacements(
@@ -149,7 +175,8 @@ def _describe_replacements(
 ) -> list[str]:
     """What Pulumi does before the plan starts, one member at a time."""
     moving = sorted(_moving_members(seen, desired, joining).values())
-    texts = [f"{name} leaves its former host" for name in moving]
+    texts = describe_leaving(seen, desired, joining)
+    texts += [f"{name} leaves its former host" for name in moving]
     for name in sorted({*recreated, *joining}):
         entry = listed_entry(seen, desired, name)
         if name not in joining:

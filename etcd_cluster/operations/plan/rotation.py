@@ -57,15 +57,18 @@ def _why_refused(last: Rotation) -> str:
     return f"is not possible, because {reason} generation {current}. Write {current} {purpose}"
 
 
-def describe_phase(last: Rotation, now: Rotation, quiet: str) -> str:
-    """What this run does; empty if it rotates no authority. `quiet` is limits.quiet as text."""
+def describe_phase(last: Rotation, now: Rotation, quiet: str, *, by_hand: bool = True) -> str:
+    """What this run does; empty if it rotates no authority.
+
+    `quiet` is limits.quiet as text. `by_hand`: a client has no hosts in the configuration.
+    """
     if now.phase == last.phase == "done":
         return ""
     text = f"renewal of the certificate authorities, {now}: {_effect_of_phase(last, now, quiet)}"
     if now.phase == "done":
         return text
     has_new_client_files = now.trust("client").signs > last.trust("client").signs
-    files = "give every client its new files, then " if has_new_client_files else ""
+    files = "give every client its new files, then " if has_new_client_files and by_hand else ""
     return f"{text}. After this run, {files}run 'pulumi up' again for the next phase"
 
 

@@ -1,19 +1,23 @@
 """The directories of clients on the operator's machine, and which cluster they belong to."""
 
-import hashlib
-import re
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from contextlib import suppress
 from pathlib import Path
 
+from pydantic import Field
+
 from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.state.client_texts import (
+    CA,
+    CERTIFICATE,
+    KEY,
+    PASSWORD,
+    authority_digests,
+)
 from etcd_cluster.operations.state.desired import Record
 
-CA, CERTIFICATE, KEY = FILES = ("ca.crt", "client.crt", "client.key")
-PASSWORD = "password"  # noqa: S105  a further file, only for a client of the gateway
+FILES = (CA, CERTIFICATE, KEY)
 ARCHIVE = "clients"  # in `.recovery`, with a date: keys that were in the way of another stack
-PEM = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
-DIGITS = 16
 
 
 class ClientFiles(Record):
@@ -25,11 +29,17 @@ class ClientFiles(Record):
     cluster: str  # as in Folders
     stacks: tuple[str, ...]  # every name that the stack has had
     authorities: tuple[str, ...]  # the digests of all that have signed for clients
+    # The directories on the hosts of clients, in words. Their files stay.
+    places: tuple[str, ...] = Field(default=(), exclude_if=lambda places: not places)
 
 
-def authority_digests(certificates: str) -> set[str]:
-    """A short name for each certificate in this text."""
-    return {hashlib.sha256(pem.encode()).hexdigest()[:DIGITS] for pem in PEM.findall(certificates)}
+def files_stay_note(places: Iterable[str], reason: str) -> str:
+    """The note on the hosts of clients that this program leaves."""
+    lines = "".join(f"\n  {place}" for place in places)
+    return (
+        f"the files of these clients stay on their hosts, and no client is stopped:{lines}\n"
+        f"But {reason}. If a host does not need them any more, delete them there"
+    )
 
 
 def trusts_any(directory: Path, authorities: Collection[str]) -> bool:

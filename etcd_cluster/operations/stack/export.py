@@ -13,7 +13,8 @@ from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import clusters, version
 from etcd_cluster.operations.stack.clusters import RecordedCluster, Resource
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.client_hosts import DELIVERED
+from etcd_cluster.operations.state.desired import Delivered, Desired
 from etcd_cluster.operations.state.fixes import UP, way
 
 COMPONENT = clusters.COMPONENT
@@ -133,6 +134,7 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     return desired.model_copy(
         update={
             "known_cluster": _cluster_id(resources),
+            "delivered": parse_delivered(_rollout_output(resources).get(DELIVERED)),
             "clients": _client_expiries(desired.cluster, certificates),
             "client_copies": _copy_expiries(cluster.memory),
             "renew_clients": _renewal_window(certificates),
@@ -211,16 +213,24 @@ def parse_desired(desired_json: str) -> Desired:
         raise InvalidInputError(f"the desired state is not valid: {'; '.join(faults)}") from None
 
 
+def parse_delivered(printed: Mapping[str, object] | None) -> dict[str, Delivered]:
+    """What a rollout has printed of the hosts of clients."""
+    return {name: Delivered.model_validate(host) for name, host in (printed or {}).items()}
+
+
 def _cluster_id(resources: Sequence[Resource]) -> str:
     """The ID that the rollout printed; empty if it printed none."""
+    return str(_rollout_output(resources).get("cluster_id", ""))
+
+
+def _rollout_output(resources: Sequence[Resource]) -> dict[str, Any]:
     rollouts = [resource for resource in resources if _is_command(resource, ROLLOUT)]
     if not rollouts:
-        return ""
+        return {}
     try:
-        stdout = _plain_text(rollouts[0]["outputs"]["stdout"])
-        return str(json.loads(stdout)["cluster_id"])
+        return dict(json.loads(_plain_text(rollouts[0]["outputs"]["stdout"])))
     except (ValueError, KeyError, TypeError):
-        return ""
+        return {}
 
 
 def _plain_text(value: object) -> str:

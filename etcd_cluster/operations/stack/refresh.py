@@ -10,6 +10,11 @@ from pydantic import SecretStr
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.client_hosts import (
+    with_client_hosts_of,
+    with_configured_clients,
+    with_former_client_hosts,
+)
 from etcd_cluster.operations.stack.former_hosts import read_other_members, with_program_logins
 from etcd_cluster.operations.stack.logins import (
     read_current_spec,
@@ -38,6 +43,7 @@ def refresh_for_leave(desired: Desired, name: str) -> Desired:
     if spec is None:
         return desired
     desired = with_configuration(_with_configured_host_keys(desired, name, spec), name, spec)
+    desired = with_configured_clients(desired, spec, drops_hosts=True)
     return desired.model_copy(update={"unconfigured": _unconfigured_members(desired, spec)})
 
 
@@ -61,11 +67,13 @@ def refresh_for_restore(desired: Desired) -> tuple[Desired, tuple[DesiredMember,
     others = read_other_members(desired)
     # A record with the address of a member is that member under a former name.
     everyone = desired.with_members(other for other in others if other.address not in addresses)
+    everyone = with_former_client_hosts(everyone)
     spec = read_current_spec(desired)
     unconfigured: tuple[str, ...] = ()
     if spec:
         everyone = _with_configured_host_keys(everyone, "", spec)
         everyone = with_configuration(everyone, "", spec)
+        everyone = with_configured_clients(everyone, spec, drops_hosts=False)
         unconfigured = _unconfigured_members(everyone, spec)
         names.update(spec.members)
     members = tuple(member for member in everyone.members if member.name in names)
@@ -157,7 +165,7 @@ def with_newest_state(
         )
     if not keep_own_login:
         members = with_program_logins(desired, members, cluster)
-    return desired.model_copy(
+    return with_client_hosts_of(newest, desired).model_copy(
         update={"members": members, "known_cluster": newest.known_cluster, "vm_deleted": vm_deleted}
     )
 

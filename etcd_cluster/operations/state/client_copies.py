@@ -81,19 +81,23 @@ def expiry_warnings(desired: Desired, clock: float) -> tuple[ExpiryWarning, ...]
     folder = f".clients/{desired.stack.rpartition('/')[2]}"
     if desired.by_name:
         folder += f"/{desired.cluster}"
+    delivered = {client.name for client in desired.declared}  # `status` shows each of their hosts
     warnings = []
     for client, end in sorted(desired.clients.items()):
         copies_end = desired.client_copies.get(client, end)
         if clock >= (end - desired.renew_clients).timestamp():
-            warnings.append(_renewal_warning(client, end))
+            warnings.append(_renewal_warning(client, end, has_hosts=client in delivered))
+        elif client in delivered:
+            continue
         elif warning := old_copies_warning(client, copies_end, end, folder):
             warnings.append(warning)
     return tuple(warnings)
 
 
-def _renewal_warning(client: str, end: datetime) -> ExpiryWarning:
+def _renewal_warning(client: str, end: datetime, *, has_hosts: bool) -> ExpiryWarning:
+    note = "This renews it on its hosts." if has_hosts else "This renews it, but no copy of it."
     return ExpiryWarning(
         client=client,
         words=f"the certificate of the client {client} is valid only until {iso_date(end)}",
-        fix=(way(UP, note="This renews it, but no copy of it."),),
+        fix=(way(UP, note=note),),
     )

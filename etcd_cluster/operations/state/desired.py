@@ -109,6 +109,40 @@ class DesiredUser(Record):
     password: SecretStr = SecretStr("")  # empty also while the stack has not created it
 
 
+class DesiredClientHost(Record):
+    """One host of a client."""
+
+    name: str
+    login: SshAccess
+    patience: float = 0  # seconds for its first answer, if the same run can create its machine
+    is_future: bool = False  # in a preview: its machine does not exist yet
+
+
+class DesiredClient(Record):
+    """A client whose files are kept current on its hosts. config/clients.py has the meanings."""
+
+    name: str
+    kind: Literal["plain", "kubeadm"]
+    hosts: tuple[DesiredClientHost, ...]
+    files: Mapping[str, SecretStr]  # by name; none: only the endpoints change
+    directory: str
+    owner: str = "root"
+    reload: str = ""
+    check: str = ""
+    timeout: float
+    switch_to: str = ""
+
+
+class Delivered(Record):
+    """What the host of a client had when a rollout has last read it."""
+
+    machine: str
+    endpoints: tuple[str, ...]
+    certificate: str  # its digest
+    expires: datetime | None
+    is_behind: bool = False  # the last rollout had another certificate for it
+
+
 LimitName = Literal["connect", "observe", "bootstrap", "step", "whole"]
 _DEFAULT = configured.Limits.model_construct()
 
@@ -185,6 +219,12 @@ class Desired(Record):
     client_copies: Mapping[str, datetime] = Field(default={})
     # `pulumi up` renews these certificates so long before they expire.
     renew_clients: timedelta = timedelta(0)
+    declared: tuple[DesiredClient, ...] = ()  # the clients that have hosts
+    # The digests of all authorities that clients of this stack may trust, with blanks between.
+    client_authorities: tuple[str, ...] = ()
+    # Members accept the files of clients only after their rollout, and then no former ones.
+    revokes_clients: bool = False
+    delivered: Mapping[str, Delivered] = Field(default={})  # by `client_host_name`
     renewal: Rotation | None = None  # the rotation of the certificate authorities, if there is one
     root_tools: bool = False  # the desired tools certificates have the common name root
     authentication: bool | None = None  # None: no plan changes it, or any user

@@ -57,6 +57,10 @@ SENTENCES = {
         "{path} has only one of the lines '{begin}' and '{end}'",
         f"Delete the rest of this block, {_AGAIN}",
     ),
+    # The hosts of clients
+    "no_owner": Sentence("this host has no user {user}"),
+    "manifest_changed": Sentence("another program has just changed {path}"),
+    "api_server_runs": Sentence("the API server does not end", f"Stop it, {_AGAIN}"),
     # The member
     "etcd_error": Sentence("{output}"),
     "unexpected_data": Sentence(

@@ -138,6 +138,23 @@ class Repair(Record):
         return f"repair {_names_text(self.members)}"
 
 
+class RepairClient(Record):
+    """Make a part of the host of a client work: its login, its kubelet, or the client itself."""
+
+    action: Literal["repair_client"] = "repair_client"
+    client: str
+    host: str
+    part: Literal["host", "kubelet", "client"]
+
+    def __str__(self) -> str:
+        """The action in words."""
+        if self.part == "host":
+            return f"make the host {self.host} reachable"
+        if self.part == "kubelet":
+            return f"start the kubelet on {self.host}"
+        return f"repair {self.client} on {self.host}"
+
+
 class Mount(Record):
     """Mount the file system with the data, or an empty one in its place."""
 
@@ -294,6 +311,7 @@ Action = Annotated[
     | BringBack
     | SwitchOff
     | Repair
+    | RepairClient
     | Mount
     | FreeSpace
     | SetKey

@@ -1,6 +1,7 @@
 """The observed state of a cluster: frozen, printable as JSON. It includes unreachable hosts."""
 
 from functools import cached_property
+from operator import not_
 from statistics import median_low
 
 from pydantic import Field, computed_field
@@ -8,6 +9,7 @@ from pydantic import Field, computed_field
 from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.adoption import ADOPTED, FormerEtcd, Takeover
 from etcd_cluster.operations.state.backups import BackupSummary, HostBackups, summarize_backups
+from etcd_cluster.operations.state.client_hosts import ObservedClientHost
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 
@@ -260,6 +262,8 @@ class Observation(Record):
     failed: tuple[str, ...] = ()  # peer URLs of leaving members that do not answer
     # None: etcd was not asked. Each question is an entry in its log, so no health check asks.
     authentication: ObservedAccounts | None = Field(default=None, exclude_if=_is_none)
+    # Only if a plan needs them: no health check waits for a client.
+    client_hosts: tuple[ObservedClientHost, ...] = Field(default=(), exclude_if=not_)
 
     @computed_field  # type: ignore[prop-decorator]
     @property

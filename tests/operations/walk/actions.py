@@ -30,11 +30,14 @@ ADOPTION_TASKS = {
 }
 ADOPTION_KEYS = {"adopt", "adopted_certificates", "certificates.authority.revoke_former"}
 ACCOUNT_TASKS = {"disable_auth", "grant_root", "name_clients", "delete_users", "write_passwords"}
+CLIENT_TASKS = {"correct_client", "reach_members"}
 VALUED = ("--from", "--lost")
 
 
 def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
     """`line` is the command that has printed the action."""
+    if _is_of_clients(action):
+        return _client_work(world, action)
     match action:
         case fixes.Again():
             return [_again(line, action)]
@@ -59,6 +62,33 @@ def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
         case _:
             works = [_edit(world, action)]
     return None if None in works else works
+
+
+def _is_of_clients(action: fixes.Action) -> bool:
+    is_key = getattr(action, "key", "").startswith("clients.")
+    return is_key or isinstance(action, fixes.RepairClient) or getattr(action, "task", "") in CLIENT_TASKS
+
+
+def _client_work(world: World, action: fixes.Action) -> list[Work] | None:
+    match action:
+        case fixes.RepairClient(part="host") if world.nodes[action.host].power != "lost":
+            return [partial(setattr, world.nodes[action.host], "power", "on")]
+        case fixes.RepairClient(part="client") if world.nodes[action.host].is_broken:
+            return [partial(setattr, world.nodes[action.host], "is_broken", False)]
+        case fixes.ByHand(task="correct_client") if world.configuration.check != "check":
+            return [partial(_set, world, check="check")]
+        case fixes.SetKey():
+            return [partial(_set, world, switch_to=action.value)]
+        case fixes.RemoveKey():
+            return [partial(_remove_client_host, world, action.key.rpartition(".")[2])]
+        case _:
+            return None
+
+
+def _remove_client_host(world: World, name: str) -> None:
+    """Only a lost host is given up: any other one would be a way out of every fault."""
+    assert world.nodes[name].power == "lost", f"law 4: only the removal of {name} is left"
+    _set(world, clients=tuple(other for other in world.configuration.clients if other != name))
 
 
 def _again(line: Line, action: fixes.Again) -> Line:
@@ -253,7 +283,7 @@ def _reverted(now: Configuration, former: Configuration, keys: tuple[str, ...]) 
                 now = now._replace(members=former.members)
             case ["members", name]:
                 now = now.with_member(member) if (member := former.member(name)) else now.without(name)
-    return now if keys else former._replace(generation=now.generation)
+    return now if keys else former._replace(generation=now.generation, clients=now.clients)
 
 
 def _apply(world: World, before: Configuration, edited: Configuration) -> None:

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state.fixes import Fix, Repair, Way
+from tests.operations.walk import client_hosts
 from tests.operations.walk.actions import Work, work
 from tests.operations.walk.commands import STATUS, UP, Line, Outcome, command
 from tests.operations.walk.etcd import settle
@@ -22,6 +23,11 @@ def lead_out(world: World, first: Line) -> None:
     _follow(world, first)
     if unhealthy := [name for name in world.configuration.names if not world.serves(name)]:
         raise BrokenLawError(f"law 4: no advice is left, but a client cannot write at {', '.join(unhealthy)}")
+    for name in world.configuration.clients:
+        node = world.nodes[name]
+        node.is_broken = False  # with the right files, that is no matter of etcd
+        if not client_hosts.works(world, node) or list(node.loaded[1]) != world.configuration.names:
+            raise BrokenLawError(f"law 4: no advice is left, but the client on {name} does not use all members")
     writes = world.machines[world.serving[0]].data.writes
     if not certain <= writes:
         raise BrokenLawError("law 3: the advice has lost writes, although a majority of the members had their data")

@@ -13,6 +13,7 @@ from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.state.fixes import Fix
 from tests.operations.walk import edges, laws
+from tests.operations.walk.client_hosts import kubeadm_init
 from tests.operations.walk.engine import Up, run_command
 from tests.operations.walk.etcd import write
 from tests.operations.walk.hosts import Run
@@ -47,6 +48,8 @@ def command(world: World, *line: str, killed_after: int | None = None) -> Outcom
     error = f": {outcome.words}" if outcome.code and outcome.words else ""
     world.history.append(f"$ {' '.join(line)} -> {ending}{error}")
     laws.check(before, world, outcome)
+    if line[:2] == UP and not outcome.code:
+        kubeadm_init(world)
     write(world)
     seen_states.add(state_of(world))
     return outcome

@@ -14,6 +14,7 @@ from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.observe.client_hosts_parse import parse_client_host
 from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.observe.snapshot import SnapshotContents
 from etcd_cluster.operations.plan.preview import Preview, preview
@@ -34,7 +35,8 @@ def _spec(configuration: Configuration) -> ClusterSpec:
 
 def _configured(*_: object) -> ClusterSpec:
     configuration = runs[-1].world.configuration
-    return _spec(Configuration(configuration.members, configuration.version))
+    clients = {"clients": configuration.clients, "check": configuration.check}
+    return _spec(Configuration(configuration.members, configuration.version, **clients))
 
 
 def _connections(targets, *_: object, **__: object) -> Connections:
@@ -82,6 +84,7 @@ STAND_INS = {
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
     # These only save time.
     "etcd_cluster.operations.observe.cluster:parse_host": cache(parse_host),
+    "etcd_cluster.operations.observe.client_hosts_parse:parse_client_host": cache(parse_client_host),
     "asyncio:to_thread": _at_once,
     "etcd_cluster.operations.commands.members.join:without_garbage_collection": nullcontext,
     "os:fsync": lambda _: None,

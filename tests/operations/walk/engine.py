@@ -30,6 +30,7 @@ from etcd_cluster.operations.stack.export import newest_desired, stack_resources
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 from etcd_cluster.operations.state.adoption import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.operations.state.client_hosts import DELIVERED
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.inventory import Inventory
@@ -71,7 +72,8 @@ class Up:
             self.phase = {"renewal": self.renewal.model_dump(mode="json") | {"quiet": 1}}
         else:
             self.phase = {}
-        self.desired = Desired.model_validate(self.wanted | self.phase)
+        delivered = json.loads(self.stack.rollout.stdout).get(DELIVERED, {}) if self.stack.rollout else {}
+        self.desired = Desired.model_validate(self.wanted | self.phase | {"delivered": delivered})
         self.known = self.desired.model_copy(update={"known_cluster": self.stack.cluster_id})
         self.is_checked = self.is_takeover  # whose hosts these are
         self.warning: Fix = ()  # the advice of the preview, if `status` cannot read the stack yet

@@ -213,6 +213,51 @@ ACCOUNT_EVENTS: dict[Event, int] = {
 }
 
 
+# clients
+
+
+def certificates_are_renewed(world: World, random: Random) -> None:
+    _change(world, random, leaf=world.configuration.leaf + 1)
+
+
+def a_check_is_wrong(world: World, random: Random) -> None:
+    _change(world, random, check="false", leaf=world.configuration.leaf + random.randrange(2))
+
+
+def the_host_of_a_client_fails(world: World, random: Random) -> str | None:
+    name = random.choice(sorted(world.nodes))
+    if world.nodes[name].power == "lost":
+        return None
+    world.nodes[name].power = random.choice(["silent", "silent", "lost"])
+    return f"the host {name} is {world.nodes[name].power}"
+
+
+def a_client_breaks(world: World, random: Random) -> str:
+    name = random.choice(sorted(world.nodes))
+    world.nodes[name].is_broken = True
+    return f"the client on {name} breaks"
+
+
+def a_file_of_a_client_is_deleted(world: World, random: Random) -> str:
+    name, file = random.choice(sorted(world.nodes)), random.choice(["ca.crt", "client.crt", "endpoints"])
+    world.nodes[name].files.pop(file, None)
+    return f"{file} is deleted on {name}"
+
+
+# For walks whose configuration has `clients`.
+CLIENT_EVENTS: dict[Event, int] = {
+    certificates_are_renewed: 3,
+    a_check_is_wrong: 1,
+    the_host_of_a_client_fails: 5,
+    a_client_breaks: 2,
+    a_file_of_a_client_is_deleted: 2,
+    a_member_is_added: 5,
+    a_member_is_removed: 5,
+    a_member_is_rebuilt: 3,
+    the_authorities_are_replaced: 6,
+}
+
+
 # hosts
 
 

@@ -8,6 +8,7 @@ from etcd_cluster.operations.errors import UnreachableError
 from etcd_cluster.operations.ssh.auth import OTHER_HOST_KEY
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredMember
+from tests.operations.walk import client_hosts
 from tests.operations.walk.scripts import READING, Shell
 from tests.operations.walk.stack import host_key
 from tests.operations.walk.world import World
@@ -66,6 +67,8 @@ class Connections:
         return tuple(self._keys)
 
     def obstacle(self, name: str) -> UnreachableError | None:
+        if host := client_hosts.host_of(name):
+            return None if self._run.world.nodes[host].power == "on" else UnreachableError(name, "no route to host")
         machine = self._run.world.machines[name]
         if machine.power != "on":
             return UnreachableError(name, "no route to host")
@@ -74,9 +77,10 @@ class Connections:
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:  # noqa: ARG002
         if error := self.obstacle(name):
             raise error
-        if script.name not in READING or self._run.is_killed:
+        if script.name not in READING | client_hosts.READING or self._run.is_killed:
             self._run.change()
-        return Shell(self._run.world, name, script).run()
+        shell = client_hosts.ClientShell if client_hosts.host_of(name) else Shell
+        return shell(self._run.world, name, script).run()
 
     async def open_session(self, name: str, script: Script) -> Session:
         return Session(await self.run(name, script))

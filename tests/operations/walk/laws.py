@@ -10,6 +10,7 @@ from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.export import newest_desired, stack_resources
 from etcd_cluster.operations.state.accounts import OPEN_WATCHES
 from etcd_cluster.operations.state.fixes import UP, way
+from tests.operations.walk.client_hosts import working
 from tests.operations.walk.scripts import token_of
 from tests.operations.walk.world import Machine, Restore, World
 
@@ -28,6 +29,7 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         success_means_the_configured_rights,
         our_hand_never_makes_it_worse,
         no_endless_wait,
+        no_client_is_locked_out,
     ):
         for words in law(before, after, outcome):
             raise BrokenLawError(f"{words}\n{outcome.progress}")
@@ -44,6 +46,8 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -
             yield f"law 1: the host of {name} belongs to another stack, and was changed"
         if is_refused and _without_uploads(after.machines[name]) != _without_uploads(machine):
             yield f"law 1: the command was refused, and has changed the host of {name}"
+    if is_refused and after.nodes != before.nodes:
+        yield "law 1: the command was refused, and has changed the host of a client"
     if is_refused and after.store != before.store:
         yield "law 1: the command was refused, and has changed the store"
 
@@ -108,6 +112,25 @@ def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome
         yield "law 3: a second cluster accepts writes"
     if before.serving and not after.serving and not _may_interrupt(before, after, outcome):
         yield "law 3: the cluster served before the command, and does not serve after it"
+
+
+def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """Also one whose host is unreachable. A killed run can leave one unchecked, and a restore can lose its members."""
+    declared = after.configuration.clients
+    is_restoring = any(machine.restore.begun for machine in after.machines.values())
+    lost = {*working(before)}.intersection(declared).difference(working(after))
+    for name in sorted(lost) if after.serving and not is_restoring and not after.configuration.revoke else ():
+        node = after.nodes[name]
+        is_left_by_restore = outcome.line[0] == "restore" and (node.power != "on" or not node.manifest)
+        if not (node.former and outcome.code > 128) and not is_left_by_restore:
+            yield f"law 3: the client on {name} worked before the command, and does not work after it"
+    for name, node in after.nodes.items():
+        if node.is_stopped and not before.nodes[name].is_stopped and not is_restoring:
+            yield f"law 3: the API server on {name} stays stopped"
+        is_in_reach = node.manifest and node.power == "on" and name in working(before) and name in declared
+        is_restored = before.serving and after.serving and _served(before) != _served(after)
+        if is_in_reach and is_restored and node.process == before.nodes[name].process:
+            yield f"law 3: the API server on {name} has run through a restore"
 
 
 def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:

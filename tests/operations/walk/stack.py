@@ -2,6 +2,8 @@
 
 import base64
 import json
+import re
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cache
 from typing import Any, NamedTuple
@@ -9,10 +11,12 @@ from typing import Any, NamedTuple
 from etcd_cluster.operations.stack.export import COMMAND
 from etcd_cluster.operations.state.adoption import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.operations.state.client_texts import authority_digests
 from etcd_cluster.operations.state.desired import WITH_FORMER, Revision
 from tests.operations.walk.users import CLIENT, CLIENT_PREFIX
 
 NAMES = ("m1", "m2", "m3", "m4", "m5")
+CLIENT_HOSTS = ("cp1", "cp2", "db1")
 GIB = 1024**3
 STACK = "organization/p/s"
 LIMITS = {"connect": 1, "observe": 1, "bootstrap": 3, "step": 3, "whole": 10_000}  # simulated seconds
@@ -45,6 +49,10 @@ class Configuration(NamedTuple):
     replace: bool = False  # the certificates of an adopted cluster
     authentication: bool | None = None
     other_client: str = "read"  # what a client of the gateway may do; empty: there is none
+    clients: tuple[str, ...] = ()  # their hosts. Those of API servers begin with "cp"
+    leaf: int = 1  # another number renews the certificates of clients
+    check: str = "check"  # of the plain client. Any other command fails
+    switch_to: str = ""
 
     @property
     def names(self) -> list[str]:
@@ -133,6 +141,7 @@ def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> R
     trust = renewal.trust("peer")
     adopted = stack.adopted.authorities["peer"] if stack.adopted and renewal.trusts_adopted("peer") else ()
     trusted = "+".join([*adopted, *(f"{stack.number}g{generation}" for generation in trust.trusted)])
+    trusted += "-revoked" * bool(renewal.revoked and configuration.clients)
     settings = f"{configuration.settings}-{configuration.quota}"
     tools = "-root" * stack.root_tools
     return Revision(
@@ -168,11 +177,53 @@ def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dic
     return common(stack) | {
         **({"adopt": configuration.adopt or stack.adopted.cluster_id} if renewal.serves_adopted else {}),
         **_accounts(configuration, stack),
+        **_client_hosts(configuration, stack, renewal),
         "downgrade": configuration.downgrade,
         "pause_after": configuration.pause_after,
         "preflight": {"quota": configuration.quota * GIB},
         "members": [target(member) | {"revision": made} for member in configuration.members],
     }
+
+
+def pems(names: Iterable[str]) -> str:
+    return "".join(f"-----BEGIN CERTIFICATE-----\n{name}\n-----END CERTIFICATE-----\n" for name in names)
+
+
+def pem_names(text: str) -> list[str]:
+    return re.findall(r"^\dg\d+$", text, re.MULTILINE)
+
+
+def _clients(configuration: Configuration) -> dict[str, dict[str, Any]]:
+    """The key `clients`."""
+    clients = {
+        "apiserver": {"kind": "kubeadm", "hosts": {}},
+        "db": {"directory": "/etc/db", "reload": "reload", "check": configuration.check, "hosts": {}},
+    }
+    for name in configuration.clients:
+        login = {"address": f"198.51.100.{CLIENT_HOSTS.index(name) + 1}", "host_key": host_key(name, 1)}
+        clients["apiserver" if name.startswith("cp") else "db"]["hosts"][name] = login
+    return {name: client | {"timeout": "2s"} for name, client in clients.items() if client["hosts"]}
+
+
+def _client_hosts(configuration: Configuration, stack: Stack, renewal: Rotation) -> dict[str, Any]:
+    if not configuration.clients:
+        return {}
+    trust = renewal.trust("client")
+    adopted = stack.adopted.authorities["peer"] if stack.adopted else ()
+    own = [f"{stack.number}g{generation}" for generation in trust.trusted]
+    signers = [f"{stack.number}g{generation + 1}" for generation in range(trust.signs)]
+    files = {
+        "ca.crt": pems([*(adopted if renewal.trusts_adopted("client") else ()), *own]),
+        "client.crt": f"{signers[-1]} {configuration.leaf}",
+        "client.key": f"key of {signers[-1]}",
+    }
+    declared = []
+    for name, client in _clients(configuration).items():
+        hosts = [{"name": host, "login": login | {"user": "root"}} for host, login in client["hosts"].items()]
+        values = {"name": name, "hosts": hosts, "files": files, "timeout": 2, "switch_to": configuration.switch_to}
+        declared.append({"kind": "plain", "directory": "/etc/kubernetes/pki"} | client | values)
+    authorities = sorted(authority_digests(pems([*signers, *adopted])))
+    return {"declared": declared, "client_authorities": authorities, "revokes_clients": renewal.revoked}
 
 
 def written(configuration: Configuration) -> dict[str, object]:
@@ -183,4 +234,4 @@ def written(configuration: Configuration) -> dict[str, object]:
         for member in configuration.members
     }
     keys = {"name": "c", "release": {"version": configuration.version, **download}, "members": members}
-    return keys | {"allow": ["even_size"]}
+    return keys | {"allow": ["even_size"], "clients": _clients(configuration)}

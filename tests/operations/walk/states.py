@@ -46,6 +46,7 @@ def state_of(world: World) -> int:
     )
     hosts = tuple(host_of(name, machine) for name, machine in world.machines.items())
     phase = stack.completed.generation, stack.completed.phase
+    nodes = tuple((str(node), *sorted(node.files.items()), node.record) for node in world.nodes.values())
     return hash(
-        (configuration._replace(members=members), recorded, bool(stack.rollout), phase, hosts, bool(world.store))
+        (configuration._replace(members=members), recorded, bool(stack.rollout), phase, hosts, bool(world.store), nodes)
     )

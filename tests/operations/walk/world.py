@@ -10,7 +10,7 @@ from textwrap import shorten
 from typing import NamedTuple
 
 from etcd_cluster.operations.state.desired import Revision
-from tests.operations.walk.stack import NAMES, Configuration, Stack
+from tests.operations.walk.stack import NAMES, Configuration, Stack, pem_names
 from tests.operations.walk.users import CLIENT, CLIENT_PREFIX, Users
 
 WIDTH = 220  # of a line of the history
@@ -120,6 +120,27 @@ class Machine:
 
 
 @dataclass
+class Node:
+    """The host of a client."""
+
+    power: str = "on"  # or "silent", or "lost"
+    files: dict[str, str] = field(default_factory=dict)
+    manifest: str = ""
+    is_stopped: bool = False  # its manifest is moved away
+    record: str = ""
+    former: tuple[dict[str, str], str, str] | None = None  # files, manifest and record before an unchecked change
+    needs_reload: bool = False
+    process: int = 0
+    loaded: tuple[str, tuple[str, ...]] | None = None  # the authorities and the members that the process has read
+    is_broken: bool = False  # for a reason of its own
+
+    def __str__(self) -> str:
+        facts = {"stopped": self.is_stopped, "unchecked": self.former, "broken": self.is_broken}
+        loaded = self.loaded and f"trusts {pem_names(self.loaded[0])}, uses {self.loaded[1]}"
+        return ", ".join(filter(None, [self.power, self.files.get("client.crt"), loaded, *filter(facts.get, facts)]))
+
+
+@dataclass
 class Entry:
     """One entry of a member list."""
 
@@ -154,6 +175,7 @@ class World:
     configuration: Configuration
     stack: Stack = field(default_factory=Stack)
     machines: dict[str, Machine] = field(default_factory=lambda: {name: Machine() for name in NAMES})
+    nodes: dict[str, Node] = field(default_factory=dict)
     clusters: dict[int, Cluster] = field(default_factory=dict)
     snapshots: dict[str, Data] = field(default_factory=dict)  # all that were ever saved, by their checksums
     store: list[str] = field(default_factory=list)  # the checksums of the backups, the oldest first
@@ -163,11 +185,15 @@ class World:
     counted: int = 0
     history: list[str] = field(default_factory=list)
 
+    def __post_init__(self) -> None:
+        self.nodes = {name: Node() for name in self.configuration.clients}
+
     def __str__(self) -> str:
         """The history, with the whole output of only its last command, and the hosts that are in use."""
         *earlier, last = self.history
         lines = [*(shorten(line, WIDTH, placeholder=" ...") for line in earlier), last.replace("\n", "\n    ")]
         hosts = [f"{name}: {machine}" for name, machine in self.machines.items() if machine != Machine()]
+        hosts += [f"{name}: {node}" for name, node in self.nodes.items()]
         return "\n".join(["history:", *(f"  {line}" for line in lines), "hosts:", *(f"  {line}" for line in hosts)])
 
     def count(self) -> int:

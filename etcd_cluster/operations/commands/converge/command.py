@@ -53,7 +53,11 @@ COMMAND = Subcommand(
     example="--stack production",
     options=CommandOptions,
     action=OnHosts(
-        converge_cluster, locks_stack=True, waits_for_boot=True, other_hosts=former_members
+        converge_cluster,
+        locks_stack=True,
+        waits_for_boot=True,
+        with_clients=True,
+        other_hosts=former_members,
     ),
     changes_cluster=True,
     detaches=True,

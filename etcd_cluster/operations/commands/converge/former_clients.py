@@ -16,14 +16,15 @@ from etcd_cluster.operations.apply.step import apply_step
 from etcd_cluster.operations.commands.shared.diagnostics import inform, warn
 from etcd_cluster.operations.commands.shared.rejections import clients_folder, read_rejections
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
+from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.observe.clients import (
     LASTING_SECONDS,
     lasting_clients,
     read_connections,
 )
-from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.adoption_phases import adoption_verdict
+from etcd_cluster.operations.plan.client_hosts import hosts_without_files
 from etcd_cluster.operations.plan.former_clients import (
     RefusedClient,
     Trial,
@@ -31,6 +32,7 @@ from etcd_cluster.operations.plan.former_clients import (
     failure_text,
     needs_trial,
     obstacles,
+    postponed_text,
     refused_clients,
     success_text,
 )
@@ -40,7 +42,9 @@ from etcd_cluster.operations.plan.steps import MoveLeader
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.client_hosts import client_targets
 from etcd_cluster.operations.state.desired import Desired, Revision
+from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.rejections import Rejection, client_name, parse_rejections
 
 WHOLE_JOURNAL = Script("rejected", {"WHOLE": "yes"})
@@ -59,7 +63,12 @@ async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> st
     rotation = desired.renewal
     if rotation is None or rotation.phase != "check" or outcome["waiting"]:
         return result
-    trials = await _try_members(desired, rotation.quiet, hosts)
+    seen = await observe_with_clients(desired, hosts)
+    if waiting := hosts_without_files(seen, desired):
+        warn(postponed_text(desired.cluster, map(str, waiting)))
+        outcome.update(refused=[f"{one.name}: {one.words}" for one in waiting], accepted=[])
+        return json.dumps(outcome, sort_keys=True)
+    trials = await _try_members(seen, desired, rotation.quiet, hosts)
     refused = obstacles(trials, rotation.generation)
     accepted = sorted(accepted_clients(trials))
     if rotation.adopted:
@@ -69,13 +78,14 @@ async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> st
         warn(failure_text(desired.cluster, rotation.generation, refused, clients_folder(desired)))
     else:
         inform(success_text(rotation.generation, accepted))
-    outcome.update(refused=refused, accepted=accepted)
+    outcome.update(refused=refused, accepted=[*accepted, *client_targets(desired)])
     return json.dumps(outcome, sort_keys=True)
 
 
-async def _try_members(desired: Desired, quiet: float, hosts: Hosts) -> list[Trial]:
+async def _try_members(
+    seen: Observation, desired: Desired, quiet: float, hosts: Hosts
+) -> list[Trial]:
     """Runs one member after the other without the former authority, the leader last."""
-    seen = await observe(desired, hosts)
     names = sorted(seen.reached, key=lambda name: (seen[name].is_leader, name))
     names += sorted(seen.why_unreachable)  # their trial fails: a check without them must not pass
     interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))

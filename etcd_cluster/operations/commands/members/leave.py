@@ -8,11 +8,15 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
+from etcd_cluster.operations.plan.client_hosts import with_endpoint_steps
 from etcd_cluster.operations.plan.leave import plan_leave, why_nothing_to_leave
+from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.refresh import refresh_for_leave
+from etcd_cluster.operations.state.client_hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
 
 
 async def leave_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
@@ -20,7 +24,11 @@ async def leave_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
 
     RefusalError otherwise.
     """
-    seen = await follow_plan(lambda seen, desired: plan_leave(seen, desired, name), desired, hosts)
+
+    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
+        return with_endpoint_steps(plan_leave(seen, desired, name), seen, desired)
+
+    seen = await follow_plan(plan_steps, with_only_endpoints(desired), hosts)
     print_progress(why_nothing_to_leave(seen, desired, name))
     if name in seen.why_unreachable:
         print_progress(not_stopped_text(name, seen))
@@ -35,6 +43,7 @@ COMMAND = Subcommand(
     action=OnHosts(
         for_member(leave_cluster),
         locks_stack=True,
+        with_clients=True,
         runs_on_delete=True,
         refresh=lambda options, desired: refresh_for_leave(desired, options.member),
     ),

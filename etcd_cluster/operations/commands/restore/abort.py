@@ -4,15 +4,17 @@ import json
 from contextlib import suppress
 
 from etcd_cluster.operations.apply.reconcile import follow_plan
+from etcd_cluster.operations.commands.restore.client_hosts import finish_clients
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.client_hosts_restore import with_api_server_steps
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
-from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.plan.summary import health_summary
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -31,28 +33,36 @@ async def abort_restore(
     taking_part = refuse_foreign(seen, desired) or abort_participants(seen, desired, options.lost)
     if isinstance(taking_part, Refusal):
         raise taking_part.error()
-    seen = await follow_plan(plan_abort, taking_part, hosts)
+    done: list[Step] = []
+    seen = await follow_plan(_plan_steps, taking_part, hosts, done)
     started = {host.name for host in seen.hosts if host.data and host.unit.is_started}
     if 2 * len(started) > len(desired.members):
         await _wait_for_members(started, taking_part, hosts)
     seen = await observe(desired, hosts)
     is_healthy = not health_issues(seen, desired)
     state = health_summary(seen, desired)
+    clients = await finish_clients(done, desired, hosts, is_restored=False, waits=seen.has_quorum)
     if options.json:
         result = {
             "aborted": True,
             "members": taking_part.names,
             "healthy": is_healthy,
             "state": state,
+            **clients.as_json,
         }
         return Answer(json.dumps(result, indent=2))
     text = (
         f"The restore of {desired.cluster} is given up, "
         f"and each host has what it had before: {state}."
     )
+    text = "\n".join([text, *clients.lines()])
     if not is_healthy:
         text += f"\nThis shows what to do next: {command_line('status', desired.stack)}"
     return Answer(text)
+
+
+def _plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
+    return with_api_server_steps(plan_abort(seen, desired), seen, desired)
 
 
 async def _wait_for_members(names: set[str], desired: Desired, hosts: Hosts) -> None:

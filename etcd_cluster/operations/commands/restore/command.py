@@ -37,6 +37,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.inputs import read_input
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
+from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.restore.participants import (
     participants,
@@ -50,6 +51,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
 from etcd_cluster.operations.stack.refresh import refresh_for_restore
+from etcd_cluster.operations.state.client_hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 from etcd_cluster.operations.state.names import known_spelling
@@ -91,7 +93,8 @@ def _run_connected(desired: Desired, work: Callable[[Hosts], Awaitable[Result]])
 
     async def connect_and_work() -> Result:
         signature = run_signature("restore", desired.stack)
-        async with Connections(desired.members, desired.limits, patience=0, run=signature) as hosts:
+        logins = all_logins(desired)
+        async with Connections(logins, desired.limits, patience=0, run=signature) as hosts:
             return await work(hosts)
 
     return asyncio.run(connect_and_work())
@@ -108,7 +111,7 @@ async def _restore_until_question(
         left_out = refuse_former_with_data(seen, desired)
         if is_new and left_out:
             raise left_out.error()
-    seen = await observe(desired, hosts)
+    seen = await observe_with_clients(desired, hosts)
     options = replace(options, lost=_lost_members(options.lost, seen, desired))
     if options.abort:
         return await abort_restore(options, desired, seen, hosts)

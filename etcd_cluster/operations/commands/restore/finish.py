@@ -2,9 +2,10 @@
 
 import json
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from etcd_cluster.operations.apply.reconcile import Planner, follow_plan
+from etcd_cluster.operations.commands.restore.client_hosts import finish_clients
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
 from etcd_cluster.operations.commands.restore.proposal import Proposal
 from etcd_cluster.operations.commands.restore.result import RestoreResult, restore_result
@@ -12,6 +13,7 @@ from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, ScriptError
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.client_hosts_restore import with_api_server_steps
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.revisions import not_as_configured
@@ -21,12 +23,13 @@ from etcd_cluster.operations.plan.restore.unfinished import (
     restore_command,
     ways_to_end_restore,
 )
-from etcd_cluster.operations.plan.steps import Plan, Refusal
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import describe_denial, tools_user
 from etcd_cluster.operations.state.causes import damage_cause
+from etcd_cluster.operations.state.client_hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Command, Pulumi, Way, way
 from etcd_cluster.operations.state.observed import Observation
@@ -105,15 +108,22 @@ async def _finish_restore(
     hosts: Hosts,
 ) -> RestoreResult:
     """`restored` is `desired` with the revisions that the members start with."""
+
+    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
+        return with_api_server_steps(planner(seen, desired), seen, desired)
+
+    done: list[Step] = []
     try:
-        seen = await follow_plan(planner, restored, hosts, reads_accounts=True)
+        seen = await follow_plan(plan_steps, restored, hosts, done, reads_accounts=True)
     except (NotHealthyError, ScriptError) as error:
         seen = await observe(restored, hosts)
         if begun_restore(seen) is None:
             raise
         raise _unfinished_error(error, seen, desired, restored) from None
     await _test_as_client(desired, hosts)
-    return restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
+    result = restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
+    clients = await finish_clients(done, with_only_endpoints(desired), hosts, is_restored=True)
+    return replace(result, clients=clients)
 
 
 def _is_outdated(prepared: PreparedRestore, seen: Observation) -> bool:
@@ -192,4 +202,5 @@ def _client_test_error(error: ScriptError, desired: Desired) -> OperationError:
 
 
 def _result_answer(options: RestoreOptions, result: RestoreResult, text: str) -> Answer:
-    return Answer(json.dumps(result.as_json, indent=2) if options.json else text)
+    code = OperationError.exit_code if result.clients.has_failed else 0
+    return Answer(json.dumps(result.as_json, indent=2) if options.json else text, code)

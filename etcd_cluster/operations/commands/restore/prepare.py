@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.backups.store import is_corrupt
+from etcd_cluster.operations.commands.restore.client_hosts import declared_servers
 from etcd_cluster.operations.commands.restore.clients import connected_clients
 from etcd_cluster.operations.commands.restore.finish import (
     PreparedRestore,
@@ -46,6 +47,7 @@ from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import Accounts, describe_limits
 from etcd_cluster.operations.state.backups import Backup
+from etcd_cluster.operations.state.client_hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.inventory import MISSING_USER
 from etcd_cluster.operations.state.observed import Observation
@@ -59,6 +61,7 @@ async def prepare_restore(
     _check_hosts(seen, desired)
     if options.disable_auth and (contradiction := refuse_disabling(desired)):
         raise contradiction.error()
+    servers = declared_servers(seen, desired)
     clients = await connected_clients(desired, hosts)
     await hosts.lock(desired.names)
     source = await choose_source(
@@ -77,7 +80,9 @@ async def prepare_restore(
         _check_snapshot(contents.minor, accounts, seen, desired, restored)
         snapshot = describe_snapshot(options, desired, seen, source, contents)
         ready = await follow_plan(
-            lambda seen, desired: plan_preparation(seen, desired, snapshot), restored, hosts
+            lambda seen, desired: plan_preparation(seen, desired, snapshot),
+            without_client_hosts(restored),
+            hosts,
         )
     except BaseException as error:  # also an interrupt
         await abandon_restore(desired, hosts)
@@ -100,6 +105,7 @@ async def prepare_restore(
         lost=options.lost,
         reinstalled=reinstalled,
         clients=clients,
+        servers=servers,
         rescued=source.rescued,
         from_file=source.file is not None and not source.member,
         other_cluster=_is_of_other_cluster(source, snapshot),

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from etcd_cluster.operations.commands.restore.client_hosts import OTHER_COMPONENTS, DeclaredServers
 from etcd_cluster.operations.commands.restore.result import FORMER_DATA, RESTART_KUBERNETES
 from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.operations.plan.restore.steps import Snapshot
@@ -20,6 +21,7 @@ class Proposal:
     members: tuple[str, ...]
     lost: tuple[str, ...]  # members whose hosts are lost for good
     clients: tuple[str, ...]  # the addresses of connected clients
+    servers: DeclaredServers = field(default_factory=DeclaredServers)
     reinstalled: tuple[str, ...] = ()  # members that are left out, because their hosts are bare
     # The snapshot is from a member that does not answer, or from a copy of its database.
     rescued: bool = False
@@ -50,6 +52,7 @@ class Proposal:
             *self._content_lines(),
             self._hosts_line(),
             *self._absent_member_lines(),
+            *self.servers.proposal_lines(has_lost=bool(self.lost)),
             self._kubernetes_line(),
         ]
         return "\n".join(["", *lines, ""])
@@ -177,9 +180,10 @@ class Proposal:
 
     def _absent_member_lines(self) -> Iterator[str]:
         if self.lost:
+            servers = "every other API server" if self.servers.own else "every API server"
             yield (
                 f"Lost members: {', '.join(self.lost)}. First remove them from --etcd-servers of "
-                "every API server. Keep their hosts switched off until they are reinstalled: "
+                f"{servers}. Keep their hosts switched off until they are reinstalled: "
                 "with their old data, they can become a second cluster that accepts writes."
             )
         if self.reinstalled:
@@ -192,10 +196,14 @@ class Proposal:
         connected = "No client is connected now."
         if self.clients:
             connected = f"Connected now: {', '.join(self.clients)}."
+        before = "stop all API servers before you continue"
+        after = RESTART_KUBERNETES
+        if self.servers.own:
+            before = "if there are other API servers, stop them before you continue"
+            after = OTHER_COMPONENTS
         return (
-            f"Kubernetes: stop all API servers before you continue. {connected} "
-            "Clients cannot connect until all members are healthy. "
-            f"After the restore, {RESTART_KUBERNETES}."
+            f"Kubernetes: {before}. {connected} "
+            f"Clients cannot connect until all members are healthy. After the restore, {after}."
         )
 
 

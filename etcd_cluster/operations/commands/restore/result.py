@@ -1,7 +1,11 @@
 """The text and the JSON that a restore prints at its end. Pure."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from etcd_cluster.operations.commands.restore.client_hosts import (
+    OTHER_COMPONENTS,
+    ClientsAfterRestore,
+)
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
@@ -9,9 +13,7 @@ from etcd_cluster.operations.state.fixes import UP, Fix, RemoveMembers, ReplaceH
 from etcd_cluster.operations.state.observed import Observation
 
 FORMER_DATA = "/opt/etcd/data/before-"  # and then the token of the restore
-RESTART_KUBERNETES = (
-    "start the API servers, then restart kube-scheduler, kube-controller-manager and every kubelet"
-)
+RESTART_KUBERNETES = f"start the API servers, then {OTHER_COMPONENTS}"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -28,6 +30,7 @@ class RestoreResult:
     # Members with their last good revision, which is not the configured one.
     kept: tuple[str, ...] = ()
     unconfigured: tuple[str, ...] = ()  # members that have left the configuration
+    clients: ClientsAfterRestore = field(default_factory=ClientsAfterRestore)
 
     def __str__(self) -> str:
         """The text for the user."""
@@ -38,7 +41,8 @@ class RestoreResult:
                 f"The former data of each host are in {self.former}. "
                 "Delete them when nobody needs them any more."
             ),
-            f"Kubernetes: {RESTART_KUBERNETES}.",
+            *self.clients.lines(),
+            f"Kubernetes: {OTHER_COMPONENTS if self.clients.started else RESTART_KUBERNETES}.",
         ]
         if self.kept:
             lines.append(
@@ -60,6 +64,8 @@ class RestoreResult:
                 "When they have joined, "
                 "put their addresses into --etcd-servers of every API server again."
             )
+            if self.clients.started:
+                note = "The API servers get their endpoints in that run."
             remove = RemoveMembers(members=still_configured)
             return (
                 way(ReplaceHosts(members=still_configured), UP, note=note),
@@ -81,6 +87,7 @@ class RestoreResult:
             "former_data": self.former,
             "not_as_configured": self.kept,
             "fix": [advice.model_dump(mode="json") for advice in self.fix],
+            **self.clients.as_json,
         }
 
 

@@ -6,7 +6,8 @@ from etcd_cluster.operations.commands.shared.declaration import Options
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import SUBJECT
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.previous_output import previous_text
+from etcd_cluster.operations.stack.previous_output import previous_text, previous_value
+from etcd_cluster.operations.state.client_hosts import DELIVERED
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.subject import cluster_to_name
@@ -33,6 +34,7 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
 def _parse_stdin(stdin: str) -> Desired:
     previous_output = {
         "known_cluster": previous_text("cluster_id"),
+        "delivered": export.parse_delivered(previous_value(DELIVERED)),
         "last_machine": previous_text("host_identity"),
     }
     return export.parse_desired(stdin).model_copy(update=previous_output)

@@ -17,6 +17,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
 from etcd_cluster.operations.stack.renamed import with_current_stack
+from etcd_cluster.operations.state.client_hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 
@@ -27,6 +28,7 @@ class OnHosts(Generic[Options]):
     work: Callable[[Options, Desired, Hosts], Awaitable[Answer]]
     locks_stack: bool = False  # one change at a time. A dry run takes no lock
     waits_for_boot: bool = False  # otherwise a host that does not answer at once is unreachable
+    with_clients: bool = False  # its plans have the hosts of clients
     # Pulumi runs it to delete a resource, so the stack may have another name than in its input.
     runs_on_delete: bool = False
     # Updates a desired state that Pulumi recorded long ago.
@@ -51,7 +53,9 @@ class OnHosts(Generic[Options]):
     async def _connect_and_work(self, options: Options, desired: Desired) -> Answer:
         if self.refresh:
             desired = await asyncio.to_thread(self.refresh, options, desired)
-        targets = desired.members
+        if not self.with_clients:
+            desired = without_client_hosts(desired)
+        targets = all_logins(desired)
         if self.other_hosts:
             targets += await asyncio.to_thread(self.other_hosts, desired)
         connections = Connections(

@@ -59,5 +59,5 @@ COMMAND = Subcommand(
     summary="show the health of every member, and what does not match the configuration",
     example="--stack production",
     options=StatusOptions,
-    action=OnHosts(show_status),
+    action=OnHosts(show_status, with_clients=True),
 )

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Mapping
 from datetime import datetime
+from operator import not_
 
 from pydantic import Field
 
@@ -13,8 +14,12 @@ from etcd_cluster.operations.commands.status.accounts import (
     denied_users,
     read_authentication,
 )
+from etcd_cluster.operations.commands.status.client_hosts import (
+    ClientHostStatus,
+    client_host_statuses,
+)
 from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
-from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, health_summary, only_voters
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -79,6 +84,7 @@ class ClusterStatus(Record):
     members: tuple[MemberStatus, ...]
     # When the certificate of each client expires.
     clients: Mapping[str, datetime] = Field(default={})
+    client_hosts: tuple[ClientHostStatus, ...] = Field(default=(), exclude_if=not_)
     # Clients whose certificates, or copies of them, must be replaced.
     expiring: tuple[ExpiryWarning, ...] = ()
     rejected: tuple[str, ...] = ()  # clients that cannot connect because of a certificate
@@ -97,13 +103,17 @@ class ClusterStatus(Record):
         """Whether every member is as desired, no step is planned, and no client is locked out."""
         if self.denied or self.preview.steps != NOTHING_TO_CHANGE:
             return False
+        if any(host.problem for host in self.client_hosts):
+            return False
         return all(member.is_as_desired for member in self.members)
 
 
 async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
     """Observes all hosts and returns the status."""
     seen, inspections, rejected = await asyncio.gather(
-        observe(desired, hosts), inspect_hosts(desired, hosts), rejected_clients(desired, hosts)
+        observe_with_clients(desired, hosts),
+        inspect_hosts(desired, hosts),
+        rejected_clients(desired, hosts),
     )
     authentication = await read_authentication(seen, inspections, desired, hosts)
     seen = seen.model_copy(update={"authentication": authentication})
@@ -123,12 +133,14 @@ def build_status(
     )
     denied = denied_users(seen, inspections, desired)
     is_locked_out = bool(denied) and desired.authentication is None
+    client_hosts = client_host_statuses(seen, desired)
     return ClusterStatus(
         cluster=desired.cluster,
         state=health_summary(seen, desired),
         preview=_with_findings(preview(seen, desired), members, is_locked_out=is_locked_out),
         members=members,
         clients=desired.clients,
+        client_hosts=client_hosts,
         denied=denied,
         authentication=authentication_status(seen, desired),
         expiring=expiry_warnings(desired, seen.clock),

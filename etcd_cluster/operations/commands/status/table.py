@@ -9,6 +9,7 @@ from etcd_cluster.operations.commands.status.accounts import authentication_note
 from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
 from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.plan.preview import Preview
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.accounts import describe_denial
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.units import duration_text, size_text
@@ -129,12 +130,16 @@ def _client_notes(status: ClusterStatus) -> Iterator[str]:
         yield from authentication_notes(authentication)
     for warning in (*status.warnings, *status.expiring):
         yield f"warning: {warning}"
+    yield from map(str, status.client_hosts)
+    for host in status.client_hosts:
+        if host.problem:
+            yield problem_with_fix(f"warning: {host.name}: {host.problem}", host.fix)
     if status.clients:
+        copies = "Copies on other hosts"
+        if not status.client_hosts:
+            copies = "API servers and other clients have copies, which"
         expiries = [f"{name} {_date_text(end)}" for name, end in sorted(status.clients.items())]
-        yield (
-            f"client certificates until: {', '.join(expiries)}. "
-            "API servers and other clients have copies, which can be older"
-        )
+        yield f"client certificates until: {', '.join(expiries)}. {copies} can be older"
 
 
 def _rotation_notes(status: ClusterStatus) -> Iterator[str]:

@@ -14,11 +14,12 @@ from etcd_cluster.operations.commands.status.inspection import Inspection, inspe
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import WIDTH, status_table, wide_table
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
-from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.accounts import ObservedAccounts
+from etcd_cluster.operations.state.client_hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 
 PAUSE = 2  # seconds between two observations
@@ -42,7 +43,8 @@ async def watch_status(options: CommandOptions, desired: Desired, *, wide: bool)
     _write_now(OPEN + frame("connecting to the hosts", *shutil.get_terminal_size()))
     try:
         while True:
-            async with Connections(view.desired.members, view.desired.limits, patience=0) as hosts:
+            logins = all_logins(view.desired)
+            async with Connections(logins, view.desired.limits, patience=0) as hosts:
                 await view.refresh_until_other_hosts(hosts)
     except asyncio.CancelledError:  # Ctrl-C is the usual end
         return Answer(view.table)
@@ -79,7 +81,7 @@ class StatusView:
                 await hosts.sleep(PAUSE)
 
     async def _show_table(self, hosts: Hosts, *, reads_accounts: bool = False) -> None:
-        seen = await observe(self.desired, hosts)
+        seen = await observe_with_clients(self.desired, hosts)
         if reads_accounts:
             self._authentication = await read_authentication(
                 seen, self._inspections, self.desired, hosts
@@ -122,7 +124,7 @@ def _wrap_line(line: str, columns: int) -> Iterator[str]:
 
 
 def _logins(desired: Desired) -> list[tuple[str, object]]:
-    return [(target.name, target.host) for target in desired.members]
+    return [(target.name, target.host) for target in all_logins(desired)]
 
 
 def _write_now(text: str) -> None:

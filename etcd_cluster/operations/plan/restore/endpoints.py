@@ -11,6 +11,8 @@ from etcd_cluster.operations.state.observed import Observation
 
 def endpoint_reminders(done: Iterable[Step], seen: Observation, desired: Desired) -> list[str]:
     """The reminder, if these steps have added the last missing member in place of a lost one."""
+    if any(client.kind == "kubeadm" for client in desired.declared):
+        return []  # the plan gives them the endpoints
     joined = {name for step in done if isinstance(step, RecordNewMember) for name in step.members}
     voters = {entry.name for entry in voting_entries(seen.member_list)}
     if not joined or not voters.issuperset(desired.names):

@@ -1,0 +1,84 @@
+"""The configuration of the hosts on which `pulumi up` keeps the files of a client."""
+
+from pathlib import PurePosixPath
+from typing import Annotated
+
+from pydantic import AfterValidator, Field
+
+from etcd_cluster.config.hosts import EXAMPLE_KEY, Jump
+from etcd_cluster.config.types import HOST_KEY_HELP, HostAddress, HostKey, User, pattern_check
+from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
+
+
+def parse_client_directory(text: str) -> str:
+    """An absolute path in its shortest spelling; Malformed for anything else."""
+    path = PurePosixPath(f"/{text.lstrip('/')}")
+    if not text.startswith("/") or not text.isprintable() or not path.name or ".." in path.parts:
+        raise Malformed(
+            "is not the absolute path of a directory",
+            "write for example /etc/patroni/etcd, in one line and without '..'",
+        )
+    return str(path)
+
+
+def _owner_text(value: object) -> str:
+    """YAML reads the ID of a user as a number."""
+    if isinstance(value, bool) or not isinstance(value, str | int):
+        raise Malformed("is not a Linux user", "write a name such as postgres, or a user ID")
+    return str(value)
+
+
+ClientDirectory = Annotated[str, AfterValidator(parse_client_directory), Kind("directory")]
+Owner = Annotated[
+    str,
+    file_validator(_owner_text),
+    pattern_check(
+        "[A-Za-z_][A-Za-z0-9_.-]{0,31}|0|[1-9][0-9]{0,8}",
+        "is not a Linux user",
+        "write a name such as postgres, or a user ID, without a group",
+    ),
+    Kind("user name or ID"),
+]
+ShellCommand = Annotated[
+    str,
+    pattern_check(
+        r"[^\0]+",
+        "is empty, or has a null character",
+        "write a command for bash, or remove the key",
+    ),
+    Kind("command"),
+]
+ClientHostName = Annotated[
+    str,
+    pattern_check(
+        "[A-Za-z0-9]([A-Za-z0-9.-]{0,61}[A-Za-z0-9])?",
+        "is not a valid name for a host",
+        "write at most 63 letters, digits, hyphens and dots",
+    ),
+]
+
+
+class ClientHostConfig(Strict):
+    """The SSH login to a host of a client. It uses `ssh.private_key`, or the SSH agent."""
+
+    address: HostAddress | None = Field(
+        default=None,
+        description="The address of the host for SSH. A host with the name of a member needs no "
+        "keys: it is the host of that member.",
+        examples=["192.0.2.5"],
+    )
+    port: int = Field(default=22, ge=1, le=65535, description="The port of sshd.")
+    user: User = Field(
+        default="root",
+        description="The user for the login: root, or a user that can run sudo without a password.",
+    )
+    host_key: HostKey | None = Field(
+        default=None,
+        description=f"The ed25519 host key. Required with `address`. {HOST_KEY_HELP}",
+        examples=[EXAMPLE_KEY],
+    )
+    jump: Jump | None = Field(
+        default=None,
+        description="The jump host of this host. "
+        "It has the keys of `ssh.jump`, which applies if this key is not set.",
+    )

@@ -1,0 +1,99 @@
+"""The hosts of clients, and the keys that go with them."""
+
+from collections.abc import Iterator
+
+from etcd_cluster.config.client_hosts import ClientHostConfig
+from etcd_cluster.config.errors import Violation, format_value
+from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.etcd import kubeadm, paths
+
+OF_PLAIN = ("directory", "owner", "reload", "check")
+LOGIN_KEYS = ("port", "user", "host_key", "jump")
+
+
+def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
+    """kubeadm has its own paths, restart and check. All other clients name their directory."""
+    for name, client in draft.clients.items():
+        written = [key for key in OF_PLAIN if getattr(client, key) is not None]
+        if client.kind == "kubeadm":
+            problem = "has no effect, because the kind kubeadm has the paths and the restart"
+            for key in written:
+                yield _violation(("clients", name, key), problem, "remove this key")
+        elif client.hosts and client.directory is None:
+            yield _violation(
+                ("clients", name, "directory"),
+                "is missing, so the files have no place on the hosts",
+                "write a directory such as /etc/patroni/etcd, or for API servers kind: kubeadm",
+            )
+
+
+def check_logins(draft: Draft) -> Iterator[Violation]:
+    """A host has an address and a host key, or is the host of the member with its name."""
+    for client_name, client in draft.clients.items():
+        for name, host in client.hosts.items():
+            place = ("clients", client_name, "hosts", name)
+            yield from _check_login(place, host, is_member=name in draft.member_names)
+
+
+def _check_login(
+    place: tuple[str, ...], host: ClientHostConfig, *, is_member: bool
+) -> Iterator[Violation]:
+    name = place[-1]
+    if host.address is not None and host.host_key is None:
+        fix = "write the key that `ssh-keyscan -t ed25519 ADDRESS` prints"
+        yield _violation((*place, "host_key"), "is missing", fix)
+    elif host.address is None and not is_member:
+        problem = f"is missing, and no member has the name {name}"
+        fix = "write the address and the host_key of this host, or remove the host"
+        yield _violation((*place, "address"), problem, fix)
+    elif host.address is None:
+        problem = f"has no effect, because this host has the login of the member {name}"
+        for key in LOGIN_KEYS:
+            if key in host.model_fields_set:
+                fix = "remove this key, or write address and host_key too"
+                yield _violation((*place, key), problem, fix)
+
+
+def check_distinct_places(draft: Draft) -> Iterator[Violation]:
+    """One directory of a host has the files of one client, and is named once."""
+    first_by_place: dict[object, str] = {}
+    for client_name, client in draft.clients.items():
+        directory = kubeadm.PKI if client.kind == "kubeadm" else client.directory
+        for name, host in client.hosts.items():
+            key = key_path(("clients", client_name, "hosts", name))
+            first = first_by_place.setdefault((_login(draft, name, host), directory), key)
+            if directory and first != key:
+                problem = f"is the same host as {first}, with the same directory {directory}"
+                fix = "write each host once, and give each client its own directory"
+                yield Violation(key=key, value=None, problem=problem, fix=fix)
+
+
+def _login(draft: Draft, name: str, host: ClientHostConfig) -> object:
+    """With another port or jump host, the same address can be another host."""
+    if host.address is not None:
+        return str(host.address), host.port, host.jump
+    member = draft.members.get(name)
+    if isinstance(member, SshMember):
+        return member.login_address, member.port, member.jump
+    return (str(member.address), host.port, None) if member else name
+
+
+def check_outside_of_member(draft: Draft) -> Iterator[Violation]:
+    """The directory of a member has files with the same names, and leaves with the member."""
+    for name, client in draft.clients.items():
+        if client.directory and f"{client.directory}/".startswith(f"{paths.ROOT}/"):
+            yield Violation(
+                key=key_path(("clients", name, "directory")),
+                value=format_value(client.directory),
+                problem=f"is in {paths.ROOT}, which belongs to the member on a host",
+                fix="write another directory",
+            )
+
+
+def _violation(place: tuple[str, ...], problem: str, fix: str) -> Violation:
+    return Violation(key=key_path(place), value=None, problem=problem, fix=fix)
+
+
+RULES = (check_keys_of_kind, check_logins, check_distinct_places, check_outside_of_member)

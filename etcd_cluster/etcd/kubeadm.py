@@ -1,0 +1,15 @@
+"""Where kubeadm has the files and the flags with which an API server uses an external etcd."""
+
+PKI = "/etc/kubernetes/pki"
+CA_FILE = f"{PKI}/etcd/ca.crt"
+CERT_FILE = f"{PKI}/apiserver-etcd-client.crt"
+KEY_FILE = f"{PKI}/apiserver-etcd-client.key"
+MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
+STOPPED_MANIFEST = "/etc/kubernetes/kube-apiserver.stopped-for-restore.yaml"
+CONFIG_MAP = "kubeadm-config"
+EDIT_CONFIG_MAP = f"kubectl --namespace kube-system edit configmap {CONFIG_MAP}"
+
+SERVERS = "--etcd-servers"
+OVERRIDES = "--etcd-servers-overrides"
+CA_FLAG = "--etcd-cafile"
+FILE_FLAGS = {CA_FLAG: CA_FILE, "--etcd-certfile": CERT_FILE, "--etcd-keyfile": KEY_FILE}

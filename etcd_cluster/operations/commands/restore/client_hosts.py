@@ -1,0 +1,141 @@
+"""The hosts of clients before and after a restore."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.apply.client_hosts_waits import (
+    started_api_servers,
+    wait_for_api_servers,
+)
+from etcd_cluster.operations.apply.reconcile import follow_plan
+from etcd_cluster.operations.errors import OperationError, StoppedError
+from etcd_cluster.operations.observe.client_hosts import with_client_hosts
+from etcd_cluster.operations.plan.client_hosts import config_map_reminder, plan_plain_endpoints
+from etcd_cluster.operations.plan.client_hosts_restore import own_api_servers
+from etcd_cluster.operations.plan.client_hosts_steps import StartApiServers
+from etcd_cluster.operations.plan.client_hosts_updates import observed_pairs
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.client_hosts import uses_other_etcd
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.observed import Observation
+
+OTHER_COMPONENTS = "restart kube-scheduler, kube-controller-manager and every kubelet"
+
+
+@dataclass(frozen=True, kw_only=True)
+class DeclaredServers:
+    """The API servers that the configuration has, by what a restore can do with them."""
+
+    own: tuple[str, ...] = ()  # it stops and starts them
+    unreachable: tuple[str, ...] = ()
+    foreign: tuple[str, ...] = ()  # they use another etcd
+
+    def proposal_lines(self, *, has_lost: bool) -> Iterator[str]:
+        """What happens to them, and what is the user's part before the restore."""
+        if self.own:
+            endpoints = ", without the endpoints of the lost members" if has_lost else ""
+            yield f"API servers: {', '.join(self.own)} stop now, and start at the end{endpoints}."
+        if self.unreachable:
+            yield (
+                f"Unreachable: {', '.join(self.unreachable)}. Make sure that no API server runs "
+                "there until 'pulumi up' has updated it. If one runs during the restore, "
+                "restart it afterwards: it has data in memory that do not exist any more."
+            )
+        if self.foreign:
+            yield (
+                f"Not changed, because they use another etcd: {', '.join(self.foreign)}. "
+                "After the restore, 'pulumi up' prints the line that switches them to this cluster."
+            )
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClientsAfterRestore:
+    """What the end of a restore, or of `restore --abort`, has done for clients."""
+
+    started: Mapping[str, str] = field(default_factory=dict)  # why each one is not ready, if so
+    notes: tuple[str, ...] = ()  # what is left to do
+
+    @property
+    def ready(self) -> tuple[str, ...]:
+        """The started API servers that are ready."""
+        return tuple(name for name, reason in self.started.items() if not reason)
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether API servers were started, and Kubernetes has none all the same."""
+        return bool(self.started) and not self.ready
+
+    def lines(self) -> Iterator[str]:
+        """The text for the user."""
+        if self.ready:
+            yield f"These API servers are ready again: {', '.join(self.ready)}."
+        for name, reason in self.started.items():
+            if reason:
+                fix = way(UP, note="It gives the API server its current files, or names the cause.")
+                yield problem_with_fix(f"{name} was started, but is not ready: {reason}", [fix])
+        yield from self.notes
+
+    @property
+    def as_json(self) -> dict[str, object]:
+        """The keys for programs; none if no client has hosts."""
+        if not self.started and not self.notes:
+            return {}
+        servers = {name: {"ready": not why, "problem": why} for name, why in self.started.items()}
+        return {"api_servers": servers, "client_notes": self.notes}
+
+
+def declared_servers(seen: Observation, desired: Desired) -> DeclaredServers:
+    """Those that this observation has."""
+    nodes = [host for target, host in observed_pairs(seen, desired) if target.is_kubeadm]
+    return DeclaredServers(
+        own=tuple(own_api_servers(seen, desired)),
+        unreachable=tuple(host.name for host in nodes if host.unreachable),
+        foreign=tuple(host.name for host in nodes if uses_other_etcd(host, desired)),
+    )
+
+
+async def finish_clients(
+    done: Sequence[Step], desired: Desired, hosts: Hosts, *, is_restored: bool, waits: bool = True
+) -> ClientsAfterRestore:
+    """Waits for the API servers that these steps have started, and updates other clients."""
+    if not desired.declared:
+        return ClientsAfterRestore()
+    names = started_api_servers(done) if waits else []
+    if names:
+        print_progress(f"wait until these API servers are ready: {', '.join(names)}")
+    started = await wait_for_api_servers(names, desired, hosts)
+    notes = await _update_plain_clients(desired, hosts) if is_restored else []
+    seen = await with_client_hosts(Observation(hosts=()), desired, hosts)
+    servers = declared_servers(seen, desired)
+    if servers.unreachable:
+        notes.append(_unreachable_note(servers.unreachable))
+    if servers.foreign and is_restored:
+        problem = f"These API servers use another etcd: {', '.join(servers.foreign)}"
+        notes.append(problem_with_fix(problem, [way(UP, note="It prints how to switch them.")]))
+    if any(isinstance(step, StartApiServers) and step.changes_endpoints for step in done):
+        notes.append(config_map_reminder(desired))
+    return ClientsAfterRestore(started=started, notes=tuple(notes))
+
+
+async def _update_plain_clients(desired: Desired, hosts: Hosts) -> list[str]:
+    """The data are restored, so a client that fails is a note, and no error."""
+    try:
+        await follow_plan(plan_plain_endpoints, desired, hosts)
+    except StoppedError:
+        raise
+    except OperationError as error:
+        return [str(error)]
+    return []
+
+
+def _unreachable_note(names: Sequence[str]) -> str:
+    return (
+        f"These hosts are unreachable: {', '.join(names)}. When they are back, run 'pulumi up'. "
+        f"It starts an API server whose manifest is at {kubeadm.STOPPED_MANIFEST}. "
+        "Restart an API server that has run during the restore."
+    )

@@ -1,0 +1,106 @@
+"""The hosts of clients in `status`."""
+
+from datetime import datetime
+
+from etcd_cluster.operations.plan.client_hosts import client_problems
+from etcd_cluster.operations.plan.client_hosts_problems import ClientProblem
+from etcd_cluster.operations.plan.client_hosts_updates import observed_pairs
+from etcd_cluster.operations.state.client_copies import iso_date
+from etcd_cluster.operations.state.client_hosts import (
+    ClientTarget,
+    ObservedClientHost,
+    client_host_name,
+    has_other_paths,
+    outdated_files,
+)
+from etcd_cluster.operations.state.desired import Desired, Record
+from etcd_cluster.operations.state.fixes import Fix
+from etcd_cluster.operations.state.observed import Observation
+
+
+class ClientHostStatus(Record):
+    """One client on one host. What an unreachable host has is None."""
+
+    client: str
+    host: str
+    address: str
+    files_current: bool | None = None
+    outdated_files: tuple[str, ...] = ()
+    endpoints_current: bool | None = None  # also None on a node without a manifest
+    endpoints: tuple[str, ...] = ()
+    expires: datetime | None = None  # of its certificate. If it is unreachable: the last known one
+    api_server: str = ""  # "ready", or what it is instead; empty for other clients
+    problem: str = ""  # why `pulumi up` cannot make it current
+    fix: Fix = ()
+
+    @property
+    def name(self) -> str:
+        """The client and the host."""
+        return client_host_name(self.client, self.host)
+
+    def __str__(self) -> str:
+        """In one line, without the problem."""
+        parts = ["unreachable"]
+        if self.files_current is not None:
+            outdated = ", ".join(self.outdated_files) or "not checked"
+            parts = ["files current" if self.files_current else f"files OUTDATED ({outdated})"]
+        if self.endpoints_current is not None:
+            parts.append("endpoints current" if self.endpoints_current else "endpoints OUTDATED")
+        if self.expires:
+            parts.append(f"valid until {iso_date(self.expires)}")
+        return f"{self.name}: {', '.join(filter(None, [*parts, self.api_server]))}"
+
+
+def client_host_statuses(seen: Observation, desired: Desired) -> tuple[ClientHostStatus, ...]:
+    """All hosts of all clients."""
+    problems = {problem.name: problem for problem in client_problems(seen, desired)}
+    return tuple(
+        _host_status(target, host, problems.get(host.name), desired)
+        for target, host in observed_pairs(seen, desired)
+    )
+
+
+def _host_status(
+    target: ClientTarget, host: ObservedClientHost, problem: ClientProblem | None, desired: Desired
+) -> ClientHostStatus:
+    last = target.last_delivered(desired)
+    status = ClientHostStatus(
+        client=target.client.name,
+        host=target.host.name,
+        address=target.host.login.address,
+        expires=last.expires if last else None,
+        problem=problem.words if problem else "",
+        fix=problem.fix if problem else (),
+    )
+    if host.unreachable:
+        return status
+    outdated = outdated_files(host, target)
+    return status.model_copy(
+        update={
+            "files_current": not outdated and not host.is_unchecked,
+            "outdated_files": outdated,
+            "endpoints_current": _has_current_endpoints(target, host, desired),
+            "endpoints": host.endpoints,
+            "expires": host.expires,
+            "api_server": _api_server_state(host) if target.is_kubeadm else "",
+        }
+    )
+
+
+def _has_current_endpoints(
+    target: ClientTarget, host: ObservedClientHost, desired: Desired
+) -> bool | None:
+    if target.is_kubeadm and host.api_server is None:
+        return None
+    if host.api_server and has_other_paths(host.api_server):
+        return False
+    return set(host.endpoints) == {member.client_url for member in desired.voters}
+
+
+def _api_server_state(host: ObservedClientHost) -> str:
+    server = host.api_server
+    if server is None:
+        return "no API server yet"
+    if server.is_stopped:
+        return "stopped for a restore"
+    return "ready" if server.is_ready else "NOT READY"

@@ -1,0 +1,69 @@
+"""Observes the hosts of clients. It is apart from the members, whose health checks do not wait."""
+
+import asyncio
+
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.ssh.client_hosts import client_script
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.client_hosts import (
+    ENDPOINTS,
+    ClientTarget,
+    ObservedClientHost,
+    client_targets,
+)
+from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+READYZ_SECONDS = "5"
+
+
+async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+    """The observation of the members, with what the hosts of clients report now."""
+    if not desired.declared:
+        return seen
+    observed = await _observe_all(desired, hosts, desired.limits.observe)
+    return seen.model_copy(update={"client_hosts": observed})
+
+
+async def observe_with_clients(desired: Desired, hosts: Hosts, seconds: float = 0) -> Observation:
+    """Members and clients at the same time. `seconds` replaces limits.observe for the clients."""
+    seen, observed = await asyncio.gather(
+        observe(desired, hosts), _observe_all(desired, hosts, seconds or desired.limits.observe)
+    )
+    return seen.model_copy(update={"client_hosts": observed})
+
+
+async def _observe_all(
+    desired: Desired, hosts: Hosts, seconds: float
+) -> tuple[ObservedClientHost, ...]:
+    targets = client_targets(desired).values()
+    return tuple(await asyncio.gather(*(observe_client(one, hosts, seconds) for one in targets)))
+
+
+async def observe_client(target: ClientTarget, hosts: Hosts, seconds: float) -> ObservedClientHost:
+    """One host. It is unreachable if it does not answer in this time."""
+    if target.host.is_future:
+        return ObservedClientHost(name=target.name)
+    from etcd_cluster.operations.observe import client_hosts_parse  # noqa: PLC0415  slow to import
+
+    script = client_script(
+        "observe",
+        target,
+        CA=target.paths[CA],
+        CERTIFICATE=target.paths[CERTIFICATE],
+        ENDPOINTS=target.paths.get(ENDPOINTS, ""),
+        SECONDS_EACH=READYZ_SECONDS,
+    )
+    try:
+        async with asyncio.timeout(seconds):  # unlike that of `run`, it includes the login
+            printed = await hosts.run(target.name, script)
+        return client_hosts_parse.parse_client_host(target.name, printed)
+    except UnreachableError as error:
+        reason = error.reason
+    except ScriptError as error:
+        reason = f"its files cannot be read: {error.stderr or f'exit code {error.code}'}"
+    except TimeoutError:
+        reason = f"it has not answered within {seconds:g} s"
+    return ObservedClientHost(name=target.name, unreachable=reason)

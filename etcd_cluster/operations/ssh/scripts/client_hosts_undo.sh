@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# Brings back the files that client_hosts_write.sh has saved. Prints the name of each one that has
+# changed.
+source "$LIBRARY/client_hosts.sh"
+source "$LIBRARY/locks.sh"
+
+describe() { # FILE
+  [[ -e "$1" || -L "$1" ]] || return 0
+  stat -c '%a %u %F' "$1"
+  [[ ! -f "$1" || -L "$1" ]] || digest_of "$1"
+}
+
+lock
+[[ -d "$PENDING" ]] || exit 0
+enter_stage
+while read -r name _ path; do
+  [[ "$(describe "$path")" != "$(describe "$PENDING/$name")" ]] || continue
+  echo "$name"
+  if [[ -z "$(describe "$PENDING/$name")" ]]; then
+    rm -f "$path"
+  else
+    cp -aT "$PENDING/$name" "./$name"
+    sync -f .
+    mv -fT "./$name" "$path"
+  fi
+done <<<"$FILES"
+if [[ -e "$PENDING/record.json" ]]; then
+  put_file "$RECORDS/record.json" <"$PENDING/record.json"
+else
+  rm -f "$RECORDS/record.json"
+fi
+rm -f "$PENDING/keep"
+# A manifest that somebody else has written in the meantime stays.
+if [[ -f "$MANIFEST" && -e "$PENDING/written" ]]; then
+  current=$(digest_of "$MANIFEST")
+  if [[ "$current" == "$(<"$PENDING/written")" && "$current" != "$(digest_of "$PENDING/manifest")" ]]; then
+    echo "${MANIFEST##*/}"
+    put_manifest "$MANIFEST" <"$PENDING/manifest"
+  fi
+fi

@@ -1,0 +1,62 @@
+# shellcheck shell=bash
+# Replaces files of a client, each with one rename, after it has saved all former ones.
+# WRITE has a line "NAME MODE PATH" for each file, and TEXT_0, TEXT_1... have their texts.
+# Needs OWNER, RECORD, RELOAD, KEEP; NEW_MANIFEST or nothing, and the digest OLD_MANIFEST.
+source "$LIBRARY/client_hosts.sh"
+source "$LIBRARY/locks.sh"
+
+prepare_files() {
+  local name mode text index=0
+  while read -r name mode _; do
+    text=TEXT_$((index++))
+    printf %s "${!text}" >"$name"
+    chmod "$mode" "$name"
+    chown "$OWNER" "$name" 2>/dev/null || fault 66 no_owner user="$OWNER"
+    sync "$name"
+  done < <(printf %s "$WRITE")
+}
+
+# The files of an earlier run that has not finished were never checked, so they are not saved.
+save_former_files() {
+  local name path fresh=$PENDING.new
+  mkdir -p "$RECORDS"
+  chmod 0700 "$RECORDS"
+  [[ ! -d "$PENDING" ]] || return 0
+  rm -rf "$fresh"
+  mkdir "$fresh"
+  while read -r name _ path; do
+    [[ ! -e "$path" && ! -L "$path" ]] || cp -aT "$path" "$fresh/$name"
+  done <<<"$FILES"
+  [[ ! -e "$RECORDS/record.json" ]] || cp -a "$RECORDS/record.json" "$fresh"
+  sync -f "$fresh"
+  mv -T "$fresh" "$PENDING"
+}
+
+# After such a run, `kubeadm upgrade` may have written the manifest. Then that one is the former.
+save_manifest() {
+  if [[ ! -e "$PENDING/written" || "$(<"$PENDING/written")" != "$OLD_MANIFEST" ]]; then
+    cp -aT "$MANIFEST" "$PENDING/manifest.new"
+    mv -fT "$PENDING/manifest.new" "$PENDING/manifest"
+  fi
+  [[ -z "$NEW_MANIFEST" ]] || OLD_MANIFEST=$(digest_of <(printf %s "$NEW_MANIFEST"))
+  echo "$OLD_MANIFEST" >"$PENDING/written"
+}
+
+lock
+if [[ -n "$OLD_MANIFEST" ]]; then
+  [[ -f "$MANIFEST" && "$(digest_of "$MANIFEST")" == "$OLD_MANIFEST" ]] ||
+    fault 65 manifest_changed path="$MANIFEST"
+fi
+enter_stage
+prepare_files
+save_former_files
+[[ -z "$OLD_MANIFEST" ]] || save_manifest
+[[ -z "$RELOAD" ]] || : >"$PENDING/reload"
+[[ -z "$KEEP" ]] || : >"$PENDING/keep"
+sync -f "$PENDING"
+while read -r name _ path; do
+  mkdir -p "${path%/*}"
+  mv -fT "./$name" "$path"
+done < <(printf %s "$WRITE")
+printf %s "$RECORD" | put_file "$RECORDS/record.json"
+[[ -z "$NEW_MANIFEST" ]] || printf %s "$NEW_MANIFEST" | put_manifest "$MANIFEST"

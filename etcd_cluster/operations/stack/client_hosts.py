@@ -1,0 +1,100 @@
+"""Updates the hosts of clients in a desired state that Pulumi recorded in an earlier run."""
+
+from typing import TYPE_CHECKING
+
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.desired import (
+    Desired,
+    DesiredClient,
+    DesiredClientHost,
+    SshAccess,
+)
+
+if TYPE_CHECKING:  # slow to import
+    from etcd_cluster.config.client_hosts import ClientHostConfig
+    from etcd_cluster.config.spec import ClusterSpec
+
+
+def with_client_hosts_of(newest: Desired, desired: Desired) -> Desired:
+    """The desired state with the hosts of clients that the newest one has."""
+    keys = ("declared", "client_authorities", "revokes_clients", "delivered")
+    return desired.model_copy(update={key: getattr(newest, key) for key in keys})
+
+
+def with_former_client_hosts(desired: Desired) -> Desired:
+    """The desired state, also with hosts that only a failed or refused run has removed.
+
+    `pulumi up` is refused during a restore, whose end must start their API servers.
+    """
+    if not desired.delivered:
+        return desired
+    try:
+        cluster = export.own_cluster(desired, export.export_stack(desired.stack))
+    except OperationError:
+        return desired
+    commands = sorted(export.desired_state_commands(cluster.resources), key=export.modified_at)
+    records = [*map(export.recorded_desired, commands), desired]
+    clients: dict[str, DesiredClient] = {}
+    for client in (client for record in records for client in record.declared):
+        former_hosts = clients[client.name].hosts if client.name in clients else ()
+        hosts = {host.name: host for host in (*former_hosts, *client.hosts)}
+        clients[client.name] = client.model_copy(update={"hosts": tuple(hosts.values())})
+    authorities = tuple(digests for record in records for digests in record.client_authorities)
+    return desired.model_copy(
+        update={"declared": tuple(clients.values()), "client_authorities": authorities}
+    )
+
+
+def with_configured_clients(desired: Desired, spec: "ClusterSpec", *, drops_hosts: bool) -> Desired:
+    """The recorded hosts, with the logins and the commands of the configuration.
+
+    With `drops_hosts`, only those that the configuration still has.
+    """
+    clients = []
+    for client in desired.declared:
+        configured = spec.clients_with_hosts.get(client.name)
+        declared = configured.hosts if configured else {}
+        hosts = tuple(
+            _with_login(host, declared.get(host.name), desired, spec)
+            for host in client.hosts
+            if host.name in declared or not drops_hosts
+        )
+        values = configured.on_hosts if configured else {}
+        commands = {key: values[key] for key in values.keys() & {"reload", "check", "timeout"}}
+        clients.append(client.model_copy(update={**commands, "hosts": hosts}))
+    return desired.model_copy(update={"declared": tuple(clients)})
+
+
+def _with_login(
+    host: DesiredClientHost,
+    declared: "ClientHostConfig | None",
+    desired: Desired,
+    spec: "ClusterSpec",
+) -> DesiredClientHost:
+    if declared is None:
+        return host
+    if declared.address is None:
+        is_member = host.name in desired.names
+        login = desired.target(host.name).host if is_member else host.login
+        return host.model_copy(update={"login": login})
+    key = spec.ssh.private_key
+    jump = declared.jump or spec.ssh.jump
+    jump_login = None
+    if jump:
+        jump_login = SshAccess(
+            address=str(jump.address),
+            port=jump.port,
+            user=jump.user,
+            host_key=jump.host_key,
+            private_key=key,
+        )
+    login = SshAccess(
+        address=str(declared.address),
+        port=declared.port,
+        user=declared.user,
+        host_key=str(declared.host_key),
+        private_key=key,
+        jump=jump_login,
+    )
+    return host.model_copy(update={"login": login})

@@ -1,0 +1,183 @@
+"""The hosts of clients in a walk: two API servers and a plain client, and what their scripts do."""
+
+import base64
+import hashlib
+from dataclasses import dataclass
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.errors import ScriptError
+from etcd_cluster.operations.ssh.script import CHANGED, Script
+from tests.operations.walk.observed import CLOCK
+from tests.operations.walk.stack import address, pem_names
+from tests.operations.walk.world import Node, World
+
+READING = {"client_hosts_observe", "client_hosts_try"}
+MANIFEST = """\
+spec:
+  containers:
+  - command:
+    - kube-apiserver
+    - --etcd-cafile=/etc/kubernetes/pki/etcd/ca.crt
+    - --etcd-certfile=/etc/kubernetes/pki/apiserver-etcd-client.crt
+    - --etcd-keyfile=/etc/kubernetes/pki/apiserver-etcd-client.key
+    - --etcd-servers={}
+    name: kube-apiserver
+"""
+
+
+def url(member: str) -> str:
+    return f"https://{address(member)}:2379"
+
+
+def host_of(name: str) -> str:
+    """The host in `apiserver on cp1`; empty for a member."""
+    return name.partition(" on ")[2]
+
+
+def members_in(world: World, text: str) -> tuple[str, ...]:
+    return tuple(name for name in world.machines if url(name) in text)
+
+
+def endpoints(world: World, node: Node) -> tuple[str, ...]:
+    return members_in(world, node.manifest or node.files.get("endpoints", ""))
+
+
+def start(world: World, node: Node) -> None:
+    """A new process reads the authorities and the endpoints. It reads its certificate for each connection."""
+    node.loaded = node.files.get("ca.crt", ""), endpoints(world, node)
+    node.process += 1
+
+
+def kubeadm_init(world: World) -> None:
+    """Each control plane node that has its files gets an API server."""
+    for name, node in world.nodes.items():
+        if name.startswith("cp") and node.files and not node.manifest and name in world.configuration.clients:
+            node.manifest = MANIFEST.format(",".join(map(url, world.configuration.names)))
+            start(world, node)
+
+
+def accepts(world: World, member: str, authorities: str, certificate: str) -> bool:
+    """Whether a client with these files can read at the member."""
+    machine, cluster = world.machines[member], world.cluster_of(member)
+    if not world.has_quorum(member) or member not in cluster.voters or machine.closed:
+        return False
+    signer, trusted = machine.certificates
+    if "-revoked" in machine.current.credentials or "-new" in machine.current.credentials:
+        signer, trusted = trusted[-1], trusted[-1:]
+    chain = [one for one in trusted if one[0] == signer[0] and one <= signer]
+    return bool({*chain} & {*pem_names(authorities)}) and certificate.partition(" ")[0] in trusted
+
+
+def works(world: World, node: Node) -> bool:
+    if node.loaded is None or node.is_broken or node.power == "lost":
+        return False
+    authorities, members = node.loaded
+    return any(accepts(world, member, authorities, node.files.get("client.crt", "")) for member in members)
+
+
+def working(world: World) -> list[str]:
+    return [name for name, node in world.nodes.items() if works(world, node)]
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def _encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+@dataclass
+class ClientShell:
+    """One script on the host of a client. It fails the walk if it harms the client."""
+
+    world: World
+    name: str
+    script: Script
+
+    @property
+    def node(self) -> Node:
+        return self.world.nodes[host_of(self.name)]
+
+    def __getitem__(self, variable: str) -> str:
+        return self.script.values[variable]
+
+    def run(self) -> str:
+        return getattr(self, self.script.name.removeprefix("client_hosts"))() or ""
+
+    def _observe(self) -> str:
+        node = self.node
+        lines = [f"clock {int(CLOCK)}", f"record {_encoded(node.record)}"]
+        for name, text in node.files.items():
+            lines.append(f"file {name} {_digest(text)} {'600' if name.endswith('.key') else '644'} 0 root")
+        for word, name in {"authorities": "ca.crt", "endpoints": "endpoints"}.items():
+            lines.append(f"{word} {_encoded(node.files.get(name, ''))}")
+        lines += ["pending yes"] * (node.former is not None) + ["reload yes"] * node.needs_reload
+        if node.manifest:
+            answer = "ok" if works(self.world, node) else "[-]etcd failed"
+            lines += [f"manifest {_encoded(node.manifest)}", "kubelet yes", f"readyz {_encoded(answer)}"]
+            flags = "\0".join(word for word in node.manifest.split() if word.startswith("--"))
+            lines.append("stopped yes" if node.is_stopped else f"process {node.process} {_encoded(flags)}")
+        return "\n".join(lines)
+
+    def _try(self) -> str:
+        members = members_in(self.world, self["URLS"])
+        return "ok" if any(accepts(self.world, one, self["CA"], self["CERTIFICATE"]) for one in members) else "refused"
+
+    def _write(self) -> None:
+        node, known = self.node, endpoints(self.world, self.node)
+        if self["OLD_MANIFEST"] and node.is_stopped:
+            raise ScriptError(self.name, self.script.name, CHANGED, f"{kubeadm.MANIFEST} has changed")
+        if self["NEW_MANIFEST"] or self["RELOAD"] == "restart":
+            self._require_other_api_server()
+        if node.former is None:
+            node.former = dict(node.files), node.manifest, node.record
+        for index, line in enumerate(self["WRITE"].splitlines()):
+            node.files[line.split()[0]] = self[f"TEXT_{index}"]
+        node.record, node.needs_reload = self["RECORD"], node.needs_reload or bool(self["RELOAD"])
+        self._set_manifest(self["NEW_MANIFEST"] or node.manifest)
+        for member in {*endpoints(self.world, node)} - {*known}:
+            cluster = self.world.cluster_of(member)
+            assert cluster, f"{self.name} has got the endpoint of {member}, which is no member"
+            assert member in cluster.voters, f"{self.name} has got the endpoint of the learner {member}"
+
+    def _set_manifest(self, manifest: str) -> None:
+        if manifest != self.node.manifest:
+            self.node.manifest = manifest
+            start(self.world, self.node)
+
+    def _restart(self) -> None:
+        if self["PROCESSES"] == str(self.node.process):
+            start(self.world, self.node)
+
+    def _require_other_api_server(self) -> None:
+        servers = [name for name in self.world.configuration.clients if self.world.nodes[name].manifest]
+        ready = [name for name in working(self.world) if self.world.nodes[name].manifest]
+        assert ready != [host_of(self.name)] or len(servers) < 2, f"{self.name} is the last API server that is ready"
+
+    def _command(self) -> str:
+        if self["COMMAND"] == "reload":
+            start(self.world, self.node)
+            return "0\n"
+        return "0\n" if self["COMMAND"] == "check" and works(self.world, self.node) else "1\nit does not work"
+
+    def _undo(self) -> str:
+        node = self.node
+        if node.former is None:
+            return ""
+        files, manifest, node.record = node.former
+        changed = [name for name in node.files if files.get(name) != node.files[name]]
+        changed += ["kube-apiserver.yaml"] * (manifest != node.manifest)
+        node.files = dict(files)
+        self._set_manifest(manifest or node.manifest)
+        return "\n".join(changed)
+
+    def _finish(self) -> None:
+        self.node.former, self.node.needs_reload = None, False
+
+    def _stop(self) -> None:
+        self.node.is_stopped, self.node.loaded = True, None
+
+    def _start(self) -> None:
+        self.node.is_stopped, self.node.manifest = False, self["NEW_MANIFEST"] or self.node.manifest
+        start(self.world, self.node)

@@ -1,0 +1,315 @@
+"""Two API servers and a plain client follow their cluster. Each command also passes the laws of the walk."""
+
+import json
+import os
+import re
+from collections.abc import Callable
+
+import pytest
+
+from tests.operations.walk.client_hosts import MANIFEST, endpoints, url, working
+from tests.operations.walk.commands import KILLED, STATUS, UP, command
+from tests.operations.walk.events import CLIENT_EVENTS, EVENTS, lose_state
+from tests.operations.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    cluster,
+    configure,
+    delete_data,
+    rebuild_m1,
+    remove_m1,
+)
+from tests.operations.walk.stack import CLIENT_HOSTS, Configuration, Declared, pem_names, pems
+from tests.operations.walk.walk import walk
+from tests.operations.walk.world import Machine, World
+
+ALL = list(CLIENT_HOSTS)
+WALKS = int(os.environ.get("WALKS", "24"))
+SEEDS = [int(os.environ["SEED"])] if os.environ.get("SEED") else range(WALKS)
+RESTORE = ("restore", "--yes", "--from", "m1")
+
+
+def with_clients(size: int = 3) -> World:
+    world = cluster(size, clients=CLIENT_HOSTS)
+    assert working(world) == ALL
+    return world
+
+
+def up(world: World) -> str:
+    """The progress of a run that succeeds."""
+    done = command(world, *UP)
+    assert done.code == 0, done.words
+    return done.progress
+
+
+def steps(progress: str) -> list[str]:
+    texts = [line.partition("s  ")[2] for line in progress.splitlines()]
+    verbs = ("update api", "update db", "check ", "remove ", "promote ", "restart ", "stop ", "start api", "open ")
+    return [text for text in texts if text.startswith((*verbs, "close ", "replace "))]
+
+
+def processes(world: World) -> list[int]:
+    return [node.process for node in world.nodes.values()]
+
+
+def known_members(world: World) -> set[tuple[str, ...]]:
+    return {endpoints(world, node) for node in world.nodes.values()}
+
+
+def lose(world: World, name: str) -> None:
+    world.machines[name].power = "lost"
+    world.machines[name].stop()
+
+
+def test_a_second_run_changes_nothing() -> None:
+    world = with_clients()
+    before = world.copy()
+    assert steps(up(world)) == []
+    assert world.nodes == before.nodes
+    assert command(world, *STATUS).code == 0
+
+
+def test_a_renewal_restarts_no_api_server_and_reloads_a_plain_client() -> None:
+    world = with_clients()
+    configure(world, leaf=2)
+    assert steps(up(world)) == [
+        "update apiserver on cp1 (client.crt)",
+        "update apiserver on cp2 (client.crt)",
+        "update db on db1 with a reload (client.crt)",
+    ]
+    assert processes(world) == [1, 1, 2]
+
+
+def test_a_rotation_restarts_each_api_server_twice() -> None:
+    world = with_clients()
+    configure(world, generation=2)
+    for phase in ("trust", "sign", "check", "done"):
+        up(world)
+        assert (world.stack.completed.phase, working(world)) == (phase, ALL)
+    assert processes(world)[:2] == [3, 3]
+    assert {tuple(pem_names(node.loaded[0])) for node in world.nodes.values()} == {("1g2",)}
+
+
+def test_a_new_member_reaches_clients_after_it_votes_and_a_former_one_leaves_them_before_it_stops() -> None:
+    world = with_clients()
+    add_m4(world)
+    remove_m1(world)
+    progress = up(world)
+    assert steps(progress)[:6] == [
+        "promote m4 to a voter",
+        "update apiserver on cp1 with a restart (endpoints with m4 and without m1)",
+        "update apiserver on cp2 with a restart (endpoints with m4 and without m1)",
+        "update db on db1 with a reload (endpoints with m4 and without m1)",
+        "remove m1 (it is not in the configuration)",
+        "stop m1",
+    ]
+    assert "edit configmap kubeadm-config" in progress
+
+
+def test_a_healthy_member_that_is_rebuilt_leaves_the_clients_first_and_returns_to_them() -> None:
+    world = with_clients()
+    rebuild_m1(world)
+    done = [step for step in steps(up(world)) if "cp1" in step or step.startswith(("remove m", "promote"))]
+    assert done == [
+        "update apiserver on cp1 with a restart (endpoints without m1)",
+        "remove m1 (its host is removed or replaced)",
+        "promote m1 to a voter",
+        "update apiserver on cp1 with a restart (endpoints with m1)",
+    ]
+
+
+@pytest.mark.parametrize("fault", ["power", "is_broken"])
+def test_no_client_delays_or_blocks_the_repair_of_a_member(fault: str) -> None:
+    world = with_clients()
+    setattr(world.nodes["cp1"], fault, "silent")
+    delete_data(world)
+    assert not [step for step in steps(up(world)) if " on " in step]
+    assert world.serving == ["m1", "m2", "m3"]
+
+
+def test_a_check_that_fails_brings_the_former_files_back_and_ends_the_run() -> None:
+    world = with_clients()
+    before = world.copy()
+    world.nodes["cp1"].is_broken = True
+    configure(world, generation=2)
+    failed = command(world, *UP)
+    assert "apiserver on cp1: after clients.apiserver.timeout, 2 s: the API server is not ready" in failed.words
+    assert [node.files for node in world.nodes.values()] == [node.files for node in before.nodes.values()]
+    assert processes(world)[1:] == processes(before)[1:]
+    assert_leads_out(world)
+
+
+def test_the_last_ready_api_server_gets_a_renewal_but_no_restart() -> None:
+    world = with_clients()
+    world.nodes["cp2"].power = "lost"
+    add_m4(world)
+    configure(world, leaf=2)
+    progress = up(world)
+    assert "apiserver on cp1: it needs a restart for its authorities or endpoints, but it is the last" in progress
+    assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2")
+    assert_leads_out(world)
+
+
+def test_the_only_api_server_is_restarted() -> None:
+    world = cluster(clients=("cp1",))
+    add_m4(world)
+    up(world)
+    assert world.nodes["cp1"].loaded[1] == ("m1", "m2", "m3", "m4")
+
+
+def test_an_unreachable_client_stops_a_rotation_before_done_unless_it_is_revoked() -> None:
+    world = with_clients()
+    world.nodes["db1"].power = "silent"
+    configure(world, generation=2)
+    progress = [up(world) for _ in range(5)][-1]
+    assert (world.stack.completed.phase, working(world)) == ("check", ALL)
+    assert "the check has not begun" in progress
+    assert steps(progress) == []
+    assert_leads_out(world)
+    configure(world, revoke=True)
+    up(world)
+    assert (world.stack.completed.phase, working(world)) == ("done", ["cp1", "cp2"])
+
+
+def test_with_a_revoked_authority_clients_get_their_files_after_the_members() -> None:
+    world = with_clients()
+    configure(world, generation=2, revoke=True)
+    assert [step.split()[0] for step in steps(up(world))] == ["restart"] * 3 + ["update"] * 3
+    assert working(world) == ALL
+
+
+@pytest.mark.parametrize("options", [(), ("--skip-preview",)])
+@pytest.mark.parametrize("change", [remove_m1, rebuild_m1])
+def test_a_member_cannot_leave_if_an_unreachable_client_knows_no_other(
+    change: Callable[[World], None], options: tuple[str, ...]
+) -> None:
+    world = with_clients(1)
+    world.nodes["db1"].power = "silent"
+    configure(world, members=tuple(map(Declared, ("m1", "m2", "m3"))))
+    assert "db on db1: the host is unreachable" in up(world)
+    change(world)
+    assert "m1 cannot leave: db on db1 knows no other member" in command(world, *UP, *options).words
+    assert "m1" in world.serving
+    assert_leads_out(world)
+
+
+def test_clients_get_a_renewal_while_the_host_of_a_member_is_away() -> None:
+    world = with_clients()
+    lose(world, "m3")
+    configure(world, leaf=2)
+    assert command(world, *UP).code == 3
+    assert {node.files["client.crt"] for node in world.nodes.values()} == {"1g1 2"}
+
+
+def test_an_api_server_of_another_etcd_is_switched_only_to_the_cluster_that_is_named() -> None:
+    world = World(Configuration((Declared("m1"),), clients=("cp1",)))
+    node = world.nodes["cp1"]
+    node.files, node.manifest = {"ca.crt": pems(["9g1"])}, MANIFEST.format(url("m1"))
+    for other in ("", "abc"):
+        configure(world, switch_to=other)
+        progress = up(world)
+        assert f'set clients.apiserver.switch_to to "{world.stack.cluster_id}"' in progress
+        assert command(world, *RESTORE, "--again").code == 0
+        assert (node.process, node.record) == (0, "")
+    configure(world, switch_to=re.search(r'switch_to to "(\w+)"', command(world, "status").words.replace("\n", " "))[1])
+    up(world)
+    assert working(world) == ["cp1"]
+
+
+def test_the_clients_of_a_lost_stack_do_not_get_its_new_empty_cluster() -> None:
+    world = with_clients()
+    before = world.copy()
+    lose_state(world)
+    world.machines = {name: Machine() for name in world.machines}
+    assert "apiserver on cp1: it uses another etcd" in up(world)
+    assert world.nodes == before.nodes
+
+
+def test_after_an_adoption_the_clients_follow_through_all_phases() -> None:
+    world = with_clients()
+    cluster_id = world.stack.cluster_id
+    lose_state(world)
+    configure(world, adopt=cluster_id, replace=True)
+    for phase in ("trust", "check", "sign", "done"):
+        up(world)
+        assert (world.stack.completed.phase, working(world)) == (phase, ALL)
+    assert {tuple(pem_names(node.loaded[0])) for node in world.nodes.values()} == {("2g1",)}
+
+
+def test_a_restore_stops_the_api_servers_and_starts_them_without_the_lost_member() -> None:
+    world = with_clients()
+    lose(world, "m3")
+    done = command(world, *RESTORE, "--lost", "m3", "--json")
+    assert [step.split(" on ")[0] for step in steps(done.progress)] == [
+        "close the client port and stop etcd",
+        "stop apiserver",
+        "replace the data of m1, m2, and keep the former data beside them",
+        "start apiserver",
+        "open the client port",
+        "update db",
+    ]
+    assert "API servers: apiserver on cp1, apiserver on cp2 stop now" in done.progress
+    assert (known_members(world), working(world)) == ({("m1", "m2")}, ALL)
+    assert json.loads(done.words)["api_servers"]["apiserver on cp2"] == {"ready": True, "problem": ""}
+
+
+def killed_restore() -> World:
+    world = with_clients()
+    for changes in range(99):
+        copy = world.copy()
+        command(copy, *RESTORE, killed_after=changes)
+        if copy.nodes["cp2"].is_stopped:
+            return copy
+    raise AssertionError("no API server is stopped")
+
+
+@pytest.mark.parametrize("ending", [("restore",), ("restore", "--abort")])
+def test_both_ends_of_a_restore_start_the_api_servers_also_if_they_left_the_configuration(ending: tuple[str]) -> None:
+    world = killed_restore()
+    configure(world, clients=())
+    assert command(world, *UP, "--skip-preview").code == 3
+    assert "These API servers are ready again: apiserver on cp1, apiserver on cp2" in command(world, *ending).words
+    assert working(world) == ALL
+
+
+def test_an_api_server_that_the_end_of_a_restore_has_not_reached_is_started_by_the_next_run() -> None:
+    world = killed_restore()
+    world.nodes["cp2"].power = "silent"
+    assert "These hosts are unreachable: apiserver on cp2" in command(world, "restore").words
+    world.nodes["cp2"].power = "on"
+    assert steps(up(world)) == ["start apiserver on cp2"]
+    assert working(world) == ALL
+
+
+def test_a_restore_fails_if_no_api_server_becomes_ready() -> None:
+    world = with_clients()
+    world.nodes["cp1"].is_broken = world.nodes["cp2"].is_broken = True
+    done = command(world, *RESTORE)
+    assert done.code == 1
+    assert "apiserver on cp1 was started, but is not ready" in done.words
+
+
+def rotate(world: World) -> None:
+    configure(world, generation=2)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("change", "line"), [(rotate, UP), (remove_m1, UP), (rebuild_m1, UP), (lambda _: None, RESTORE)]
+)
+def test_a_run_that_is_killed_anywhere_is_finished(change: Callable[[World], None], line: tuple[str, ...]) -> None:
+    first = with_clients()
+    change(first)
+    for changes in range(99):
+        world = first.copy()
+        if command(world, *line, killed_after=changes).code != KILLED:
+            break
+        assert_leads_out(world)
+    assert changes > 12
+
+
+@pytest.mark.slow
+def test_no_command_breaks_a_law_in_walks_with_clients() -> None:
+    solved = set()
+    for seed in SEEDS:
+        walk(seed, solved, EVENTS | CLIENT_EVENTS, clients=CLIENT_HOSTS)
