@@ -3,6 +3,7 @@
 import asyncio
 from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 
 import pulumi
 
@@ -93,10 +94,12 @@ class Adoption:
         pulumi.Stash(f"{spec.name}{PASSWORD}", input=self.backup_password, opts=options)
         if now.phase == "trust" and now.adopted:
             folder = str(cluster_folders(spec).clients)
-            warning = adopted.apply(
-                lambda value: adoption_phases.former_certificates_warning(value.expires, folder)
+            warning = partial(
+                adoption_phases.former_certificates_warning,
+                folder=folder,
+                by_hand=bool(spec.clients_by_hand),
             )
-            warning.apply(pulumi.log.warn)
+            adopted.apply(lambda value: pulumi.log.warn(warning(value.expires)))
 
     def authorities(self, plane: Plane) -> pulumi.Output[list[str]]:
         """The former authorities in PEM format; none if the stack has adopted no cluster."""

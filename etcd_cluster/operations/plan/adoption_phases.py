@@ -64,15 +64,18 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
     return f"certificates of the adopted cluster, phase '{now.phase}': {effect}"
 
 
-def former_certificates_warning(expires: datetime, folder: str) -> str:
-    """The warning in each run of the phase `trust`. `folder` has the files of the clients."""
+def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool = True) -> str:
+    """The warning in each run of the phase `trust`. `folder` has the files of the clients.
+
+    `by_hand`: a client has no hosts in the configuration.
+    """
+    files = f"give every client its new files from {folder} and restart it, " if by_hand else ""
     return (
         "members use the certificates that they had before the adoption, and trust the former "
         f"authorities beside those of this stack. The first of them expires on {expires.date()}, "
         "and this program cannot renew it. "
         "Before the phase 'sign', no member can be added, or rebuilt on a new or reinstalled host. "
-        f"To go on, give every client its new files from {folder} and restart it, "
-        f"set adopted_certificates to \"replace\", then run 'pulumi up' ({PAGE})"
+        f"To go on, {files}set adopted_certificates to \"replace\", then run 'pulumi up' ({PAGE})"
     )
 
 

@@ -76,3 +76,17 @@ def test_a_report_has_versions_configuration_status_and_journals(
     assert "Pulumi v3" in text
     assert "etcd[1]: started" in text
     assert not [word for word in ("192.0.2", "m1", "production", "hello") if word in text]
+
+
+def test_a_report_has_no_host_path_or_command_of_a_client(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    client = {"hosts": {"berlin": None}, "check": 'curl -H "token: s3cret" x', "directory": "/etc/acme"}
+    entry = {"value": json.dumps({"shop": client}), "objectValue": {"shop": client}}
+    (tmp_path / "printed").write_text(json.dumps({"etcd-cluster:clients": entry}))
+    (tmp_path / "pulumi").write_text(f"#!/bin/sh\n[ $1 = version ] && echo v3 || cat {tmp_path}/printed\n")
+    (tmp_path / "pulumi").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    before = world(3)
+    place = Talking(wanted=before.wanted, machines=before.machines)
+    text = asyncio.run(report_text("production", 10, place.wanted, place))
+    assert "etcd-cluster:clients" in text
+    assert not [word for word in ("berlin", "s3cret", "acme", "shop") if word in text]

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import platform
+import re
 import subprocess
 from argparse import ArgumentParser
 from collections.abc import Iterator
@@ -23,10 +24,13 @@ from etcd_cluster.operations.commands.status.model import read_status
 from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.client_hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.version import VERSION
 
 NAMED = ("clients", "hypervisors", "members")  # keys of the configuration with maps by name
+CLIENTS = f"{NAMESPACE}:clients"
+OWN_TEXT = re.compile(r'("(?:reload|check|directory|owner)": ?)"(?:[^"\\]|\\.)*"')
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -76,7 +80,14 @@ def _read_configuration(stack: str) -> str:
     except ValueError:
         return printed
     ours = {key: value for key, value in values.items() if key.startswith(f"{NAMESPACE}:")}
+    if CLIENTS in ours:
+        ours[CLIENTS] = {"value": _without_own_texts(ours[CLIENTS].get("value", ""))}
     return json.dumps(ours, indent=2)
+
+
+def _without_own_texts(clients: str) -> str:
+    """The value of `clients` without commands and paths, which can have any name or a token."""
+    return OWN_TEXT.sub(r'\1"left out"', clients)
 
 
 def _run_pulumi(*arguments: str) -> str:
@@ -88,7 +99,7 @@ def _run_pulumi(*arguments: str) -> str:
 
 def _ssh_users(desired: Desired) -> set[str]:
     users = set()
-    for target in desired.members:
+    for target in all_logins(desired):
         users.add(target.host.user)
         if target.host.jump:
             users.add(target.host.jump.user)
@@ -103,6 +114,8 @@ def _declared_names(configuration: str) -> Iterator[str]:
         for key in NAMED:
             yield from json.loads(values.get(key) or "{}")
         yield from json.loads(values.get("certificates") or "{}").get("clients", [])
+        for client in json.loads(values.get("clients") or "{}").values():
+            yield from (client or {}).get("hosts") or ()
 
 
 async def _show_report(options: ReportOptions, desired: Desired, hosts: Hosts) -> Answer:
@@ -117,5 +130,5 @@ COMMAND = Subcommand(
     ),
     example="--lines 500 --stack production",
     options=ReportOptions,
-    action=OnHosts(_show_report),
+    action=OnHosts(_show_report, with_clients=True),
 )
