@@ -34,6 +34,15 @@ def assert_current(machines: Machines, stack: Stack) -> None:
         machines.run(host, f"cd {QUOTED} && {CHECK}")
 
 
+def repair_a_difference(machines: Machines, stack: Stack) -> None:
+    machines.run("m3", f"chmod 644 {QUOTED}/client.key")
+    status = stack.attempt_operation("status", "--json")
+    found = {host["host"]: host["outdated_files"] for host in json.loads(status.stdout)["client_hosts"]}
+    assert (status.returncode, found) == (4, {"m2": [], "m3": ["client.key"]})
+    stack.up()
+    assert "app on m3: files current, endpoints current, valid until 20" in stack.operation("status").stdout
+
+
 def test_a_client_follows_a_renewal_a_rotation_and_a_new_member_and_keeps_its_files_if_its_check_fails(
     machines: Machines, stack: Stack
 ) -> None:
@@ -68,14 +77,7 @@ def test_a_client_follows_a_renewal_a_rotation_and_a_new_member_and_keeps_its_fi
     assert "copies of the former one" not in stack.up()
     assert_current(machines, stack)
     assert files(machines, "m2") != before
-
-    # A difference on a host
-    machines.run("m3", f"chmod 644 {QUOTED}/client.key")
-    status = stack.attempt_operation("status", "--json")
-    found = {host["host"]: host["outdated_files"] for host in json.loads(status.stdout)["client_hosts"]}
-    assert (status.returncode, found) == (4, {"m2": [], "m3": ["client.key"]})
-    stack.up()
-    assert "app on m3: files current, endpoints current, valid until 20" in stack.operation("status").stdout
+    repair_a_difference(machines, stack)
 
     # A rotation
     stack.set_key("certificates.authority.generation", "2")

@@ -49,6 +49,27 @@ def kill_restore_while_stopped(stack: Stack) -> None:
     kill_tree(restore)
 
 
+def restore_twice(machines: Machines, stack: Stack, first: dict[str, str], acknowledged: set[str]) -> None:
+    """The first restore is killed and given up. The second one is without m4."""
+    kill_restore_while_stopped(stack)
+    assert processes(machines) == {"m5 ", "m6 "}
+    assert "These API servers are ready again" in stack.operation("restore", "--abort").stdout
+    assert_endpoints(machines, first, "m1", "m2", "m3", "m4")
+
+    before = processes(machines)
+    lab("machines", "kill", "m4", "--set", machines.name)
+    restored = stack.operation("restore", "--yes", "--from", "m2", "--lost", "m4")
+    print(restored.stderr, restored.stdout)  # noqa: T201
+    assert "These API servers are ready again: apiserver on m5, apiserver on m6." in restored.stdout
+    assert "Kubernetes: restart kube-scheduler" in restored.stdout
+    assert processes(machines).isdisjoint(before)
+    assert_endpoints(machines, first, "m1", "m2", "m3")
+    assert all(acknowledged <= kubernetes.config_maps(machines, node) for node in NODES)
+    set_members(stack, machines, named("m1", "m2", "m3"))
+    assert restarts(machines, stack) == 0
+    assert voters(machines) == ["m1", "m2", "m3"]
+
+
 def test_api_servers_follow_a_renewal_a_rotation_other_members_and_a_restore(machines: Machines, stack: Stack) -> None:
     logins = machines.config("test")["members"]
     hosts = {node: {key: logins[node][key] for key in ("address", "host_key")} for node in NODES}
@@ -100,20 +121,4 @@ def test_api_servers_follow_a_renewal_a_rotation_other_members_and_a_restore(mac
     assert len(acknowledged) > 100
     assert acknowledged <= kubernetes.config_maps(machines, "m5")
 
-    kill_restore_while_stopped(stack)
-    assert processes(machines) == {"m5 ", "m6 "}
-    assert "These API servers are ready again" in stack.operation("restore", "--abort").stdout
-    assert_endpoints(machines, first, "m1", "m2", "m3", "m4")
-
-    before = processes(machines)
-    lab("machines", "kill", "m4", "--set", machines.name)
-    restored = stack.operation("restore", "--yes", "--from", "m2", "--lost", "m4")
-    print(restored.stderr, restored.stdout)  # noqa: T201
-    assert "These API servers are ready again: apiserver on m5, apiserver on m6." in restored.stdout
-    assert "Kubernetes: restart kube-scheduler" in restored.stdout
-    assert processes(machines).isdisjoint(before)
-    assert_endpoints(machines, first, "m1", "m2", "m3")
-    assert all(acknowledged <= kubernetes.config_maps(machines, node) for node in NODES)
-    set_members(stack, machines, named("m1", "m2", "m3"))
-    assert restarts(machines, stack) == 0
-    assert voters(machines) == ["m1", "m2", "m3"]
+    restore_twice(machines, stack, first, acknowledged)

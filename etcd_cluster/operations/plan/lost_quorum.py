@@ -42,7 +42,23 @@ def restore_ways(seen: Observation, desired: Desired) -> Fix:
         )
     if all(host.is_bare for host in seen.hosts):
         return (install_before_restore(seen, when="all data of the members are lost for good"),)
-    return (_restore_way(seen, desired), *restore_from_damaged(seen, desired))
+    return (
+        *_mount_before_restore(seen, desired),
+        _restore_way(seen, desired),
+        *restore_from_damaged(seen, desired),
+    )
+
+
+def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:
+    """A disk can have newer data than any snapshot, also if its repair brings no quorum."""
+    unmounted = [host for host in seen.hosts if host.unmounted and host.identity]
+    may_get_quorum = len(seen.identities) >= quorum_of(len(desired.members))
+    if not unmounted or may_get_quorum or newest_member(seen):
+        return ()
+    mounts = [Mount(member=host.name, path=host.unmounted) for host in unmounted]
+    names = comma_list(host.name for host in unmounted)
+    status = Command(arguments=("status",), stack=desired.stack)
+    return (way(*mounts, status, when=f"the disk of {names} still exists"),)
 
 
 def _restore_way(seen: Observation, desired: Desired) -> Way:

@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.etcd import kubeadm
-from etcd_cluster.operations.apply import client_hosts_checks
 from etcd_cluster.operations.apply.client_hosts import apply_client_step
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.client_hosts import with_client_hosts
@@ -211,9 +210,10 @@ def test_a_manifest_that_kubeadm_has_written_after_a_killed_run_is_not_replaced_
     node: Node, manifest: Path
 ) -> None:
     upgraded = f"{manifest.read_text()}    image: newer\n"
-    with pytest.MonkeyPatch.context() as patch, pytest.raises(KilledError):
-        patch.setattr(client_hosts_checks, "wait_until_ready", lambda *_: (_ for _ in ()).throw(KilledError))
+    node.killed_at = "undo"
+    with pytest.raises(KilledError):
         node.update()
+    node.killed_at = ""
     manifest.write_text(upgraded)
     with pytest.raises(OperationError):
         node.update()

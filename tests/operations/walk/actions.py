@@ -36,8 +36,10 @@ VALUED = ("--from", "--lost")
 
 def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
     """`line` is the command that has printed the action."""
-    if _is_of_clients(action):
-        return _client_work(world, action)
+    return _client_work(world, action) if _is_of_clients(action) else _cluster_work(world, action, line)
+
+
+def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
     match action:
         case fixes.Again():
             return [_again(line, action)]
