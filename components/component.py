@@ -2,7 +2,7 @@
 
 import asyncio
 import traceback
-from collections.abc import Coroutine, Sequence
+from collections.abc import Coroutine, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar
 
@@ -43,6 +43,34 @@ def in_turn(value: pulumi.Output[str], after: Sequence[pulumi.Resource]) -> pulu
 
     turn: pulumi.Output[str] = pulumi.Output.from_input(wait_for_urns())
     return pulumi.Output.all(value, turn).apply(lambda both: both[0])
+
+
+def gather(value: object) -> pulumi.Output[Any]:
+    """The value with the results of the Outputs in its dicts and lists.
+
+    `Output.from_input` makes several Outputs for each key and each plain value, again at every
+    depth. For the inputs of commands, that is a tenth of the time of a run.
+    """
+    outputs = list(_outputs_in(value))
+    return pulumi.Output.all(*outputs).apply(lambda results: _with_results(value, iter(results)))
+
+
+def _outputs_in(value: object) -> Iterator[pulumi.Output[Any]]:
+    if isinstance(value, pulumi.Output):
+        yield value
+    elif isinstance(value, dict | list):
+        for part in value.values() if isinstance(value, dict) else value:
+            yield from _outputs_in(part)
+
+
+def _with_results(value: object, results: Iterator[object]) -> object:
+    if isinstance(value, pulumi.Output):
+        return next(results)
+    if isinstance(value, dict):
+        return {key: _with_results(part, results) for key, part in value.items()}
+    if isinstance(value, list):
+        return [_with_results(part, results) for part in value]
+    return value
 
 
 def is_inside_apply() -> bool:

@@ -12,6 +12,7 @@ from typing import Any, Literal
 
 import pulumi
 
+from etcd_cluster.components.component import gather
 from etcd_cluster.components.stack_state import own_name
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.preflight import Check
@@ -200,7 +201,7 @@ class DesiredInput(InputRecord):
 
     def as_stdin(self) -> pulumi.Output[str]:
         """The JSON. It is secret, because it has the private keys for the hosts."""
-        resolved = pulumi.Output.from_input(self.as_dict())
+        resolved = gather(self.as_dict())
         return pulumi.Output.secret(resolved.apply(_valid_json))
 
 
@@ -275,5 +276,5 @@ def access_input(
 async def resolve_member(host: SshTarget) -> DesiredMember | None:
     """The member, for a connection from within the program; None if a preview has no login yet."""
     member = member_input(host).without_identity()
-    resolved = await pulumi.Output.from_input(member.as_dict()).future()
+    resolved = await gather(member.as_dict()).future()
     return DesiredMember.model_validate(resolved) if resolved else None

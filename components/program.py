@@ -41,6 +41,7 @@ from etcd_cluster.components.private_files import WriteGate, cluster_folders
 from etcd_cluster.components.tracebacks import short_stack_traces
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.authorities import RotationPhases
 
 OUTPUTS_AS_ARGUMENTS = (
     "Create the cluster outside of apply, and pass the Outputs to Cluster as they are: "
@@ -76,7 +77,8 @@ class Cluster(Component, ClusterOutputs):
             )
         late = read_arguments(title, {"name": resource_name, **arguments})
         memory = read_memory(resource_name, late.spec.name, wants_stack=False)
-        self._create(resource_name, late, memory, opts or pulumi.ResourceOptions())
+        parts = self._create(resource_name, late, memory, opts or pulumi.ResourceOptions())
+        self._set_outputs(late, parts, memory)
 
     def client_for_both(self, client: str, other: "Cluster") -> pulumi.Output[dict[str, str]]:
         """The `ca_certificate`, `certificate` and `key` with which a client can use `other` too.
@@ -99,16 +101,8 @@ class Cluster(Component, ClusterOutputs):
         self, resource_name: str, late: LateSpec, memory: Memory, opts: pulumi.ResourceOptions
     ) -> ClusterParts:
         # The configuration, and whether this stack may apply it
-        protection.record_version(memory)
-        spec = with_default_profile(late.spec, memory)
-        late.spec = spec = replace(spec, by_name=not memory.is_stack_cluster)
-        late.spec = spec = accounts.with_root_tools(spec, memory)
-        warn_of_known_faults(spec.version)
-        accounts.print_warnings(spec, memory)
-        promotion.check_changes(spec, memory)
-        adoption = Adoption(late, memory)
-        phases = adoption.phases(spec)
-        late.spec = spec = adoption.effective(spec, phases.now)
+        adoption, phases = _settle_configuration(late, memory)
+        spec = late.spec
         uploads = files_to_upload(spec)
         checked_options = _after_checks(opts, late, memory, adoption)
         super().__init__(export.COMPONENT, resource_name, checked_options)
@@ -167,20 +161,15 @@ class Cluster(Component, ClusterOutputs):
         gate = WriteGate(has_cluster="cluster_id" in memory.last, cluster_id=running.cluster_id)
         former_ca = memory.last.get("ca_certificate", "")
         directories = client_files.write_after_gate(
-            folders,
-            pki.client_files,
-            gate,
-            former_ca=former_ca,
-            adopted=adopted,
+            folders, pki.client_files, gate, former_ca=former_ca, adopted=adopted
         )
         recovery_sheet.write_after_gate(late, password, gate)
         former_names.clear_former_folders(late, files, password, gate)
 
         # Outputs
         self._parts = ClusterParts(hosts, pki, members, running, password, directories)
-        self._set_outputs(late, self._parts, memory)
         self.register_outputs(self._parts.with_memory(spec, memory))
-        next_steps.print_after_first_run(spec, memory, self.cluster_id)
+        next_steps.print_after_first_run(spec, memory, running.known_cluster)
         return self._parts
 
     def _part(self, *after: pulumi.Input[pulumi.Resource]) -> pulumi.ResourceOptions:
@@ -193,6 +182,21 @@ class Cluster(Component, ClusterOutputs):
         if self._is_stack_cluster:
             aliases = [pulumi.Alias(parent=pulumi.ROOT_STACK_RESOURCE)]
         return self.child(protect=False, aliases=aliases, depends_on=list(after))
+
+
+def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, RotationPhases]:
+    """Gives `late` the values that count in this run; RunError if the stack may not apply them."""
+    protection.record_version(memory)
+    spec = with_default_profile(late.spec, memory)
+    spec = replace(spec, by_name=not memory.is_stack_cluster)
+    late.spec = spec = accounts.with_root_tools(spec, memory)
+    warn_of_known_faults(spec.version)
+    accounts.print_warnings(spec, memory)
+    promotion.check_changes(spec, memory)
+    adoption = Adoption(late, memory)
+    phases = adoption.phases(spec)
+    late.spec = adoption.effective(spec, phases.now)
+    return adoption, phases
 
 
 def _after_checks(

@@ -17,7 +17,8 @@ from etcd_cluster.etcd import kubeadm
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import Seconds
 
-TIMEOUTS = {"plain": 60.0, "kubeadm": 240.0}  # kubeadm itself waits as long for an API server
+# After crashes, the kubelet waits up to five minutes before it starts an API server again.
+TIMEOUTS = {"plain": 60.0, "kubeadm": 360.0}
 
 
 class ClientConfig(Strict):
@@ -79,7 +80,7 @@ class ClientConfig(Strict):
     timeout: Seconds | None = Field(
         default=None,
         description="Time for `reload`, and again for `check`; or until a restarted API server is "
-        "ready. If not set, it is 60s, and 240s for the kind `kubeadm`.",
+        "ready. If not set, it is 1m, and 6m for the kind `kubeadm`.",
         examples=["5m"],
     )
     switch_to: ClusterId | None = Field(

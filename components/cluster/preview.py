@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import pulumi
 
+from etcd_cluster.components.component import gather
 from etcd_cluster.components.operation_input import DesiredInput
 from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.state.desired import Desired
@@ -139,7 +140,7 @@ async def _resolve_hosts(
 ) -> tuple[dict[str, Any], set[str], set[str]]:
     """The desired state, the members whose hosts exist, and those that get a new machine."""
     with_placeholders = _with_placeholders(desired.as_dict())
-    resolved = await pulumi.Output.from_input(with_placeholders).future() or {}
+    resolved = await gather(with_placeholders).future() or {}
     existing: set[str] = set()
     recreated: set[str] = set()
     for member in resolved.get("members", ()):

@@ -2,15 +2,12 @@
 
 from dataclasses import replace
 from functools import partial
-from itertools import chain
+from typing import TYPE_CHECKING
 
 import pulumi
 import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.hosts.libvirt import seed, volumes
-from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
-from etcd_cluster.components.hosts.libvirt.machine import Machine
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
 from etcd_cluster.components.late_spec import LateSpec
@@ -19,6 +16,9 @@ from etcd_cluster.components.operation_input import DesiredInput, common_input
 from etcd_cluster.config.spec import LibvirtMember, SshMember
 from etcd_cluster.operations.stack.renamed import token_prefix
 from etcd_cluster.remote.host import SshTarget
+
+if TYPE_CHECKING:
+    from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines
 
 
 class ClusterHosts(Component):
@@ -56,31 +56,27 @@ class ClusterHosts(Component):
             f"{spec.name}-operator-key", algorithm="ED25519", opts=self.child()
         )
         fingerprint = self.operator.public_key_fingerprint_sha256
-        self._prefix = fingerprint.apply(partial(token_prefix, spec.name))
-        self.common_input = replace(common_input(spec), founder=self._prefix)
-        self._hypervisors = {name: self._create_hypervisor(name) for name in spec.used_hypervisors}
-        self._machines: dict[str, list[Machine]] = {name: [] for name in self._hypervisors}
+        prefix = fingerprint.apply(partial(token_prefix, spec.name))
+        self.common_input = replace(common_input(spec), founder=prefix)
+        self._machines = self._create_hypervisors(prefix) if spec.used_hypervisors else None
         for member in sorted(spec.members):
             self._add_host(member)
-        self.complete = self._warn_of_former_seeds()
-        if not pulumi.runtime.is_dry_run():
-            self._close_volumes()
+        finished = self._machines.finish() if self._machines else pulumi.Output.from_input(None)
+        self.complete = finished.apply(lambda _: self)
         self.register_outputs({})
 
-    def _create_hypervisor(self, name: str) -> Hypervisor:
-        assert self._spec.image is not None  # noqa: S101  VMs without an image are refused
-        return Hypervisor(
-            f"{self._spec.name}-{name}",
-            self._spec.hypervisors[name],
-            self._spec.image,
-            prefix=self._prefix,
-            opts=self.child(),
-        )
+    def _create_hypervisors(self, prefix: pulumi.Output[str]) -> "VirtualMachines":
+        # Pulumi's package for libvirt is slow to import.
+        from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines  # noqa: PLC0415
+
+        return VirtualMachines(self._spec, self, prefix=prefix, operator=self.operator)
 
     def _add_host(self, member: str) -> None:
         match self._spec.members[member]:
             case LibvirtMember() as declared:
-                host = self._create_machine(member, declared).host
+                assert self._machines is not None  # noqa: S101  this member uses a hypervisor
+                host = self._machines.create(member, declared, after=self._guards).host
+                self._guards = []  # the guard of this machine waits for all of them
             case SshMember():
                 host = ExistingHost(
                     member, self._late, self._memory, self.common_input, opts=self.child()
@@ -95,34 +91,3 @@ class ClusterHosts(Component):
         self.hosts[member] = host
         self.lifecycles[member] = lifecycle
         self._guards.append(lifecycle.guard)
-
-    def _create_machine(self, member: str, declared: LibvirtMember) -> Machine:
-        machine = Machine(
-            member,
-            declared,
-            self._spec,
-            self._hypervisors[declared.hypervisor],
-            operator=self.operator,
-            after=self._guards,
-            opts=self.child(),
-        )
-        self._machines[declared.hypervisor].append(machine)
-        self._guards = []  # the guard of this machine waits for all of them
-        return machine
-
-    def _warn_of_former_seeds(self) -> pulumi.Output[pulumi.Resource]:
-        """Warns if seeds of earlier releases can hang a refresh. Returns this component then."""
-
-        def warn(members: list[str]) -> pulumi.Resource:
-            seed.warn_of_refresh(members)
-            return self
-
-        machines = chain.from_iterable(self._machines.values())
-        return pulumi.Output.all(*(machine.former_seed for machine in machines)).apply(warn)
-
-    def _close_volumes(self) -> None:
-        """Closes the volumes of earlier releases."""
-        for hypervisor, machines in self._machines.items():
-            close = partial(volumes.close_volumes, self._spec.hypervisors[hypervisor].uri)
-            files = [file for machine in machines for file in machine.volumes]
-            _: pulumi.Output[None] = pulumi.Output.all(*files).apply(close)

@@ -20,6 +20,7 @@ def arguments_below(path: str, schema: Schema) -> Iterator[tuple[str, Schema]]:
         yield from arguments_below(f"{path}.*", entry)
 
 
+CLIENT_HOST = "clients.*.hosts.*"
 ARGUMENTS = dict(pair for key, schema in CLUSTER["inputProperties"].items() for pair in arguments_below(key, schema))
 
 
@@ -52,7 +53,8 @@ def test_values_have_the_types_in_which_people_write_them() -> None:
 def test_only_single_values_that_decide_no_resource_can_be_outputs() -> None:
     assert {path for path, schema in ARGUMENTS.items() if not schema["plain"]} == {
         *(f"members.*.{key}" for key in ("address", "ssh_address", "host_key", "machine_id")),
-        *(f"{owner}.jump.{key}" for owner in ("members.*", "ssh") for key in ("address", "host_key")),
+        *(f"{owner}.jump.{key}" for owner in ("members.*", "ssh", CLIENT_HOST) for key in ("address", "host_key")),
+        *(f"{CLIENT_HOST}.{key}" for key in ("address", "host_key")),
         *(f"backup.{key}" for key in ("credentials", "password", "host_key")),
         "ssh.private_key",
         "clients.*.password",

@@ -9,6 +9,7 @@ from etcd_cluster.components.cluster import probe
 from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.operation_input import DesiredInput, LimitsInput, MemberInput
 from etcd_cluster.operations.errors import ScriptError
+from etcd_cluster.operations.observe import client_hosts
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.state.backups import BackupAttempt, HostBackups
 from etcd_cluster.operations.state.desired import Desired
@@ -42,7 +43,7 @@ def test_a_failed_check_is_a_warning_and_the_preview_continues(
     async def fails(_: Desired, __: Connections) -> Observation:
         raise ScriptError("m1", "health", 66, "no space left")
 
-    monkeypatch.setattr(probe, "observe", fails)
+    monkeypatch.setattr(client_hosts, "observe", fails)
     assert look() is None
     output = capsys.readouterr().err
     assert "was not checked: m1: health failed on the host (exit code 66): no space left" in output
@@ -55,7 +56,7 @@ def test_hosts_that_refuse_the_login_are_not_reported_as_a_missing_cluster(
         refused = (Unreachable(name=f"m{n}", reason="the host rejects the SSH key", refused=True) for n in (1, 2, 3))
         return Observation(hosts=(), unreachable=tuple(refused))
 
-    monkeypatch.setattr(probe, "observe", refuses)
+    monkeypatch.setattr(client_hosts, "observe", refuses)
     assert look() is None
     output = capsys.readouterr().err
     assert "c was not checked: m1: the host rejects the SSH key; m2: the host rejects the SSH key; m3" in output
@@ -71,7 +72,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     async def observed(_: Desired, __: Connections) -> Observation:
         return changed(seen, "m2", backups=HostBackups(every=60, backup=failed))
 
-    monkeypatch.setattr(probe, "observe", observed)
+    monkeypatch.setattr(client_hosts, "observe", observed)
 
     async def up(*, rolled_out: bool) -> str:
         check = ClusterCheck(as_input(wanted), {}, {}, probe=True)
@@ -91,7 +92,7 @@ def test_hosts_without_a_route_are_not_blamed_on_the_login(monkeypatch, capsys) 
     async def no_route(_: Desired, __: Connections) -> Observation:
         return Observation(hosts=(), unreachable=(Unreachable(name="m1", reason="Network is unreachable"),))
 
-    monkeypatch.setattr(probe, "observe", no_route)
+    monkeypatch.setattr(client_hosts, "observe", no_route)
     assert look() is None
     output = capsys.readouterr().err
     assert "`ssh_address`" in output
@@ -167,7 +168,7 @@ def test_a_host_that_hangs_is_an_issue_of_the_other_stack(monkeypatch: pytest.Mo
         await asyncio.sleep(0.1)  # until the limit of this host
         return unreachable(seen, "m2")
 
-    monkeypatch.setattr(probe, "observe", hangs)
+    monkeypatch.setattr(client_hosts, "observe", hangs)
     monkeypatch.setattr(probe, "SECONDS", 0.01)
     monkeypatch.setattr(probe.export, "read_desired", lambda *_: wanted)
     [issue], unread = asyncio.run(probe.issues_of_stack("staging", "c"))

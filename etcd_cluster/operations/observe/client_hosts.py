@@ -16,14 +16,17 @@ from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
-READYZ_SECONDS = "5"
+READYZ_SECONDS = 5.0
+DURING_RESTORE = 0.2  # /readyz waits for etcd, whose ports are closed until the last step
 
 
 async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
     """The observation of the members, with what the hosts of clients report now."""
     if not desired.declared:
         return seen
-    observed = await _observe_all(desired, hosts, desired.limits.observe)
+    is_restoring = any(host.has_begun_restore for host in seen.hosts)
+    readyz = DURING_RESTORE if is_restoring else READYZ_SECONDS
+    observed = await _observe_all(desired, hosts, desired.limits.observe, readyz)
     return seen.model_copy(update={"client_hosts": observed})
 
 
@@ -36,13 +39,16 @@ async def observe_with_clients(desired: Desired, hosts: Hosts, seconds: float = 
 
 
 async def _observe_all(
-    desired: Desired, hosts: Hosts, seconds: float
+    desired: Desired, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
 ) -> tuple[ObservedClientHost, ...]:
     targets = client_targets(desired).values()
-    return tuple(await asyncio.gather(*(observe_client(one, hosts, seconds) for one in targets)))
+    reads = [observe_client(target, hosts, seconds, readyz) for target in targets]
+    return tuple(await asyncio.gather(*reads))
 
 
-async def observe_client(target: ClientTarget, hosts: Hosts, seconds: float) -> ObservedClientHost:
+async def observe_client(
+    target: ClientTarget, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
+) -> ObservedClientHost:
     """One host. It is unreachable if it does not answer in this time."""
     if target.host.is_future:
         return ObservedClientHost(name=target.name)
@@ -54,7 +60,7 @@ async def observe_client(target: ClientTarget, hosts: Hosts, seconds: float) -> 
         CA=target.paths[CA],
         CERTIFICATE=target.paths[CERTIFICATE],
         ENDPOINTS=target.paths.get(ENDPOINTS, ""),
-        SECONDS_EACH=READYZ_SECONDS,
+        SECONDS_EACH=f"{readyz:g}",
     )
     try:
         async with asyncio.timeout(seconds):  # unlike that of `run`, it includes the login

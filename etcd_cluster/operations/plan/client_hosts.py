@@ -4,10 +4,15 @@ They come last, so that no client delays a repair, and a check sees the changed 
 earlier only if a step of a member would lock a client out.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from etcd_cluster.etcd import kubeadm
-from etcd_cluster.operations.plan.client_hosts_problems import ClientProblem, refuse_lock_out
+from etcd_cluster.operations.plan.account_steps import EnableAuthentication
+from etcd_cluster.operations.plan.client_hosts_problems import (
+    ClientProblem,
+    refuse_lock_out,
+    refuse_missing_password,
+)
 from etcd_cluster.operations.plan.client_hosts_restore import plan_start
 from etcd_cluster.operations.plan.client_hosts_steps import UpdateClient
 from etcd_cluster.operations.plan.client_hosts_updates import (
@@ -33,9 +38,10 @@ from etcd_cluster.operations.state.client_hosts import (
     MANIFEST,
     changed_texts,
     client_targets,
+    text_digest,
     with_only_endpoints,
 )
-from etcd_cluster.operations.state.client_texts import CA
+from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE, PASSWORD
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import find_entry
 from etcd_cluster.operations.state.observed import Entry, Observation
@@ -53,8 +59,30 @@ def with_client_steps(
     if leaving:
         return _with_steps_before_removal(planned, leaving, seen, desired)
     steps = _client_steps(seen, desired, _configured_endpoints(desired))
-    place = _place_among_members(planned, seen, desired)
-    return (*planned[:place], *steps, *planned[place:])
+    if desired.revokes_clients or members_to_take_over(seen, desired):
+        return (*planned, *steps)  # before that, members do not accept the files
+    first, last = _split_steps(steps, _with_other_trust(seen, desired), desired)
+    change = _first_place(planned, _is_change)
+    pause = _first_place(planned, lambda step: isinstance(step, Pause))
+    return (*planned[:change], *first, *planned[change:pause], *last, *planned[pause:])
+
+
+def with_passwords_first(
+    planned: Plan | Refusal, seen: Observation, desired: Desired
+) -> Plan | Refusal:
+    """The plan, but without turning authentication on while a client may lack its password."""
+    if isinstance(planned, Refusal) or desired.revokes_clients:
+        return planned
+    place = _first_place(planned, lambda step: isinstance(step, EnableAuthentication))
+    if place == len(planned):
+        return planned
+    for problem in hosts_without_files(seen, desired):
+        target = client_targets(desired)[problem.name]
+        last = target.last_delivered(desired)
+        has_certificate = last and last.certificate == text_digest(target.texts[CERTIFICATE])
+        if PASSWORD in target.texts and not has_certificate:
+            return planned[:place] or refuse_missing_password(problem)
+    return planned
 
 
 def with_endpoint_steps(
@@ -68,8 +96,7 @@ def with_endpoint_steps(
     updates = plan_updates(seen, with_only_endpoints(desired), endpoints)
     if refusal := _refuse_removal(leaving, endpoints, updates.problems, seen, desired):
         return refusal
-    urls = {entry.client_url for entry in leaving}
-    users = {host.name for host in seen.client_hosts if not urls.isdisjoint(host.endpoints)}
+    users = _users_of(leaving, seen)
     return (*(step for step in updates.steps if step.members[0] in users), *planned)
 
 
@@ -122,32 +149,52 @@ def _client_steps(seen: Observation, desired: Desired, endpoints: Sequence[str])
     return (*plan_start(seen, desired, endpoints), *plan_updates(seen, desired, endpoints).steps)
 
 
-def _place_among_members(planned: Plan, seen: Observation, desired: Desired) -> int:
-    if desired.revokes_clients or members_to_take_over(seen, desired):
-        return len(planned)  # before that, members do not accept the files
+def _with_other_trust(seen: Observation, desired: Desired) -> set[str]:
+    """The hosts that may not accept the members after their restart."""
     pairs = observed_pairs(seen, desired)
-    has_other_trust = any(
-        host.authorities and CA in changed_texts(host, target) for target, host in pairs
-    )
-    for place, step in enumerate(planned):
-        if isinstance(step, Pause) or (has_other_trust and _is_change(step)):
-            return place
-    return len(planned)
+    return {
+        host.name
+        for target, host in pairs
+        if host.authorities and CA in changed_texts(host, target)
+    }
+
+
+def _users_of(entries: Sequence[Entry], seen: Observation) -> set[str]:
+    """The hosts that have the endpoint of one of these members."""
+    urls = {entry.client_url for entry in entries}
+    return {host.name for host in seen.client_hosts if not urls.isdisjoint(host.endpoints)}
+
+
+def _split_steps(steps: Plan, urgent: Collection[str], desired: Desired) -> tuple[Plan, Plan]:
+    """The steps of the clients with such a host, and all others.
+
+    The hosts of one client keep their order, because one API server must be ready at all times.
+    """
+    clients = {name: target.client.name for name, target in client_targets(desired).items()}
+    urgent_clients = {clients.get(name) for name in urgent}
+    first = tuple(step for step in steps if clients[step.members[0]] in urgent_clients)
+    return first, tuple(step for step in steps if step not in first)
+
+
+def _first_place(planned: Plan, is_wanted: Callable[[Step], bool]) -> int:
+    """The place of the first such step, or the end of the plan."""
+    return next((place for place, step in enumerate(planned) if is_wanted(step)), len(planned))
 
 
 def _is_change(step: Step) -> bool:
     """Whether the step begins a change of healthy members. Other steps repair the cluster."""
     if isinstance(step, Roll):
         return not step.reason
-    return isinstance(step, MoveLeader | Downgrade)
+    return isinstance(step, MoveLeader | Downgrade | Pause)
 
 
 def _with_steps_before_removal(
     planned: Plan, leaving: Sequence[Entry], seen: Observation, desired: Desired
 ) -> Plan | Refusal:
     urls = {entry.peer_url for entry in leaving}
-    is_removal = [isinstance(step, RemoveMember) and step.peer_url in urls for step in planned]
-    place = is_removal.index(True)
+    place = _first_place(
+        planned, lambda one: isinstance(one, RemoveMember) and one.peer_url in urls
+    )
     endpoints = _configured_endpoints(desired)
     if place == 0:  # a new member whose host is unreachable has not joined
         voting = {entry.client_url for entry in voting_entries(seen.member_list)}
@@ -157,7 +204,8 @@ def _with_steps_before_removal(
     if refusal := _refuse_removal(leaving, endpoints, problems, seen, desired):
         return planned[:place] or refusal
     steps = _client_steps(seen, usable, endpoints) if endpoints else ()
-    return (*planned[:place], *steps, *planned[place:])
+    first, last = _split_steps(steps, _users_of(leaving, seen), desired)
+    return (*planned[:place], *first, *planned[place:], *last)
 
 
 def _serving_entries(planned: Plan, seen: Observation, desired: Desired) -> list[Entry]:

@@ -145,3 +145,12 @@ def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal
         *problem.fix,
         way(RevertKeys(keys=("members",)), UP, when="the change of members can wait"),
     )
+
+
+def refuse_missing_password(problem: ClientProblem) -> Refusal:
+    """The refusal if a client of the gateway cannot get the files with which it logs in."""
+    return refusal(
+        f"authentication is not turned on: {problem.name} would be locked out without its "
+        f"password and its new certificate.\n{problem.name}: {problem.words}.",
+        *problem.fix,
+    )

@@ -4,7 +4,7 @@ from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.accounts import with_account_steps
 from etcd_cluster.operations.plan.adoption import plan_adoption
 from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootstrap
-from etcd_cluster.operations.plan.client_hosts import with_client_steps
+from etcd_cluster.operations.plan.client_hosts import with_client_steps, with_passwords_first
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
@@ -25,7 +25,7 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
     Run only the first step, then plan again.
     """
     planned = with_client_steps(_plan_cluster(seen, desired), seen, desired)
-    return with_account_steps(planned, seen, desired)
+    return with_passwords_first(with_account_steps(planned, seen, desired), seen, desired)
 
 
 def _plan_cluster(seen: Observation, desired: Desired) -> Plan | Refusal:

@@ -9,7 +9,7 @@ from functools import cached_property
 from pydantic import ConfigDict, Field
 
 from etcd_cluster.etcd import kubeadm
-from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE, KEY
+from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE, KEY, PASSWORD
 from etcd_cluster.operations.state.desired import (
     Delivered,
     Desired,
@@ -82,7 +82,7 @@ class ClientTarget:
         """The path of each file, by its name. The manifest of an API server is not among them."""
         if self.is_kubeadm:
             return KUBEADM_PATHS
-        names = dict.fromkeys((CA, CERTIFICATE, KEY, *self.client.files, ENDPOINTS))
+        names = (CA, CERTIFICATE, KEY, PASSWORD, ENDPOINTS)
         return {name: f"{self.client.directory}/{name}" for name in names}
 
     @cached_property
@@ -126,7 +126,7 @@ def file_mode(name: str) -> str:
 class ObservedFile(Record):
     """A file of a client."""
 
-    digest: str
+    digest: str = Field(exclude=True)  # that of a weak password shows the password
     owner: tuple[str, str]  # the name and the ID
     mode: str
 
@@ -169,7 +169,7 @@ class ObservedClientHost(Record):
     endpoints: tuple[str, ...] = ()
     expires: datetime | None = None  # of its certificate
     authorities: tuple[str, ...] = ()  # the digests of those that it trusts
-    record: ClientRecord = ClientRecord()
+    record: ClientRecord = Field(default=ClientRecord(), exclude=True)
     is_unchecked: bool = False  # a run has changed files, and ended before its check
     needs_reload: bool = False  # that change needs a reload or a restart
     api_server: ApiServer | None = None  # None also on a node without a manifest

@@ -37,7 +37,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.inputs import read_input
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
-from etcd_cluster.operations.observe.client_hosts import observe_with_clients
+from etcd_cluster.operations.observe.client_hosts import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.restore.participants import (
     participants,
@@ -111,7 +111,7 @@ async def _restore_until_question(
         left_out = refuse_former_with_data(seen, desired)
         if is_new and left_out:
             raise left_out.error()
-    seen = await observe_with_clients(desired, hosts)
+    seen = await with_client_hosts(await observe(desired, hosts), desired, hosts)
     options = replace(options, lost=_lost_members(options.lost, seen, desired))
     if options.abort:
         return await abort_restore(options, desired, seen, hosts)

@@ -1,0 +1,75 @@
+"""All VMs of a cluster, and their hypervisors."""
+
+from functools import partial
+from itertools import chain
+
+import pulumi
+import pulumi_tls as tls
+
+from etcd_cluster.components.component import Component
+from etcd_cluster.components.hosts.libvirt import seed, volumes
+from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
+from etcd_cluster.components.hosts.libvirt.machine import Machine
+from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+
+
+class VirtualMachines:
+    """It is no resource: stacks have recorded hypervisors and VMs directly below `parent`."""
+
+    def __init__(
+        self,
+        spec: ClusterSpec,
+        parent: Component,
+        *,
+        prefix: pulumi.Output[str],
+        operator: tls.PrivateKey,
+    ) -> None:
+        self._spec = spec
+        self._parent = parent
+        self._prefix = prefix
+        self._operator = operator
+        self._hypervisors = {name: self._create_hypervisor(name) for name in spec.used_hypervisors}
+        self._machines: dict[str, list[Machine]] = {name: [] for name in self._hypervisors}
+
+    def create(
+        self, member: str, declared: LibvirtMember, *, after: list[pulumi.Resource]
+    ) -> Machine:
+        """The VM of this member. It waits for these guards."""
+        machine = Machine(
+            member,
+            declared,
+            self._spec,
+            self._hypervisors[declared.hypervisor],
+            operator=self._operator,
+            after=after,
+            opts=self._parent.child(),
+        )
+        self._machines[declared.hypervisor].append(machine)
+        return machine
+
+    def finish(self) -> pulumi.Output[None]:
+        """Closes the volumes of earlier releases, and warns if their seeds can hang a refresh.
+
+        The result is known when all seeds are registered.
+        """
+        if not pulumi.runtime.is_dry_run():
+            self._close_volumes()
+        machines = chain.from_iterable(self._machines.values())
+        former_seeds = pulumi.Output.all(*(machine.former_seed for machine in machines))
+        return former_seeds.apply(seed.warn_of_refresh)
+
+    def _create_hypervisor(self, name: str) -> Hypervisor:
+        assert self._spec.image is not None  # noqa: S101  VMs without an image are refused
+        return Hypervisor(
+            f"{self._spec.name}-{name}",
+            self._spec.hypervisors[name],
+            self._spec.image,
+            prefix=self._prefix,
+            opts=self._parent.child(),
+        )
+
+    def _close_volumes(self) -> None:
+        for hypervisor, machines in self._machines.items():
+            close = partial(volumes.close_volumes, self._spec.hypervisors[hypervisor].uri)
+            files = [file for machine in machines for file in machine.volumes]
+            _: pulumi.Output[None] = pulumi.Output.all(*files).apply(close)
