@@ -52,7 +52,7 @@ def _script(host: ObservedHost, desired: Desired) -> Script:
     passwords = {user.name: user.password.get_secret_value() for user in desired.users}
     logins = "\n".join(f"{name} {password}" for name, password in passwords.items() if password)
     seconds = request_seconds(desired)
-    if host.former is None:
+    if host.former is None or host.former.process.starter == "stack":
         endpoint = desired.member(host.name).loopback_client_url
         values = {"ENDPOINT": endpoint, "SECONDS_EACH": str(seconds), "LOGINS": logins}
         return Script("accounts", values)

@@ -27,7 +27,8 @@ def refuse_former_accounts(
             way(TURN_OFF, UP, when="every client may use all keys"),
         )
     observed = seen.authentication
-    if observed is None or not desired.authentication:
+    has_begun = len(formers) < len(desired.members)  # then some former common names are not known
+    if observed is None or not desired.authentication or has_begun:
         return None
     if observed.accounts is None:
         problem = f"the users of the cluster cannot be read: {observed.complaint}."

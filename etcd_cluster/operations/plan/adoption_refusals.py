@@ -214,7 +214,7 @@ def _refuse_other_cluster(desired: Desired, formers: Formers) -> Refusal | None:
         f"but these hosts have another one:\n{look.describe_formers(others)}\n"
     )
     [cluster_id, *more] = {former.cluster_id for former in others.values()}
-    if more or len(others) < len(desired.members):
+    if more or any(former.cluster_id == desired.adopt for former in formers.values()):
         return refusal(problem, WRONG_HOSTS)
     adopt = way(SetKey(key="adopt", value=cluster_id), UP, when="you mean that cluster")
     return refusal(problem, WRONG_HOSTS, adopt)

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from tests.operations.walk.world import World
 
-READING = {"accounts", "adoption_accounts", "try_tools", "tools_certificate"}
+READING = {"accounts", "try_tools", "tools_certificate"}
 DENIED = "etcdserver: permission denied"
 KINDS = {"read": 0, "write": 1, "readwrite": 2}
 
@@ -74,8 +74,6 @@ class AccountScripts:
             is_right = users.passwords.get(name) == password
             lines.append(("login", "", name) if is_right else ("login failed", "authentication failed", name))
         return "".join("\t".join(line) + "\n" for line in lines)
-
-    _adoption_accounts = _accounts
 
     def _change_accounts(self: Any) -> None:
         self.require(self.world.has_quorum(self.name), "context deadline exceeded", 1)

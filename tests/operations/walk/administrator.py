@@ -107,6 +107,8 @@ def _applies(world: World, way: Way) -> bool:
     if way.when == "a former member still has its data":
         former = world.former.names if world.former else ()
         return any(world.machines[name].data for name in former if name not in world.configuration.names)
+    if way.when == "the others have quorum":
+        return any(map(world.has_quorum, world.configuration.names))
     return True
 
 
