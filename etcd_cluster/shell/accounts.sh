@@ -22,8 +22,9 @@ list_names() { # user or role
   return 1
 }
 
-print_accounts() {
+print_accounts() { # AUTHENTICATION: on or off
   local kind name count=0
+  printf 'status\t%s\t\n' "$1"
   for kind in user role; do
     while IFS= read -r name; do
       count=$((count + 1))
@@ -33,6 +34,7 @@ print_accounts() {
   done
   wait
   ((count == 0)) || cat "$scratch"/answer.*
+  [[ "$1" == off ]] || print_logins
 }
 
 # etcd shows no password, so only a login finds a wrong one. LOGINS has a user and its password on

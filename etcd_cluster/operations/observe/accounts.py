@@ -7,6 +7,7 @@ from typing import Any
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe, request_seconds
 from etcd_cluster.operations.observe.parse import parse_etcdctl_error
+from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import (
@@ -55,12 +56,12 @@ def _script(host: ObservedHost, desired: Desired) -> Script:
     if host.former is None or host.former.process.starter == "stack":
         endpoint = desired.member(host.name).loopback_client_url
         values = {"ENDPOINT": endpoint, "SECONDS_EACH": str(seconds), "LOGINS": logins}
-        return Script("accounts", values)
+        return Script("accounts", {**values, "TEST_KEY": TEST_KEY})
     from etcd_cluster.operations.observe import adoption  # noqa: PLC0415  slow to import
 
     values = adoption.request_variables(host.former, desired, host.name, seconds)
-    is_enabled = json.dumps(host.former.has_authentication)
-    return Script("adoption_accounts", {**values, "LOGINS": logins, "IS_ENABLED": is_enabled})
+    state = "on" if host.former.has_authentication else "off"
+    return Script("adoption_accounts", {**values, "LOGINS": logins, "AUTHENTICATION": state})
 
 
 def parse_accounts(through: str, printed: str, desired: Desired) -> ObservedAccounts:
@@ -74,7 +75,7 @@ def parse_accounts(through: str, printed: str, desired: Desired) -> ObservedAcco
             elif kind != "login failed" or WRONG_LOGIN not in answer:
                 complaint = parse_etcdctl_error(answer).removeprefix("Error: ")
                 return ObservedAccounts(through=through, complaint=complaint or "no error output")
-        is_enabled = json.loads(answers["status"][""]).get("enabled", False)
+        is_enabled = answers["status"][""] == "on"
         accounts = Accounts(
             users={name: _parse_roles(answer) for name, answer in answers["user"].items()},
             roles={name: _parse_permissions(answer) for name, answer in answers["role"].items()},

@@ -13,7 +13,7 @@ from etcd_cluster.operations.apply.accounts import apply_account_step
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.plan.accounts import plan_restored_accounts
-from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.ssh.script import FOLDER, Script
 from etcd_cluster.operations.state.desired import DesiredUser
 from tests.engine.conftest import VERSION
 from tests.engine.releases import FIRST, LAST
@@ -97,7 +97,9 @@ def test_users_become_the_desired_ones_whatever_was_changed_by_hand(host: Host) 
     ]
     assert (host.can("get", "z"), host.can("put", "--", "-read/a", "1"), host.can(*login)) == (False, False, True)
 
-    assert host.converge(ADMIN, CLIENT, PATRONI.model_copy(update={"password": SecretStr("other")}))
+    # Now the server certificate is root, so it does not show that authentication is on.
+    changed = (DesiredUser(name=CLIENT.name, has_all=True), PATRONI.model_copy(update={"password": SecretStr("other")}))
+    assert "turn authentication on" not in host.converge(ADMIN, *changed)
     assert not host.can(*login)
     assert host.converge(authentication=False) == ["turn authentication off"]
     assert host.can("put", "anything", "1")
@@ -119,3 +121,9 @@ def test_tools_that_are_not_root_turn_nothing_on_and_use_the_installed_certifica
     shutil.copytree(host.member.home / "ssl", host.place.root / "credentials/new")
     host.place.upload("credentials/new/.sums", "")
     assert host.converge(authentication=False) == ["turn authentication off"]
+
+
+def test_no_script_sends_the_request_that_crashes_etcd_3_4() -> None:
+    scripts = [Script(path.stem).text for path in FOLDER.glob("*.sh")]
+    assert scripts
+    assert not [text for text in scripts if "auth status" in text]

@@ -62,7 +62,7 @@ class AccountScripts:
         if not self.is_root():
             return f"list failed\tError: {DENIED}\t\n"
         users = self.machine.data.users
-        lines = [("status", json.dumps({"enabled": users.is_enabled}), "")]
+        lines = [("status", "on" if users.is_enabled else "off", "")]
         lines += [("user", json.dumps({"roles": sorted(roles)}), name) for name, roles in users.roles_of.items()]
         for role, ranges in users.permissions.items():
             listed = [

@@ -1,13 +1,23 @@
 # shellcheck shell=bash
 # Prints whether authentication is on, and all users and roles. Changes none of them. Needs
-# ENDPOINT, SECONDS_EACH and LOGINS.
+# ENDPOINT, SECONDS_EACH, TEST_KEY and LOGINS.
 source "$LIBRARY/accounts.sh"
 source "$LIBRARY/as_root.sh"
 
 ask() { as_root --command-timeout="${SECONDS_EACH}s" "$@"; }
 
+read_key() { here --command-timeout="${SECONDS_EACH}s" "$@" get "$TEST_KEY" --keys-only 2>&1; }
+
+# CRITICAL: never run `auth status`. It is an entry in the log, and in an adoption, each member with
+# etcd 3.4 crashes on it. etcdctl ignores a login if authentication is off. But etcd logs a failed
+# one, so the server certificate comes first: its name is seldom a user.
+has_authentication() {
+  local answer
+  answer=$(read_key --cert="$ROOT/ssl/server.crt" --key="$ROOT/ssl/server.key") || true
+  [[ ! "$answer" =~ $DENIED ]] || return 0
+  answer=$(read_key --user=etcd-cluster:none) && return 1
+  [[ "$answer" == *"authentication failed"* ]] || fault 66 etcd_error output="${answer##*$'\n'}"
+}
+
 list_names user && list_names role || exit 0
-status=$(print_answer status "" auth status -w json)
-echo "$status"
-print_accounts
-[[ "$status" != *true* ]] || print_logins
+if has_authentication; then print_accounts on; else print_accounts off; fi
