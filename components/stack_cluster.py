@@ -20,7 +20,7 @@ from etcd_cluster.components.stack_outputs import StackOutputs
 from etcd_cluster.components.tracebacks import end_without_traceback
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
-from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.operations.invocation import manual_page
 

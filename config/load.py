@@ -6,8 +6,9 @@ import pulumi
 from pulumi.runtime import config as source
 
 from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.parse import decode_config, parse
-from etcd_cluster.config.schema import NAMESPACE, Configuration
+from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.spelling import normalize_mapping
 

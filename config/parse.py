@@ -11,6 +11,7 @@ from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.files import Files, LocalFiles, checksum_beside
 from etcd_cluster.config.hosts import Image
 from etcd_cluster.config.lengths import length_violations
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.partial import Draft, apply_rule, parse_draft
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.rules import (
@@ -25,7 +26,7 @@ from etcd_cluster.config.rules import (
     releases,
     settings,
 )
-from etcd_cluster.config.schema import NAMESPACE, Configuration
+from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec, ImageSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.config.validation_errors import value_violations

@@ -12,7 +12,8 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from etcd_cluster.config.lengths import LONGEST, LONGEST_KEY, LONGEST_TEXT
-from etcd_cluster.config.schema import NAMESPACE, Configuration
+from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import (
     bare_type,
     is_model,

@@ -26,8 +26,6 @@ from etcd_cluster.config.types import (
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.settings import Settings
 
-NAMESPACE = "etcd-cluster"
-
 Consent = Literal["even_size", "many_members", "large_quota", "small_memory"]
 
 

@@ -176,5 +176,7 @@ async def read_inventory(host: SshTarget) -> Inventory | None:
             asyncio.timeout(SECONDS),
             Connections((target,), DesiredLimits(), patience=0) as hosts,
         ):
-            return Inventory.read(await hosts.run(host.name, Script("inventory")))
+            printed = await hosts.run(host.name, Script("inventory"))
+            hosts.hand_over()  # the check of the cluster follows
+            return Inventory.read(printed)
     return None

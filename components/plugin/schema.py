@@ -16,7 +16,8 @@ from pydantic.fields import FieldInfo
 
 from etcd_cluster.components.cluster_outputs import ClusterOutputs
 from etcd_cluster.config.late import may_be_late
-from etcd_cluster.config.schema import NAMESPACE, Configuration
+from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import bare_type, is_model, keys_of, kind_of, variants
 from etcd_cluster.operations.stack.export import COMPONENT
 from etcd_cluster.version import VERSION

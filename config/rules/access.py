@@ -8,8 +8,8 @@ from pydantic import SecretStr
 
 from etcd_cluster.config.certificates import Lifetime
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema import NAMESPACE
 from etcd_cluster.etcd.quantities import format_duration
 
 KEY_HEADER = "-----BEGIN"

@@ -6,8 +6,8 @@ from itertools import permutations
 from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.errors import HIDDEN, Violation
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema import NAMESPACE
 from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
 
 KUBERNETES_PREFIX = "/registry/"

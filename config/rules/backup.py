@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.files import Files
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.rules.access import check_usable_key
 from etcd_cluster.config.rules.releases import check_archive, check_download
-from etcd_cluster.config.schema import NAMESPACE
 
 SET_SECRET = f"pulumi config set --secret --path '{NAMESPACE}:backup.credentials' < FILE"
 STORE_KINDS = {"s3:": "an S3 server", "sftp:": "an SFTP server", "/": "a directory"}

@@ -11,9 +11,10 @@ from pathlib import Path
 from pydantic import ValidationError
 
 from etcd_cluster.config.files import LocalFiles
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.partial import parse_draft
 from etcd_cluster.config.promotion import Promotion
-from etcd_cluster.config.schema import NAMESPACE, Configuration
+from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.config.stack_names import in_one_organization, is_outputs_file
 from etcd_cluster.operations.commands.shared.argument_changes import argument_changes

@@ -4,7 +4,7 @@ import json
 from collections.abc import Iterator, Mapping
 from urllib.parse import urlsplit
 
-from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.operations.plan.adoption_settings import differing_settings, settings_lines

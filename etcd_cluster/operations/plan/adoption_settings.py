@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from pydantic import ValidationError
 
-from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.etcd.members import LOOPBACK
 from etcd_cluster.etcd.quantities import format_size
 from etcd_cluster.etcd.settings import Settings

@@ -21,6 +21,7 @@ from etcd_cluster.operations.ssh.auth import (
     login_keys,
     with_jump_hosts,
 )
+from etcd_cluster.operations.ssh.handover import Route, close_route, keep_route, take_route
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import BEGUN, Script
@@ -71,6 +72,7 @@ class Connections:
         self._limits = limits
         self._attempt_seconds = max(ATTEMPT, limits.observe / ATTEMPTS)
         self._open: dict[SshAccess, asyncssh.SSHClientConnection] = {}
+        self._taken: list[Route] = []  # they can have several connections to one jump host
         self._dialers: dict[SshAccess, _Dialer] = {}
         for target in targets:
             for access in with_jump_hosts(target.host):
@@ -80,7 +82,11 @@ class Connections:
         self._host_locks = HostLocks(self, run, turn)  # waits `turn` seconds for another run
 
     async def __aenter__(self) -> Self:
-        """Opens no connection yet."""
+        """Opens no connection yet, but takes those that `hand_over` has kept."""
+        for access in set(self._access.values()):
+            if route := take_route(access):
+                self._taken.append(route)
+                self._open[access] = route[access]
         return self
 
     async def __aexit__(
@@ -91,8 +97,15 @@ class Connections:
     ) -> None:
         """Unlocks all hosts and closes all connections."""
         await self._host_locks.end()
-        for connection in self._open.values():
-            connection.abort()
+        for route in (self._open, *self._taken):
+            close_route(route)
+
+    def hand_over(self) -> None:
+        """Leaves the connection to the only host open, for the next `Connections` to it."""
+        [access] = self._access.values()
+        if access in self._open and not self._taken:
+            keep_route(access, self._open)
+            self._open = {}
 
     @property
     def names(self) -> tuple[str, ...]:

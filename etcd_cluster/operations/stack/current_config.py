@@ -9,8 +9,8 @@ import subprocess
 from collections.abc import Mapping
 
 from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.parse import decode_config, parse
-from etcd_cluster.config.schema import NAMESPACE
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from etcd_cluster.config.addresses import Address, parse_address
 from etcd_cluster.config.host_keys import parse_host_key
-from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.operations.commands.init import members
 from etcd_cluster.operations.commands.init.addresses import choose_addresses

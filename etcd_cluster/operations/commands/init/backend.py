@@ -12,7 +12,7 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any
 
-from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.operations.commands.init.terminal import ask_secret, tell
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
 from etcd_cluster.operations.errors import OperationError, RefusalError

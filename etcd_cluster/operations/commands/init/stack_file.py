@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 import yaml
 
-from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.invocation import manual_page
 

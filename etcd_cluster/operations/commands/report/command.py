@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 
-from etcd_cluster.config.schema import NAMESPACE
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.operations.commands.logs import add_lines_option, read_journal
 from etcd_cluster.operations.commands.report.anonymous import anonymize_text
 from etcd_cluster.operations.commands.shared.declaration import (
