@@ -27,6 +27,7 @@ from etcd_cluster.operations.state.client_hosts import (
     changed_texts,
     client_targets,
     text_digest,
+    with_only_endpoints,
 )
 from etcd_cluster.operations.state.client_hosts_manifest import with_flags
 from etcd_cluster.operations.state.desired import Desired
@@ -43,6 +44,8 @@ async def apply_client_step(
     step: ClientStep, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    if isinstance(step, UpdateClient) and step.keeps_certificates:
+        desired = with_only_endpoints(desired)
     targets = client_targets(desired)
     observed = {host.name: host for host in seen.client_hosts}
     match step:

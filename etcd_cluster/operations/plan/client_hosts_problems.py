@@ -117,6 +117,15 @@ def not_working(target: ClientTarget, reason: str) -> ClientProblem:
     )
 
 
+def changed_files(target: ClientTarget) -> ClientProblem:
+    """A reload could end a client that works, and this run has no files for it."""
+    return ClientProblem(
+        name=target.name,
+        words="its files were changed on the host, and this step cannot repair them",
+        fix=(),
+    )
+
+
 def last_ready(
     target: ClientTarget, others: Iterable[tuple[ClientTarget, ObservedClientHost]]
 ) -> ClientProblem:

@@ -13,6 +13,7 @@ class UpdateClient(Step):
     files: tuple[str, ...]
     endpoints: tuple[str, ...]  # of the client after this step
     reload: Reload
+    keeps_certificates: bool = False  # members may not accept the desired ones yet
 
     @property
     def action(self) -> str:

@@ -111,6 +111,8 @@ def _update(
     is_checked = not host.is_unchecked and (not target.texts or _has_record(target, host))
     if not files and is_checked:
         return None
+    if not target.texts and _has_changed_files(host):
+        return problems.changed_files(target)
     if reason := _why_check_is_hopeless(target, host, files):
         return problems.not_working(target, reason)
     return UpdateClient(
@@ -118,7 +120,13 @@ def _update(
         files=files,
         endpoints=tuple(endpoints),
         reload=_reload(target, host, files),
+        keeps_certificates=not target.texts,
     )
+
+
+def _has_changed_files(host: ObservedClientHost) -> bool:
+    """A client can work with what it has read at its start, and not start again."""
+    return any(host.digest(name) != digest for name, digest in host.record.files.items())
 
 
 def _has_record(target: ClientTarget, host: ObservedClientHost) -> bool:

@@ -40,7 +40,9 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -
     is_refused = outcome.code == RefusalError.exit_code and "  plan: " not in outcome.progress
     for name, machine in before.machines.items():
         token = token_of(machine)
-        is_adopted = not before.stack.rollout and f'"cluster_id": "{before.configuration.adopt}"' in machine.identity
+        # A new voter has the data of the cluster before it has an identity.
+        cluster_ids = machine.identity + (f'"cluster_id": "{machine.data.cluster:x}"' if machine.data else "")
+        is_adopted = not before.stack.rollout and f'"cluster_id": "{before.configuration.adopt}"' in cluster_ids
         is_foreign = token and not token.startswith(before.stack.prefix) and not is_adopted
         if is_foreign and after.machines[name] != machine:
             yield f"law 1: the host of {name} belongs to another stack, and was changed"
@@ -121,7 +123,9 @@ def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> 
     lost = {*working(before)}.intersection(declared).difference(working(after))
     for name in sorted(lost) if after.serving and not is_restoring and not after.configuration.revoke else ():
         node = after.nodes[name]
-        is_left_by_restore = outcome.line[0] == "restore" and (node.power != "on" or not node.manifest)
+        is_left_by_restore = outcome.line[0] == "restore" and (
+            node.power != "on" or not node.manifest or "ca.crt" not in node.files
+        )
         if not (node.former and outcome.code > 128) and not is_left_by_restore:
             yield f"law 3: the client on {name} worked before the command, and does not work after it"
     for name, node in after.nodes.items():

@@ -178,6 +178,21 @@ def test_with_a_revoked_authority_clients_get_their_files_after_the_members() ->
     assert working(world) == ALL
 
 
+def test_a_member_that_leaves_in_the_run_that_revokes_takes_only_its_endpoint() -> None:
+    world = with_clients()
+    remove_m1(world)
+    configure(world, generation=2, revoke=True)
+    assert steps(up(world))[0] == "update apiserver on cp1 with a restart (endpoints without m1)"
+    assert working(world) == ALL
+
+
+def test_an_api_server_whose_file_was_deleted_is_not_restarted_before_it_gets_the_file() -> None:
+    world = with_clients()
+    del world.nodes["cp2"].files["ca.crt"]
+    rebuild_m1(world)
+    assert [step for step in steps(up(world)) if "cp2" in step] == ["update apiserver on cp2 with a restart (ca.crt)"]
+
+
 @pytest.mark.parametrize("options", [(), ("--skip-preview",)])
 @pytest.mark.parametrize("change", [remove_m1, rebuild_m1])
 def test_a_member_cannot_leave_if_an_unreachable_client_knows_no_other(
