@@ -13,7 +13,7 @@ import pulumi
 
 from etcd_cluster.components.component import gather
 from etcd_cluster.components.operation_input import DesiredInput
-from etcd_cluster.operations.plan.plan_lines import plan_lines
+from etcd_cluster.operations.plan.plan_lines import plan_lines, with_first_files
 from etcd_cluster.operations.state.desired import Desired
 
 if TYPE_CHECKING:
@@ -83,8 +83,8 @@ class ClusterCheck:
 
                 print_preview(result, cluster_id, joining_members, installing_members)
             elif self._future_hosts:
-                cluster = self._desired.cluster
-                pulumi.log.info(_unchecked_text(cluster, self._future_hosts, is_new=not cluster_id))
+                text = _unchecked_text(self._desired, self._future_hosts, is_new=not cluster_id)
+                pulumi.log.info(text)
 
         values = pulumi.Output.all(_with_placeholders(known_cluster), joining, installing)
         _: pulumi.Output[None] = values.apply(print_result)
@@ -163,14 +163,17 @@ def _mark_future_client_hosts(resolved: Mapping[str, Any], recreated: Collection
             host["is_future"] = _has_placeholder(host["login"]) or host["login"] in new_logins
 
 
-def _unchecked_text(cluster: str, members: Sequence[str], *, is_new: bool) -> str:
+def _unchecked_text(desired: DesiredInput, members: Sequence[str], *, is_new: bool) -> str:
     names = ", ".join(members)
     lines = [
-        f"{cluster}: this preview cannot check the hosts of {names}.",
+        f"{desired.cluster}: this preview cannot check the hosts of {names}.",
         "This run creates them or their logins, and checks them before it installs anything.",
     ]
     if is_new:
-        lines += plan_lines(f"wait for the hosts of {names}, then bootstrap a new cluster on them")
+        bootstrap = f"wait for the hosts of {names}, then bootstrap a new cluster on them"
+        lines += plan_lines(
+            with_first_files(bootstrap, [one.name for one in desired.declared or ()])
+        )
     return "\n".join(lines)
 
 

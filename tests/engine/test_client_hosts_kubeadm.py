@@ -2,13 +2,17 @@
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
+from tests.engine import adoption_clusters as former
+from tests.engine import adoption_kubeadm as stacked
 from tests.engine import client_hosts_kubeadm as kubernetes
 from tests.engine.adoption_kubeadm import API_SERVER, PKI
-from tests.engine.conftest import Machines, lab, made
+from tests.engine.conftest import VERSION, Machines, lab, made
 from tests.engine.members import named, plan, set_members, voters
+from tests.engine.releases import release
 from tests.engine.stack import Stack, kill_tree
 
 pytestmark = pytest.mark.soak
@@ -122,3 +126,32 @@ def test_api_servers_follow_a_renewal_a_rotation_other_members_and_a_restore(mac
     assert acknowledged <= kubernetes.config_maps(machines, "m5")
 
     restore_twice(machines, stack, first, acknowledged)
+
+
+@pytest.mark.usefixtures("the_lab")
+def test_the_api_server_of_a_stacked_cluster_follows_its_adoption_and_keeps_its_former_key(tmp_path: Path) -> None:
+    with made("stacked") as machines:
+        stacked.set_up(machines)
+        cluster_id, _ = former.former_members(machines)
+        servers = ",".join(f"https://{address}:2379" for address in former.addresses(machines).values())
+        stacked.restart_api_server(machines, f"sed -i 's|-servers=.*|-servers={servers}|' /root/kube-apiserver.yaml")
+        stacked.create_config_map(machines, "before")
+        former_key = machines.run("m1", f"cat {PKI}/apiserver-etcd-client.key")
+        stack = former.new_stack(
+            "client-hosts-stacked",
+            machines,
+            tmp_path,
+            release=release(VERSION),
+            adopt=cluster_id,
+            adopted_certificates="replace",
+            limits={"quiet": "10s"},
+            clients={"apiserver": {"kind": "kubeadm", "hosts": {"m1": None}}},
+        )
+        assert "then update apiserver on m1 with a restart" in plan(stack.pulumi("preview"))
+        for phase in ("trust", "check", "sign", "done"):
+            stack.up()
+            assert stack.output("authorities")["phase"] == phase
+            stacked.create_config_map(machines, phase)
+        assert {"before", "trust", "done"} <= stacked.config_maps(machines)
+        assert machines.run("m1", "cat /var/lib/etcd-cluster/*/before-*/client.key") == former_key
+        stack.forget()

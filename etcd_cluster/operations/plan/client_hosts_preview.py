@@ -9,15 +9,8 @@ from etcd_cluster.operations.plan.client_hosts import (
 )
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Plan, Refusal, RemoveMember
-from etcd_cluster.operations.state.client_hosts import client_targets
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Entry, Observation
-
-
-def describe_first_files(desired: Desired) -> list[str]:
-    """The steps after a bootstrap on machines that do not exist yet."""
-    names = client_targets(desired)
-    return [f"write the files of {', '.join(names)}"] if names else []
 
 
 def describe_leaving(seen: Observation, desired: Desired, joining: Collection[str]) -> list[str]:

@@ -10,12 +10,12 @@ from etcd_cluster.operations.plan.adoption_look import (
 from etcd_cluster.operations.plan.blocked import refuse_replacements
 from etcd_cluster.operations.plan.client_hosts import client_problems
 from etcd_cluster.operations.plan.client_hosts_preview import (
-    describe_first_files,
     describe_leaving,
     with_steps_after_leaving,
 )
 from etcd_cluster.operations.plan.members import with_only
 from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.plan_lines import with_first_files
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore, restore_command
@@ -67,7 +67,8 @@ def preview(
             blind = seen.unreachable_text or "their machines are recreated"
             return Preview(state=state, blind=blind)
         text = f"bootstrap the cluster when the machines of {comma_list(recreated)} are created"
-        return Preview(state=state, steps=", then ".join([text, *describe_first_files(desired)]))
+        clients = [client.name for client in desired.declared]
+        return Preview(state=state, steps=with_first_files(text, clients))
 
     planned = (
         refuse_foreign(seen, desired)
