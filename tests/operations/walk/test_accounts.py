@@ -7,7 +7,7 @@ import pytest
 from tests.operations.walk.commands import KILLED, STATUS, UP, command
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.events import ACCOUNT_EVENTS, EVENTS, enable_by_hand, lose_state
-from tests.operations.walk.histories import add_m4, assert_leads_out, cluster, configure
+from tests.operations.walk.histories import add_m4, assert_leads_out, cluster, configure, delete_data
 from tests.operations.walk.users import Users
 from tests.operations.walk.walk import walk
 from tests.operations.walk.world import World
@@ -63,6 +63,15 @@ def test_the_advice_leads_out_if_a_change_has_failed_because_the_tools_are_locke
     world = enabled_by_hand()
     add_m4(world)
     assert "permission denied" in command(world, *UP).words
+    assert_leads_out(world)
+
+
+def test_the_advice_leads_out_if_the_tools_are_locked_out_and_quorum_is_lost() -> None:
+    world = enabled_by_hand()
+    delete_data(world, "m1")
+    delete_data(world, "m2")
+    settle(world)
+    assert "systemctl stop etcd" in command(world, "restore", "--yes", "--from", "m3").words
     assert_leads_out(world)
 
 

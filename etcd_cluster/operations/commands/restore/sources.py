@@ -32,9 +32,10 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.state.accounts import UNLOCK, is_denial
 from etcd_cluster.operations.state.backups import CLOCK_TOLERANCE, SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, Way, way
+from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, OnHost, Way, way
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.subject import is_in_program
@@ -223,6 +224,8 @@ async def _from_member(
             await hosts.run(name, Script("repair_owner"))
         await recovery_files.save_snapshot(path, snapshot_parts(name, desired, seen, hosts))
     except ScriptError as error:
+        if is_denial(error.stderr):
+            raise _snapshot_denied(name, seen) from None
         raise with_fix(error, _ways_after_failed_save(name, seen, desired)) from None
     print_progress(f"the snapshot of {name}, with all secrets of the cluster, is in {path}")
     saved = replace(_from_file(path, SizeLimit()), member=name)
@@ -265,6 +268,18 @@ def _ways_without_member(name: str, seen: Observation) -> Fix:
         latest = Again(add=("--from", LATEST))
         ways.append(way(latest, when="you want the newest backup", loses_data=True))
     return (*ways, from_file)
+
+
+def _snapshot_denied(name: str, seen: Observation) -> OperationError:
+    """Without quorum, nobody can change rights. A copy of the data needs none."""
+    stop = OnHost(members=(name,), command="systemctl stop etcd")
+    note = "The restore then takes a copy of its data. The last writes can be missing there."
+    ways = UNLOCK if seen.has_quorum else (way(stop, AGAIN, note=note, loses_data=True),)
+    return OperationError(
+        f"{name} cannot save a snapshot: authentication is on in etcd, "
+        "and the tools certificate of its host gets 'permission denied'.",
+        *ways,
+    )
 
 
 def _ways_after_failed_save(name: str, seen: Observation, desired: Desired) -> Fix:
