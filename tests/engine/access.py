@@ -44,9 +44,12 @@ def etcdctl(folder: Path, url: str, *arguments: str) -> subprocess.CompletedProc
 
 def _post(folder: Path, url: str, body: dict[str, str], token: str = "") -> dict[str, Any]:
     curl = ["curl", "--silent", "--show-error", "--noproxy", "*", "--max-time", "30", "--data", "@-"]
-    curl += ["--cacert", "ca.crt", "--cert", "client.crt", "--key", "client.key", "-H", f"Authorization: {token}"]
-    argv = [PROJECT / "lab/run", *curl, url]
-    return json.loads(subprocess.run(argv, cwd=folder, input=json.dumps(body), capture_output=True, text=True).stdout)
+    curl += ["--cert", "client.crt", "--key", "client.key", "-H", f"Authorization: {token}"]
+    # OpenSSL rejects a certificate with the subject of its authority, which an adopted member can have.
+    argv = [PROJECT / "lab/run", *curl, "--insecure", url]
+    done = subprocess.run(argv, cwd=folder, input=json.dumps(body), capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
 
 
 def _is_allowed(error: str) -> bool:
