@@ -42,6 +42,12 @@ EXIT = re.compile("^etcd.service: (?:Main|Control) process exited, .*", re.MULTI
 EMPTY_LOG = "member/wal is empty"  # from guard.sh, which runs as the user etcd
 DATA = f"{paths.ROOT}/data"
 KERNEL_LOG = "'journalctl --dmesg' on the host shows the errors of the disk."
+WRONG_OWNER = "etcd cannot start, because the user etcd is missing or does not own its files"
+REPAIR_OWNER = (
+    "groupadd -fr etcd; id etcd || useradd -r -g etcd -s /usr/sbin/nologin etcd; "
+    f"cd {paths.ROOT} && chgrp etcd credentials && chown etcd: data && "
+    "chown -R etcd: credentials/* data/member && systemctl restart --no-block etcd"
+)
 
 
 class Cause(Record):
@@ -62,6 +68,7 @@ def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
         mount_cause(host)
         or damage_cause(host, seen)
         or _mask_cause(host)
+        or _owner_cause_without_quorum(host, seen)
         or failure_cause(host)
         or _lost_files_cause(host)
     )
@@ -104,6 +111,14 @@ def _mask_cause(host: ObservedHost) -> Cause | None:
     return Cause(words="etcd.service is masked", fix=fix)
 
 
+def _owner_cause_without_quorum(host: ObservedHost, seen: Observation) -> Cause | None:
+    """With a change that waits, `pulumi up` fails at an unreachable host before any repair."""
+    cannot_start = host.unit.has_failed and host.has_wrong_owner and host.data
+    if cannot_start and seen.unreachable and not seen.has_quorum:
+        return _cause_with_fix(WRONG_OWNER, OnHost(members=(host.name,), command=REPAIR_OWNER))
+    return None
+
+
 def failure_cause(host: ObservedHost) -> Cause | None:
     """The cause if the last attempt of etcd failed because of its host.
 
@@ -122,8 +137,7 @@ def failure_cause(host: ObservedHost) -> Cause | None:
 
 def _owner_cause(host: ObservedHost, error: str) -> Cause | None:
     if host.has_wrong_owner and host.data:  # without data, no run starts this member
-        problem = "etcd cannot start, because the user etcd is missing or does not own its files"
-        return _cause_with_fix(problem)
+        return _cause_with_fix(WRONG_OWNER)
     is_log_unreadable = host.data and not host.unmounted and EMPTY_LOG in _last_attempt(host)
     if is_log_unreadable or re.search(f"{DATA}/.*: permission denied", error):
         chown = OnHost(members=(host.name,), command=f"chown -R etcd: {DATA}/member")

@@ -145,6 +145,8 @@ def _shell(world: World, name: str, command: str) -> Work | None:
             return machine.start
         case ["systemctl", "stop", *_]:
             return machine.stop
+        case ["groupadd", *_]:
+            return partial(_repair_owner, machine)
         case ["/opt/etcd/check/snapshot", _]:
             return _nothing if machine.opened else None  # `_copy` reads the data
         case _:
@@ -219,6 +221,11 @@ def _repair_by_hand(world: World) -> list[Work] | None:
     stopped = [one for one in machines if one.good_data and one.identity and one.disk != "lost" and not one.running]
     repairable = [one for one in stopped if not one.error or one.full or one.wrong_owner]
     return [partial(_repair_host, machine) for machine in repairable if machine.has_power] or None
+
+
+def _repair_owner(machine: Machine) -> None:
+    machine.has_user, machine.wrong_owner = True, False
+    machine.start()
 
 
 def _repair_host(machine: Machine) -> None:

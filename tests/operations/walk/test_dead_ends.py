@@ -34,6 +34,15 @@ def test_a_member_without_its_user_is_repaired_if_the_quorum_needs_it_to_replace
     assert_leads_out(world)
 
 
+def test_a_member_without_its_user_is_repaired_although_a_change_waits_for_a_lost_host() -> None:
+    world = cluster()
+    world.machines["m3"].power = "lost"
+    world.machines["m3"].stop()
+    configure(world, settings="faster")
+    delete_user(world)
+    assert_leads_out(world)
+
+
 def test_a_member_without_its_user_and_its_data_does_not_hide_the_restore() -> None:
     world = cluster(2)
     delete_data(world)
