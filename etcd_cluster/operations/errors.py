@@ -113,6 +113,11 @@ class ScriptError(OperationError):
         self.fault = fault
 
     @property
+    def reason(self) -> str:
+        """Its error output, or else its exit code."""
+        return self.stderr or f"exit code {self.code}"
+
+    @property
     def retryable(self) -> bool:
         """Whether etcd reported a problem that ends by itself."""
         return any(part in self.stderr for part in RETRYABLE)

@@ -115,8 +115,7 @@ class _ClientChange:
         except ScriptError as error:
             if error.code == CHANGED:
                 raise
-            reason = error.stderr or f"exit code {error.code}"
-            raise await self._roll_back(f"its files cannot be written: {reason}") from None
+            raise await self._roll_back(f"its files cannot be written: {error.reason}") from None
         except ClientFailedError as failure:
             raise await self._roll_back(str(failure)) from None
         if kept := (await self._run(client_script("finish", self.target))).strip():

@@ -69,7 +69,7 @@ async def observe_client(
     except UnreachableError as error:
         reason = error.reason
     except ScriptError as error:
-        reason = f"its files cannot be read: {error.stderr or f'exit code {error.code}'}"
+        reason = f"its files cannot be read: {error.reason}"
     except TimeoutError:
         reason = f"it has not answered within {seconds:g} s"
     return ObservedClientHost(name=target.name, unreachable=reason)

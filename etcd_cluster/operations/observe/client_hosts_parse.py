@@ -2,7 +2,6 @@
 
 import base64
 import re
-from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 
@@ -22,6 +21,7 @@ from etcd_cluster.operations.state.client_hosts_manifest import (
     parse_flags,
 )
 from etcd_cluster.operations.state.client_texts import authority_digests
+from etcd_cluster.operations.state.lines import values_by_word
 
 Values = Mapping[str, Sequence[str]]  # of all lines, by their first word
 FAILED_CHECK = re.compile(r"^\[-\](\S+) failed", re.MULTILINE)
@@ -30,10 +30,7 @@ LONGEST_ANSWER = 200
 
 def parse_client_host(name: str, printed: str) -> ObservedClientHost:
     """The host that has printed this."""
-    values: defaultdict[str, list[str]] = defaultdict(list)
-    for line in printed.splitlines():
-        word, _, value = line.partition(" ")
-        values[word].append(value)
+    values = values_by_word(printed)
     server = _parse_api_server(values) if values["manifest"] else None
     endpoints = server.flags.get(kubeadm.SERVERS, "") if server else _text(values, "endpoints")
     return ObservedClientHost(

@@ -46,8 +46,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
     except UnreachableError as error:
         return Unreachable(name=name, reason=error.reason, refused=error.refused)
     except ScriptError as error:
-        reason = error.stderr or f"exit code {error.code}"
-        return Unreachable(name=name, reason=f"the script 'observe' failed: {reason}")
+        return Unreachable(name=name, reason=f"the script 'observe' failed: {error.reason}")
 
 
 def _has_former_etcd(host: ObservedHost, desired: Desired) -> bool:

@@ -1,8 +1,7 @@
 """The facts that the preflight gathers from hosts."""
 
-from collections import defaultdict
-
 from etcd_cluster.etcd.model import Strict
+from etcd_cluster.operations.state.lines import values_by_word
 from etcd_cluster.operations.state.packets import PacketLoss
 
 
@@ -114,10 +113,7 @@ class HostVisit(Strict):
 
 def parse_facts(printed: str) -> Facts:
     """The facts that the script printed; ValueError or LookupError if its output is not valid."""
-    lines: defaultdict[str, list[str]] = defaultdict(list)
-    for line in printed.splitlines():
-        label, _, text = line.partition(" ")
-        lines[label].append(text)
+    lines = values_by_word(printed)
     free, filesystem, mount = lines["disk"][0].split(" ", 2)
     leftovers = [f"the package {name}" for name in lines["package"]]
     leftovers += [f"a package's unit {path}" for path in lines["package_unit"]]

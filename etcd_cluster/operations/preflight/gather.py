@@ -93,8 +93,7 @@ async def _open_session(name: str, desired: Desired, hosts: Hosts) -> Session | 
     except UnreachableError as error:
         return _unreachable_host(error)
     except ScriptError as error:
-        reason = error.stderr or f"exit code {error.code}"
-        return UnreachableHost(why=f"the script 'preflight' failed: {reason}", refuses=True)
+        return UnreachableHost(why=f"the script 'preflight' failed: {error.reason}", refuses=True)
 
 
 async def _ask_facts(session: Session, seconds: float) -> Facts | UnreachableHost:

@@ -4,6 +4,7 @@ from typing import TYPE_CHECKING
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.logins import jump_access
 from etcd_cluster.operations.state.desired import (
     Desired,
     DesiredClient,
@@ -79,22 +80,12 @@ def _with_login(
         login = desired.target(host.name).host if is_member else host.login
         return host.model_copy(update={"login": login})
     key = spec.ssh.private_key
-    jump = declared.jump or spec.ssh.jump
-    jump_login = None
-    if jump:
-        jump_login = SshAccess(
-            address=str(jump.address),
-            port=jump.port,
-            user=jump.user,
-            host_key=jump.host_key,
-            private_key=key,
-        )
     login = SshAccess(
         address=str(declared.address),
         port=declared.port,
         user=declared.user,
         host_key=str(declared.host_key),
         private_key=key,
-        jump=jump_login,
+        jump=jump_access(declared.jump or spec.ssh.jump, key),
     )
     return host.model_copy(update={"login": login})

@@ -8,10 +8,13 @@ The schema of the configuration is slow to import, so this module does not impor
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from pydantic import SecretStr
+
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAccess
 from etcd_cluster.operations.state.subject import is_in_program
 
 if TYPE_CHECKING:
+    from etcd_cluster.config.hosts import Jump
     from etcd_cluster.config.spec import ClusterSpec
 
 
@@ -80,12 +83,21 @@ def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
         }
         login = login.model_copy(update=same_machine)
         jump = declared.jump or jump
-    jump_login = login.jump
-    if jump is not None:
-        jump_login = SshAccess(
-            address=str(jump.address), port=jump.port, user=jump.user, host_key=jump.host_key
-        )
     private_key = spec.ssh.private_key
-    if jump_login is not None:
-        jump_login = jump_login.model_copy(update={"private_key": private_key})
+    jump_login = jump_access(jump, private_key)
+    if jump_login is None and login.jump is not None:
+        jump_login = login.jump.model_copy(update={"private_key": private_key})
     return login.model_copy(update={"private_key": private_key, "jump": jump_login})
+
+
+def jump_access(jump: "Jump | None", private_key: SecretStr | None) -> SshAccess | None:
+    """The login to a configured jump host; None without one."""
+    if jump is None:
+        return None
+    return SshAccess(
+        address=str(jump.address),
+        port=jump.port,
+        user=jump.user,
+        host_key=jump.host_key,
+        private_key=private_key,
+    )

@@ -1,13 +1,13 @@
 """What a host has of the files that `pulumi up` installs, and what is missing. Pure."""
 
 import re
-from collections import defaultdict
 from collections.abc import Iterable
 from typing import Self
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import UP, SetKey, way
+from etcd_cluster.operations.state.lines import values_by_word
 
 MISSING_USER = "the user etcd"
 MAX_NAMED = 4  # missing things that a message names
@@ -34,10 +34,7 @@ class Inventory(Record):
     @classmethod
     def read(cls, printed: str) -> Self:
         """Parses the output of inventory.sh."""
-        values: defaultdict[str, list[str]] = defaultdict(list)
-        for line in printed.splitlines():
-            key, _, value = line.partition(" ")
-            values[key].append(value)
+        values = values_by_word(printed)
         return cls(
             stores=frozenset(values["store"]),
             missing_files=tuple(values["missing"]),

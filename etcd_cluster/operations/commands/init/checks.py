@@ -13,6 +13,7 @@ from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.finding import Finding, error
 from etcd_cluster.operations.preflight.gather import visit_hosts
 from etcd_cluster.operations.preflight.uploads import Uploads
+from etcd_cluster.operations.stack.logins import jump_access
 from etcd_cluster.operations.state.desired import (
     Desired,
     DesiredMember,
@@ -78,20 +79,11 @@ def desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
 
 
 def _login(spec: ClusterSpec, member: SshMember, key: LoginKey) -> SshAccess:
-    jump_login = None
-    if jump := member.jump or spec.ssh.jump:
-        jump_login = SshAccess(
-            address=str(jump.address),
-            port=jump.port,
-            user=jump.user,
-            host_key=jump.host_key,
-            private_key=key.private_key,
-        )
     return SshAccess(
         address=member.login_address,
         port=member.port,
         user=member.user,
         host_key=member.host_key,
         private_key=key.private_key,
-        jump=jump_login,
+        jump=jump_access(member.jump or spec.ssh.jump, key.private_key),
     )

@@ -12,6 +12,7 @@ from etcd_cluster.config.rules.membership import MOST_MEMBERS
 from etcd_cluster.config.rules.names import HOST_NAME, IN_ETC_HOSTS
 from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
+from etcd_cluster.operations.state.lines import values_by_word
 
 RELEASE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # as the names of files have them
 # Devices of containers, VMs and Kubernetes. Other hosts do not reach a member at their addresses.
@@ -46,10 +47,7 @@ class SurveyedHost:
 
 def parse_description(printed: str) -> HostDescription:
     """From the output of describe_host.sh."""
-    values = defaultdict(list)
-    for line in printed.splitlines():
-        label, _, text = line.partition(" ")
-        values[label].append(text)
+    values = values_by_word(printed)
     addresses = [text.split() for text in values["address"]]
     return HostDescription(
         hostname="".join(values["hostname"]),

@@ -4,12 +4,12 @@ import os
 import pwd
 import re
 import subprocess
-from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.state.lines import values_by_word
 
 SSH_PORT = 22
 DESTINATION = re.compile(
@@ -90,11 +90,7 @@ def _read_settings(alias: str, options: Sequence[str]) -> Settings:
     process = _run_openssh("ssh", "-G", *_config_options(), *options, "--", alias)
     if process.returncode != 0:
         raise InvalidInputError(f"ssh does not accept {alias}: {process.stderr.strip()}")
-    settings = defaultdict(list)
-    for line in process.stdout.splitlines():
-        keyword, _, value = line.partition(" ")
-        settings[keyword].append(value)
-    return settings
+    return values_by_word(process.stdout)
 
 
 def _destination(typed: str, alias: str, settings: Settings) -> Destination:
