@@ -115,7 +115,7 @@ class Cluster(Component, ClusterOutputs):
         checked_hosts = Preflight(spec, hosts.hosts, installed, opts=self._part()).hosts
         own_hosts = checked_hosts  # a takeover has checked whose they are
         if not adoption.is_takeover:
-            own_hosts = Ownership(spec, hosts.common_input, checked_hosts).hosts
+            own_hosts = Ownership(spec, hosts.common_input, checked_hosts, installed).hosts
 
         # Certificates, and the files of members
         adoption.record(spec, phases.now, self._part())

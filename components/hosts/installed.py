@@ -100,6 +100,15 @@ class HostInstallation:
         if finding := login_shell_error(inventory.login_shell, self._host.user):
             raise pulumi.RunError(f"{self._host.name}: {finding.text_with_fix}")
 
+    async def is_known_as_own(self, token_prefix: str) -> bool:
+        """Whether the look for lost files has found a member of this stack.
+
+        CRITICAL: it starts no look. That would wait for a replaced machine, which can wait for the
+        caller.
+        """
+        inventory = await self._inventory if self._inventory else None
+        return inventory is not None and inventory.is_own(token_prefix)
+
     def _trigger(
         self, resource: str, is_needed: Callable[[], Awaitable[bool]]
     ) -> pulumi.Output[str]:

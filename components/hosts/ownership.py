@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 
 import pulumi
 
+from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.neighbours import own_advice
 from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.config.spec import ClusterSpec, SshMember
@@ -30,7 +31,11 @@ class Ownership:
     hosts: dict[str, SshTarget]  # nothing is written to any of them if one belongs to another stack
 
     def __init__(
-        self, spec: ClusterSpec, common: DesiredInput, hosts: Mapping[str, SshTarget]
+        self,
+        spec: ClusterSpec,
+        common: DesiredInput,
+        hosts: Mapping[str, SshTarget],
+        installed: Mapping[str, HostInstallation],
     ) -> None:
         self.hosts = dict(hosts)
         existing = [name for name in sorted(hosts) if isinstance(spec.members[name], SshMember)]
@@ -41,6 +46,7 @@ class Ownership:
             common, members=members, restored_cluster=spec.restored_cluster or "", adopt=spec.adopt
         )
         self._desired_json = desired.as_stdin()
+        self._installations = [installed[name] for name in existing]
         self._result: OwnershipResult | None = None
         self._lock = asyncio.Lock()
         for name, host in hosts.items():
@@ -68,12 +74,14 @@ class Ownership:
         desired_json = await self._desired_json.future() or ""
         if no_cluster.has_no_cluster_note(desired_json):
             return OwnershipResult()
-        # Slow to import, and the hosts of a new cluster do not need them.
+        desired = export.parse_desired(desired_json)
+        if all([await host.is_known_as_own(desired.token_prefix) for host in self._installations]):
+            return OwnershipResult()
+        # Slow to import, and most runs do not need them.
         from etcd_cluster.components.cluster.probe import observe_now  # noqa: PLC0415
         from etcd_cluster.operations.plan.ownership import refuse_foreign  # noqa: PLC0415
         from etcd_cluster.operations.state import adoption_stages  # noqa: PLC0415
 
-        desired = export.parse_desired(desired_json)
         seen = await observe_now(desired)
         refusal = refuse_foreign(seen, desired)
         if refusal:

@@ -24,6 +24,7 @@ COMPLETE = Inventory(
     has_list=True,
     has_user=True,
     has_member=True,
+    token="c-own-1",
     unmounted="",
     login_shell="/bin/bash",
 )
@@ -104,3 +105,13 @@ def test_nothing_is_installed_through_a_login_shell_that_has_become_tcsh(host_ha
     host_has(login_shell="/usr/bin/tcsh")
     with pytest.raises(pulumi.RunError, match=r"m1: the login shell of root is /usr/bin/tcsh.*usermod --shell"):
         asyncio.run(recorded(probe=False).refuse_csh(None))
+
+
+def test_the_check_of_ownership_uses_the_look_for_lost_files_but_starts_none(host_has) -> None:
+    async def answers(host: installed.HostInstallation) -> list[bool]:
+        before_the_look = await host.is_known_as_own("c-own")
+        await host.install_trigger().future()
+        return [before_the_look, await host.is_known_as_own("c-own"), await host.is_known_as_own("c-other")]
+
+    host_has()
+    assert asyncio.run(answers(recorded())) == [False, True, False]

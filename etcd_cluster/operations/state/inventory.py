@@ -28,6 +28,7 @@ class Inventory(Record):
     has_list: bool  # `paths.INSTALLED` exists
     has_user: bool
     has_member: bool
+    token: str  # of the cluster of its recorded member; empty if that is not certain
     unmounted: str
     login_shell: str  # of the user for SSH
 
@@ -41,9 +42,14 @@ class Inventory(Record):
             has_list=bool(values["list"]),
             has_user=bool(values["user"]),
             has_member=bool(values["member"]),
+            token="".join(values["token"]),
             unmounted="".join(values["unmounted"]),
             login_shell="".join(values["shell"]),
         )
+
+    def is_own(self, token_prefix: str) -> bool:
+        """Whether the host certainly has a member of the stack with this prefix."""
+        return bool(self.token) and self.token.startswith(token_prefix)
 
     def is_missing(self, store: str) -> bool:
         """Whether the store is deleted or incomplete, and not just on an unmounted disk."""

@@ -1,5 +1,6 @@
 """What a host reports of its installation, in a directory."""
 
+import json
 import shutil
 from pathlib import Path
 
@@ -7,7 +8,7 @@ import pytest
 
 from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.state.inventory import Inventory
-from etcd_cluster.operations.state.observed import ObservedHost
+from etcd_cluster.operations.state.observed import Identity, ObservedHost
 from tests.operations.directory import Place
 from tests.operations.targets import etcd
 
@@ -65,3 +66,13 @@ def test_a_listed_file_is_missing_if_it_is_deleted_but_not_if_it_is_masked(place
     (place.root / "masked.timer").symlink_to("/dev/null")
     place.upload("installed", f"{place.root}/masked.timer\n{place.root}/deleted.timer\n")
     assert inventory(place).missing_files == (f"{place.root}/deleted.timer",)
+
+
+def test_a_host_is_certainly_of_a_stack_only_with_its_recorded_member_and_without_a_takeover(place: Place) -> None:
+    assert not inventory(place).is_own("")
+    identity = Identity(cluster_id="c1", member_id="1", token="c-own-1")
+    place.upload("identity.json", json.dumps(identity.model_dump()))
+    assert inventory(place).is_own("c-own")
+    assert not inventory(place).is_own("c-other")
+    place.upload("former/stage", "stopped c-own-1")
+    assert not inventory(place).is_own("c-own")

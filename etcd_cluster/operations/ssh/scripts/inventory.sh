@@ -8,6 +8,11 @@ source "$LIBRARY/stores.sh"
 echo "shell $(login_shell)"
 echo "unmounted $(missing_mount)"
 if [[ -e "$ROOT/identity.json" || -e "$ROOT/initial.yml" ]]; then echo "member yes"; fi
+# With the record of a takeover, only an observation shows whose the member is.
+if [[ -e "$ROOT/identity.json" && ! -e "$ROOT/former/stage" ]] &&
+  [[ "$(<"$ROOT/identity.json")" =~ \"token\":\ \"([^\"]+)\" ]]; then
+  echo "token ${BASH_REMATCH[1]}"
+fi
 if getent passwd etcd >/dev/null; then echo "user yes"; fi
 for store in "$ROOT"/{releases,settings,credentials}/*; do
   if is_complete "$store"; then echo "store $store"; fi
