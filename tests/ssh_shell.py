@@ -34,5 +34,6 @@ async def serve(process: "asyncssh.SSHServerProcess[bytes]") -> None:
         forwarding.cancel()
         # If the test ends before the shell, a later garbage collection would warn in another test.
         shell._transport.close()
+        shell._transport.get_extra_info("subprocess").wait()  # closing only kills it
     with suppress(OSError, asyncssh.Error):
         process.exit(code)
