@@ -111,6 +111,7 @@ class ScriptError(OperationError):
         self.code = code
         self.stderr = stderr
         self.fault = fault
+        self.fix = fault.fix(name) if fault else ()  # the sentence has its words
 
     @property
     def reason(self) -> str:

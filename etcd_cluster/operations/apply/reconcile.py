@@ -27,6 +27,7 @@ from etcd_cluster.operations.plan.accounts import watch_reminders
 from etcd_cluster.operations.plan.client_hosts import config_map_reminders
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
+from etcd_cluster.operations.plan.rollout import refuse_damaged
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
 from etcd_cluster.operations.plan.summary import (
     describe_cluster,
@@ -112,14 +113,17 @@ async def _with_fix_of_next_run(
 ) -> NotHealthyError:
     """If no member has a fix, the cause may be in the whole cluster.
 
-    Then the next run is refused, and its refusal has the fix.
+    Then the next run is refused, and its refusal has the fix. With damaged data, it would only try
+    the new revision again.
     """
     if not error.issues or any(issue.fix for issue in error.issues):
         return error
-    next_plan = plan(await observe(desired, hosts), desired)
-    if not isinstance(next_plan, Refusal):
+    seen = await observe(desired, hosts)
+    next_plan = plan(seen, desired)
+    obstacle = next_plan if isinstance(next_plan, Refusal) else refuse_damaged(seen, desired)
+    if obstacle is None:
         return error
-    refusal = next_plan.error()
+    refusal = obstacle.error()
     problem = f"{error.problem.rstrip()}\n{refusal.problem}"
     return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
 

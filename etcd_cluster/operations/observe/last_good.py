@@ -6,8 +6,10 @@ from collections.abc import Iterable
 
 from cryptography import x509
 
+from etcd_cluster.operations.observe.adoption_certificates import common_name
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.accounts import ROOT
 from etcd_cluster.operations.state.desired import Revision
 from etcd_cluster.operations.state.restores import LastGood
 
@@ -31,6 +33,7 @@ def _parse_last_good(printed: str) -> LastGood | None:
             revision=Revision.model_validate(values),
             configuration=configuration,
             expires=first_expiry.timestamp(),
+            has_root_tools=common_name(certificates[-1]) == ROOT,
         )
     except (KeyError, ValueError):
         return None

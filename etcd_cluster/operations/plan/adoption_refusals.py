@@ -124,7 +124,11 @@ def refuse_adopted_by_other(
 
 def adoption_ways(theirs: Observation, desired: Desired) -> Fix:
     """The way to adopt the cluster of another stack, if these of its hosts show that it runs."""
-    obstacle = _refuse_begun_restore(theirs) or _refuse_unhealthy(theirs, desired)
+    obstacle = (
+        _refuse_begun_restore(theirs)
+        or _refuse_two_minors({name: status.version for name, status in theirs.statuses.items()})
+        or _refuse_unhealthy(theirs, desired)
+    )
     if desired.known_cluster or obstacle or len(theirs.cluster_ids) != 1:
         return ()
     adopt = SetKey(key="adopt", value=theirs.cluster_ids[0])
@@ -144,6 +148,7 @@ def refuse_takeover(seen: Observation, desired: Desired) -> Refusal | None:
         or _refuse_obstacles(seen, desired, formers)
         or _refuse_stopped(seen, desired, formers)
         or _refuse_other_members(desired, formers)
+        or _refuse_two_minors({name: former.version for name, former in formers.items()})
         or refuse_release(desired, formers)
         or _refuse_unhealthy(seen, desired)
     )
@@ -280,6 +285,18 @@ def _without_loopback(name: str, peer_urls: str, client_urls: str) -> tuple[str,
     """No client on another host can use such a URL, and the member still listens there."""
     urls = [url for url in client_urls.split(",") if not url.startswith(LOOPBACK_URLS)]
     return name, peer_urls, ",".join(urls)
+
+
+def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
+    """The refusal if no release can take over all these members."""
+    if len(set(map(look.minor_for_takeover, versions.values()))) <= 1:
+        return None
+    running = "; ".join(group_by_text(versions.items()))
+    finish = ByHand(
+        task="finish_former_upgrade", words="finish the upgrade, with the tool that began it"
+    )
+    problem = f"the members run different minor versions of etcd ({running})."
+    return refusal(problem, way(finish, AGAIN), BY_RESTORE)
 
 
 def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:

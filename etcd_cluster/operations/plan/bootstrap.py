@@ -3,6 +3,7 @@
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.alarms import refuse_alarms
+from etcd_cluster.operations.plan.down_members import plan_owner_repair
 from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.members import members_with_data, names_of, outdated_members
 from etcd_cluster.operations.plan.steps import (
@@ -14,6 +15,7 @@ from etcd_cluster.operations.plan.steps import (
     SwitchRevision,
 )
 from etcd_cluster.operations.plan.upgrade import refuse_minor_during_bootstrap
+from etcd_cluster.operations.state.causes import has_lost_first_data
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import health_issues
@@ -54,6 +56,8 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
         return (RecordMembers(members=names),)
     if refusal := refuse_minor_during_bootstrap(seen, desired):
         return refusal
+    if repair := plan_owner_repair(seen, desired):
+        return repair
     if outdated := outdated_members(seen, desired):
         switch = SwitchRevision(members=outdated, reason="the bootstrap was interrupted")
         return (switch, *_start_and_record(seen, names))
@@ -93,6 +97,9 @@ def _refuse_broken_bootstrap(seen: Observation, desired: Desired) -> Refusal | N
     )
     if others:
         return refusals.bootstrap_interrupted(holders, others, _ways_to_keep_data(seen, desired))
+    if lost := names_of(host for host in seen.hosts if has_lost_first_data(host)):
+        keep_data = _ways_to_keep_data(seen, desired)
+        return refusals.data_lost_during_bootstrap(_begun_members(seen), lost, keep_data)
     configured = initial_cluster(desired.voters)
     if begun.cluster != configured:
         return refusals.members_changed_during_bootstrap(holders, begun.cluster, configured)
@@ -106,4 +113,9 @@ def _ways_to_keep_data(seen: Observation, desired: Desired) -> Fix:
     source = seen.reached.get(newest_member(seen))
     if source is None:
         return ()
-    return (refusals.into_new_bootstrap(members_with_data(seen), source, desired.stack),)
+    return (refusals.into_new_bootstrap(_begun_members(seen), source, desired.stack),)
+
+
+def _begun_members(seen: Observation) -> tuple[str, ...]:
+    """The members with data, and those that would create some when the others stop."""
+    return names_of(host for host in seen.hosts if host.data or has_lost_first_data(host))

@@ -8,7 +8,7 @@ command reports, and both ways out start them.
 from collections.abc import Iterable, Sequence
 
 from etcd_cluster.operations.plan.client_hosts_steps import StartApiServers, StopApiServers
-from etcd_cluster.operations.plan.client_hosts_updates import observed_pairs
+from etcd_cluster.operations.plan.client_hosts_updates import may_switch, observed_pairs
 from etcd_cluster.operations.plan.restore.steps import BeginRestore, FinishAbort
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.state.client_hosts import ApiServer, uses_this_cluster
@@ -28,9 +28,15 @@ def own_api_servers(seen: Observation, desired: Desired) -> dict[str, ApiServer]
 def plan_start(
     seen: Observation, desired: Desired, endpoints: Sequence[str]
 ) -> tuple[StartApiServers, ...]:
-    """The step for the API servers that a restore has stopped, if there are any."""
-    servers = own_api_servers(seen, desired)
-    stopped = tuple(name for name, server in servers.items() if server.is_stopped)
+    """The step for the API servers that a restore has stopped, if there are any.
+
+    One that switches to this cluster may have been stopped by a stack that is lost.
+    """
+    stopped = []
+    for target, host in observed_pairs(seen, desired):
+        is_wanted = uses_this_cluster(host, desired) or may_switch(target, seen)
+        if is_wanted and host.api_server and host.api_server.is_stopped:
+            stopped.append(host.name)
     if not stopped:
         return ()
     return (_start_step(stopped, endpoints, seen),)

@@ -82,6 +82,11 @@ def renewal_step(
     )
 
 
+def may_switch(target: ClientTarget, seen: Observation) -> bool:
+    """Whether the client gets this cluster in the place of another etcd."""
+    return bool(target.texts) and target.client.switch_to in seen.cluster_ids
+
+
 def _turn(host: ObservedClientHost) -> tuple[bool, bool]:
     """An unfinished change comes first, then API servers that are not ready."""
     is_down = host.api_server is not None and not host.api_server.is_ready
@@ -93,8 +98,7 @@ def _why_left_alone(
 ) -> ClientProblem | None:
     if host.unreachable:
         return problems.unreachable_client(target, host.unreachable)
-    may_switch = bool(target.texts) and target.client.switch_to in seen.cluster_ids
-    if uses_other_etcd(host, desired) and not may_switch:
+    if uses_other_etcd(host, desired) and not may_switch(target, seen):
         return problems.other_etcd(target, host, seen.cluster_ids)
     server = host.api_server
     if server and server.problem:

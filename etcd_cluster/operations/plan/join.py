@@ -8,7 +8,7 @@ from etcd_cluster.operations.plan.alarms import refuse_alarms
 from etcd_cluster.operations.plan.down_members import plan_owner_repair
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members import quorum_of, voting_entries
+from etcd_cluster.operations.plan.members import quorum_of, unconfigured_votes, voting_entries
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.steps import (
@@ -163,8 +163,7 @@ def refuse_weak_join(
     others = with_other_members(seen, desired, name)
     issues = [issue for issue in health_issues(seen, others) if issue.member not in returning]
     voter_urls = {entry.peer_url for entry in voting_entries(seen.member_list)}
-    leaving_voters = voter_urls.intersection(leaving_urls(seen, desired))
-    healthy = len(others.members) - len(issues) + len(leaving_voters.difference(seen.failed))
+    healthy = len(others.members) - len(issues) + unconfigured_votes(seen, desired)
     new_size = len(voter_urls | {desired.member(name).peer_url})
     if not issues or healthy >= quorum_of(new_size):
         return None

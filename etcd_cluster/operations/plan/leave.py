@@ -4,6 +4,7 @@ from etcd_cluster.operations.plan import membership_refusals
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import (
     quorum_of,
+    unconfigured_votes,
     unlisted_members,
     voting_entries,
 )
@@ -134,7 +135,7 @@ def _refuse_weak_leave(seen: Observation, desired: Desired, name: str) -> Refusa
         return membership_refusals.leaving_last(name)
     size = len(voting_entries(seen.member_list))
     is_answering = name in seen.statuses
-    if not is_answering and len(healthy) >= quorum_of(size - 1):
+    if not is_answering and len(healthy) + unconfigured_votes(seen, desired) >= quorum_of(size - 1):
         return None
     # `desired` may be older than some members: the stack recorded it when this member was created.
     configured = desired.names

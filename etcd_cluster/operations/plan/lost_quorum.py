@@ -1,7 +1,9 @@
 """The ways out if a majority of the members is lost for good: all lead to a restore. Pure."""
 
+from collections.abc import Collection
+
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.members import members_with_data, quorum_of
+from etcd_cluster.operations.plan.members import members_in_firewalls, members_with_data, quorum_of
 from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS, RECOVERY_PAGE, comma_list
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
@@ -15,9 +17,10 @@ from etcd_cluster.operations.state.fixes import (
     Pulumi,
     ReplaceHosts,
     Way,
+    add_again_action,
     way,
 )
-from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def restore_ways(seen: Observation, desired: Desired) -> Fix:
@@ -43,10 +46,20 @@ def restore_ways(seen: Observation, desired: Desired) -> Fix:
     if all(host.is_bare for host in seen.hosts):
         return (install_before_restore(seen, when="all data of the members are lost for good"),)
     return (
+        *_add_before_restore(seen, desired),
         *_mount_before_restore(seen, desired),
         _restore_way(seen, desired),
         *restore_from_damaged(seen, desired),
     )
+
+
+def _add_before_restore(seen: Observation, desired: Desired) -> Fix:
+    """Members that are only out of the configuration can have quorum, or the newest data."""
+    removed = members_in_firewalls(seen).difference(desired.names)
+    if not removed:
+        return ()
+    when = f"{' or '.join(sorted(removed))} still has its data"
+    return (way(add_again_action(removed), UP, when=when),)
 
 
 def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:
@@ -55,10 +68,14 @@ def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:
     may_get_quorum = len(seen.identities) >= quorum_of(len(desired.members))
     if not unmounted or may_get_quorum or newest_member(seen):
         return ()
+    return (mount_way(unmounted, Command(arguments=("status",), stack=desired.stack)),)
+
+
+def mount_way(unmounted: Collection[ObservedHost], then: Action) -> Way:
+    """The way that gets at the data of these hosts."""
     mounts = [Mount(member=host.name, path=host.unmounted) for host in unmounted]
     names = comma_list(host.name for host in unmounted)
-    status = Command(arguments=("status",), stack=desired.stack)
-    return (way(*mounts, status, when=f"the disk of {names} still exists"),)
+    return way(*mounts, then, when=f"the disk of {names} still exists")
 
 
 def _restore_way(seen: Observation, desired: Desired) -> Way:

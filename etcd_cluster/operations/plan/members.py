@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import health_issues, is_outdated
-from etcd_cluster.operations.state.member_list import listed_entry
+from etcd_cluster.operations.state.member_list import leaving_urls, listed_entry
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
 
 
@@ -53,6 +53,12 @@ def members_in_firewalls(seen: Observation) -> set[str]:
 def voting_entries(entries: Iterable[Entry]) -> list[Entry]:
     """The member list without learners."""
     return [entry for entry in entries if not entry.learner]
+
+
+def unconfigured_votes(seen: Observation, desired: Desired) -> int:
+    """The number of voters that answer, but are not among the desired members."""
+    voter_urls = {entry.peer_url for entry in voting_entries(seen.member_list)}
+    return len(voter_urls.intersection(leaving_urls(seen, desired)).difference(seen.failed))
 
 
 def is_checked(seen: Observation, name: str) -> bool:

@@ -9,12 +9,14 @@ from etcd_cluster.operations.plan.adoption_refusals import (
     refuse_other_etcd,
     refuse_unfinished_takeover,
 )
-from etcd_cluster.operations.plan.lost_quorum import newest_member
-from etcd_cluster.operations.plan.members import names_of
+from etcd_cluster.operations.plan.lost_quorum import mount_way, newest_member
+from etcd_cluster.operations.plan.members import members_in_firewalls, names_of, quorum_of
 from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.plan.unreachable import can_vote_after_repair
 from etcd_cluster.operations.state.causes import mount_cause
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.health import issue_of
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, Way, way
+from etcd_cluster.operations.state.health import is_down, issue_of
 from etcd_cluster.operations.state.member_list import (
     former_cluster_ids,
     has_new_cluster_id,
@@ -41,9 +43,26 @@ def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
     theirs = Observation(hosts=tuple(seen[name] for name in foreign))
     source = theirs.reached.get(newest_member(theirs))
     move_data = refusals.into_new_stack(theirs, source, desired.stack)
-    take_over = fix_before_new_cluster(seen, desired) or (move_data,)
+    take_over = fix_before_new_cluster(seen, desired) or _after_repairs(theirs, move_data)
     left_out = _unconfigured_members(theirs, desired)
     return refusals.foreign_cluster(foreign, take_over, left_out, adoption_ways(theirs, desired))
+
+
+def _after_repairs(theirs: Observation, move_data: Way) -> Fix:
+    """Without quorum, nothing shows which member has the newest data. So repairs come first."""
+    if theirs.has_quorum:
+        return (move_data,)
+    ways = []
+    if unmounted := [host for host in theirs.hosts if host.unmounted and host.identity]:
+        ways.append(mount_way(unmounted, AGAIN))
+    voters = [host for host in theirs.hosts if can_vote_after_repair(host, theirs)]
+    down = names_of(host for host in voters if is_down(host))
+    if down and len(voters) >= quorum_of(len(members_in_firewalls(theirs))):
+        words = f"make etcd start on {refusals.comma_list(down)}"
+        start = ByHand(task="repair_former", words=words, members=down)
+        ways.append(way(start, AGAIN, note="With quorum, no write is lost."))
+    when = "that is not possible" if ways else ""
+    return (*ways, move_data.model_copy(update={"when": when}))
 
 
 def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, ...]:

@@ -262,6 +262,19 @@ def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str], keep_da
     )
 
 
+def data_lost_during_bootstrap(
+    holders: Iterable[str], lost: Iterable[str], keep_data: Fix
+) -> Refusal:
+    """Only a recorded cluster can replace a member, and only a healthy one is recorded."""
+    return refusal(
+        "the bootstrap of this cluster was interrupted, "
+        f"and the data of {comma_list(lost)} were lost since then. "
+        "No member was recorded as healthy yet.",
+        *_with_condition("clients have written to this cluster", keep_data),
+        _start_over_way(holders),
+    )
+
+
 def members_changed_during_bootstrap(
     holders: Iterable[str], begun: str, configured: str
 ) -> Refusal:

@@ -93,7 +93,8 @@ def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
         or refuse_minority(seen, desired)
         or refuse_alarms(seen, desired)
         or _refuse_change_without_quorum(seen, desired)
-        or _refuse_damaged(seen, desired)
+        # Another revision may read the data, for example after a downgrade that was not finished.
+        or refuse_damaged(seen, desired, besides=outdated_members(seen, desired))
         or _plan_new_ids(seen, desired)
         or _plan_revisions(seen, desired)
         or plan_disarm(seen, desired)
@@ -112,14 +113,14 @@ def _refuse_change_without_quorum(seen: Observation, desired: Desired) -> Refusa
     return refusals.no_quorum(size, health_issues(seen, desired), restore_ways(seen, desired))
 
 
-def _refuse_damaged(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a member cannot read its data with the desired revision."""
-    outdated = outdated_members(seen, desired)
+def refuse_damaged(
+    seen: Observation, desired: Desired, besides: Collection[str] = ()
+) -> Refusal | None:
+    """The refusal if a member cannot read its data."""
     issues = []
     for host in seen.hosts:
         cause = damage_cause(host, seen)
-        # Another revision may read the data, for example after a downgrade that was not finished.
-        if cause and host.name not in outdated:
+        if cause and host.name not in besides:
             issues.append(issue_of(host, cause))
     return refusals.needs_repair(issues, restore_ways(seen, desired)) if issues else None
 

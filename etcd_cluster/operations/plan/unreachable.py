@@ -43,7 +43,7 @@ def issues_blocking_quorum(seen: Observation, desired: Desired) -> list[HealthIs
     """
     if seen.has_quorum:
         return []
-    voters = {host.name for host in seen.hosts if _can_vote_after_repair(host, seen)}
+    voters = {host.name for host in seen.hosts if can_vote_after_repair(host, seen)}
     # Members that are not configured any more vote until they are removed.
     leaving = members_in_firewalls(seen).difference(desired.names)
     if len(voters) + len(leaving) < quorum_of(len(desired.members) + len(leaving)):
@@ -52,6 +52,7 @@ def issues_blocking_quorum(seen: Observation, desired: Desired) -> list[HealthIs
     return [issue.without_journal() for issue in issues if issue.member in voters and issue.fix]
 
 
-def _can_vote_after_repair(host: ObservedHost, seen: Observation) -> bool:
+def can_vote_after_repair(host: ObservedHost, seen: Observation) -> bool:
+    """Whether the host has a recorded member whose data are not known to be lost."""
     may_have_data = host.data or bool(host.unmounted)
     return host.identity is not None and may_have_data and not damage_cause(host, seen)

@@ -13,9 +13,9 @@ from etcd_cluster.operations.state.fixes import (
     ByHand,
     Fix,
     FreeSpace,
-    Mount,
     OnHost,
     Wait,
+    mount_fix,
     rebuild_action,
     way,
 )
@@ -78,11 +78,9 @@ def mount_cause(host: ObservedHost) -> Cause | None:
     """The cause if the file system with the data is not mounted."""
     if not host.unmounted:
         return None
-    mount = Mount(member=host.name, path=host.unmounted)
-    mount_empty = Mount(member=host.name, path=host.unmounted, empty=True)
     return Cause(
         words=f"etcd cannot start, because {host.unmounted} is not mounted",
-        fix=(way(mount, UP), way(mount_empty, UP, when="the disk is lost")),
+        fix=mount_fix(host.name, host.unmounted, UP),
     )
 
 
@@ -218,6 +216,11 @@ def last_error(host: ObservedHost) -> str:
     attempt = _last_attempt(host)
     lines: list[str] = FATAL.findall(attempt) or EXIT.findall(attempt)
     return lines[-1] if lines else ""
+
+
+def has_lost_first_data(host: ObservedHost) -> bool:
+    """Whether a member of a new cluster cannot start, because it has run with data before."""
+    return not host.data and "has already been bootstrapped" in last_error(host)
 
 
 def _last_damage_error(host: ObservedHost) -> str:

@@ -10,6 +10,8 @@ from string import Formatter
 from typing import NamedTuple
 from urllib.parse import unquote
 
+from etcd_cluster.operations.state.fixes import AGAIN, Fix, mount_fix
+
 
 class Sentence(NamedTuple):
     """The text of a kind of fault. `{name}` is a value, and `{name:MiB}` a number of bytes."""
@@ -179,6 +181,12 @@ class Fault:
     def advice(self) -> str:
         """What the user can do; empty if the sentence has no advice."""
         return self._with_values(SENTENCES[self.kind].advice)
+
+    def fix(self, member: str) -> Fix:
+        """The advice as data, if the next run would only fail in the same way without it."""
+        if self.kind in {"not_mounted", "mount_failed"}:
+            return mount_fix(member, self.values["path"], AGAIN)
+        return ()
 
     def __str__(self) -> str:
         """The problem, then the advice."""

@@ -369,6 +369,14 @@ def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = Fal
     return Way(when=when, actions=actions, note=note, loses_data=loses_data)
 
 
+def mount_fix(member: str, path: str, then: Action) -> Fix:
+    """The fix for a file system with data that is not mounted."""
+    return (
+        way(Mount(member=member, path=path), then),
+        way(Mount(member=member, path=path, empty=True), then, when="the disk is lost"),
+    )
+
+
 AFTER_THAT_RUN = way(Wait(until="that run ends"), AGAIN)
 AFTER_FAILED_CHANGE = (
     way(

@@ -18,6 +18,7 @@ class LastGood(Record):
     revision: Revision
     configuration: str  # the text of its etcd.yml
     expires: float  # the first of its certificates, in seconds since 1970
+    has_root_tools: bool = False  # its tools certificate has the common name root
 
 
 class Origin(Record):

@@ -77,6 +77,10 @@ def listing(name: str, peer: str) -> Callable[[Observation], Observation]:
     return lambda seen: with_former(seen, "m1", members=(*seen["m1"].former.members[:2], (name, peer, "")))
 
 
+def all_with(version: str) -> Callable[[Observation], Observation]:
+    return lambda seen: seen.with_hosts(*(with_former(seen, name, version=version)[name] for name in seen.reached))
+
+
 ENDED = datetime.fromtimestamp(0, UTC)
 OBSTACLES: dict[str, Callable[[Observation], Observation]] = {
     "these hosts are unreachable: m3": lambda seen: unreachable(seen, "m3"),
@@ -89,8 +93,9 @@ OBSTACLES: dict[str, Callable[[Observation], Observation]] = {
     "etcd3: peers https://192.0.2.3:2380": listing("etcd3", "https://192.0.2.3:2380"),
     "m3: peers https://db3:2380": listing("m3", "https://db3:2380"),
     "m3 runs etcd 3.6.17, so": lambda seen: with_former(seen, "m3", version="3.6.17"),
-    "m3 runs etcd 3.5.35, so": lambda seen: with_former(seen, "m3", version="3.5.35"),
-    "too old to adopt": lambda seen: with_former(seen, "m3", version="3.3.27"),
+    "m1 runs etcd 3.5.35, so": all_with("3.5.35"),
+    "too old to adopt": all_with("3.3.27"),
+    "minor versions of etcd (m1, m2: 3.6.16; m3: 3.5.35)": lambda seen: with_former(seen, "m3", version="3.5.35"),
     "authentication is enabled": lambda seen: with_former(seen, "m3", has_authentication=True),
     "without TLS": option("listen-client-urls", "https://192.0.2.3:2379,http://127.0.0.1:2379"),
     "without a certificate of an authority": lambda seen: with_former(seen, "m3", peer=None),

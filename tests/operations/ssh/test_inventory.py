@@ -76,3 +76,11 @@ def test_a_host_is_certainly_of_a_stack_only_with_its_recorded_member_and_withou
     assert not inventory(place).is_own("c-other")
     place.upload("former/stage", "stopped c-own-1")
     assert not inventory(place).is_own("c-own")
+
+
+def test_a_host_without_a_member_does_not_look_empty_while_its_disk_is_not_mounted(tmp_path: Path) -> None:
+    place = Place(tmp_path)
+    for name, text in {"findmnt": "true", "mountpoint": "false", "systemctl": "echo LoadState=not-found"}.items():
+        (place.bin / name).write_text(f"#!/bin/sh\n{text}\n")
+        (place.bin / name).chmod(0o755)
+    assert observed(place).unmounted == str(place.root / "data")

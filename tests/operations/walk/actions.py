@@ -26,6 +26,7 @@ ADOPTION_TASKS = {
     "write_members",
     "create_other_stack",
     "end_former_restore",
+    "finish_former_upgrade",
     "update_urls",
 }
 ADOPTION_KEYS = {"adopt", "adopted_certificates", "certificates.authority.revoke_former"}

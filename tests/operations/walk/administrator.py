@@ -60,7 +60,7 @@ def _certain_writes(world: World) -> frozenset[int]:
 def _follow(world: World, first: Line) -> None:
     """Ends when `pulumi up` has succeeded, and `status` has nothing to say after it."""
     waiting: list[Work] = [first]
-    visited: set[tuple[int, Line]] = set()
+    visited: set[tuple[int, Line, Fix]] = set()
     is_applied = False
     while waiting:
         step, *waiting = waiting
@@ -68,8 +68,9 @@ def _follow(world: World, first: Line) -> None:
             step()
             settle(world)
             continue
-        visit = state_of(world), step
+        state = state_of(world)
         outcome = command(world, *step)
+        visit = state, step, outcome.fix  # the state leaves out what the stack has recorded
         is_applied = (is_applied and step == STATUS) or (step == UP and not outcome.code)
         if not outcome.code and not outcome.fix:
             waiting = waiting or ([] if step == STATUS and is_applied else [UP if step == STATUS else STATUS])
@@ -107,6 +108,8 @@ def _applies(world: World, way: Way) -> bool:
     if way.when == "a former member still has its data":
         former = world.former.names if world.former else ()
         return any(world.machines[name].data for name in former if name not in world.configuration.names)
+    if way.when.endswith(" still has its data"):
+        return any(world.machines[name].good_data for name in way.actions[0].members)
     if way.when == "the others have quorum":
         return any(map(world.has_quorum, world.configuration.names))
     return True

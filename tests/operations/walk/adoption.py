@@ -83,6 +83,7 @@ class AdoptionScripts:
         machine.initial, machine.identity = self["INITIAL"], self["IDENTITY"]
         machine.current, machine.enabled = self.require_revision(), True
         machine.start()
+        self.world.former = self.world.former or self.world.configuration
 
     def _adoption_finish(self: Any) -> None:
         self.machine.kept = replace(self.machine.kept, stage="taken")

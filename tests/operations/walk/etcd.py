@@ -112,6 +112,9 @@ def _create_data(world: World, name: str, machine: Machine) -> str:
     initial = initial_of(machine.initial)
     if initial.state == "new":
         cluster = cluster_with(world, initial.token, initial.names, minor(machine.current))
+        if not any(one.data and one.data.cluster == cluster.number for one in world.machines.values()):
+            for entry in cluster.entries.values():
+                entry.started = False  # only the data remember it
     else:
         adopted = initial.token.partition(ADOPTED)[2]
         cluster = next(

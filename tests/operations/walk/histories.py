@@ -66,5 +66,16 @@ def damage_data(world: World, name: str = "m2") -> None:
     world.machines[name].data = world.machines[name].data._replace(damaged=True)
 
 
+def lose_host(world: World, name: str) -> None:
+    world.machines[name].power = "lost"
+    world.machines[name].stop()
+
+
+def boot_with_disk(world: World, name: str, disk: str) -> None:
+    machine = world.machines[name]
+    machine.disk, machine.data = disk, None if disk == "lost" else machine.data
+    machine.stop()
+
+
 def fill_database(world: World) -> None:
     world.cluster_of("m1").size = world.configuration.quota * GIB

@@ -38,7 +38,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "beside": "there" if restore.beside and is_mounted else "",
         "files": machine.files,
         "data": "there" if (machine.data if is_mounted else machine.identity) else "",
-        "unmounted": "/opt/etcd/data" if not is_mounted and (machine.identity or machine.current) else "",
+        "unmounted": "/opt/etcd/data" if not is_mounted else "",
         "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB}",
         "backups": _backups(world, name) if machine.backups else "",
     }

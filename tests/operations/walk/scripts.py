@@ -51,8 +51,9 @@ def save_snapshot(world: World, data: Data) -> bytes:
 
 
 @cache
-def _certificate() -> bytes:
-    key, name, now = ed25519.Ed25519PrivateKey.generate(), x509.Name([]), datetime.fromtimestamp(CLOCK, UTC)
+def _certificate(common_name: str) -> bytes:
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
+    key, now = ed25519.Ed25519PrivateKey.generate(), datetime.fromtimestamp(CLOCK, UTC)
     made = x509.CertificateBuilder(name, name, key.public_key(), 1, now, now + timedelta(days=365)).sign(key, None)
     return made.public_bytes(serialization.Encoding.PEM)
 
@@ -132,7 +133,8 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         if self.machine.last_good is None:
             return ""
         member = etcd(self.name)
-        files = {"configuration": f"{member.peer_url} {member.client_url}".encode(), "certificates": _certificate()}
+        tools = _certificate("root" if "-root" in self.machine.last_good.credentials else f"{self.name}-tools")
+        files = {"configuration": f"{member.peer_url} {member.client_url}".encode(), "certificates": tools}
         values = self.machine.last_good.model_dump() | {key: base64.b64encode(files[key]).decode() for key in files}
         return "".join(f"{key} {value}\n" for key, value in values.items())
 

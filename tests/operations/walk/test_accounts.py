@@ -7,7 +7,7 @@ import pytest
 from tests.operations.walk.commands import KILLED, STATUS, UP, command
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.events import ACCOUNT_EVENTS, EVENTS, enable_by_hand, lose_state
-from tests.operations.walk.histories import add_m4, assert_leads_out, cluster, configure, delete_data
+from tests.operations.walk.histories import add_m4, assert_leads_out, cluster, configure, delete_data, lose_host
 from tests.operations.walk.users import Users
 from tests.operations.walk.walk import walk
 from tests.operations.walk.world import World
@@ -110,3 +110,17 @@ def test_a_cluster_with_authentication_is_adopted_if_the_configuration_names_its
     assert words in command(world, *UP).words
     configure(world, authentication=True, other_client="read")
     assert (command(world, *UP).code, users_of(world)) == (0, before)
+
+
+def test_a_restore_gives_rights_to_the_tools_of_a_member_that_a_refused_run_has_left_out() -> None:
+    world = cluster()
+    lose_host(world, "m2")
+    members = world.configuration.members
+    world.configuration = world.configuration.without("m3")._replace(authentication=True)
+    settle(world)
+    assert command(world, *UP, "--skip-preview").code == 1
+    world.machines["m1"].stop()
+    configure(world, members=members)
+    settle(world)
+    restored = command(world, "restore", "--yes", "--from", "m3", "--lost", "m2")
+    assert (restored.code, users_of(world).is_enabled) == (0, True), restored.words

@@ -296,6 +296,12 @@ def test_an_api_server_that_the_end_of_a_restore_has_not_reached_is_started_by_t
     assert working(world) == ALL
 
 
+def test_api_servers_that_a_lost_stack_has_stopped_start_when_they_switch_to_the_new_cluster() -> None:
+    world = killed_restore()
+    lose_state(world)
+    assert_leads_out(world)
+
+
 def test_a_restore_fails_if_no_api_server_becomes_ready() -> None:
     world = with_clients()
     world.nodes["cp1"].is_broken = world.nodes["cp2"].is_broken = True

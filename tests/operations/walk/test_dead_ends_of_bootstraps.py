@@ -1,9 +1,20 @@
 """Histories that begin with an interrupted bootstrap, and in which the advice once led nowhere."""
 
+from collections.abc import Callable
+
 import pytest
 
 from tests.operations.walk.commands import UP, command
-from tests.operations.walk.histories import add_m4, assert_leads_out, configure, fill_database, killed_when, remove_m1
+from tests.operations.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    configure,
+    delete_data,
+    delete_user,
+    fill_database,
+    killed_when,
+    remove_m1,
+)
 from tests.operations.walk.stack import NAMES, Configuration, Declared
 from tests.operations.walk.world import World
 
@@ -55,3 +66,10 @@ def test_a_member_that_is_recorded_while_its_settings_change_can_be_rolled_back(
     configure(world, settings="refused")
     assert "is healthy again" in command(world.copy(), *UP).words
     assert_leads_out(killed_when(lambda later: len(later.serving) < 3, world))
+
+
+@pytest.mark.parametrize("fault", [delete_user, delete_data])
+def test_a_member_that_breaks_before_it_is_recorded_costs_no_writes(fault: Callable[[World], None]) -> None:
+    world = unrecorded_cluster()
+    fault(world)
+    assert_leads_out(world)

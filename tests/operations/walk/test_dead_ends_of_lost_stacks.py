@@ -3,19 +3,12 @@
 import pytest
 
 from tests.operations.walk.commands import STATUS, UP, command
-from tests.operations.walk.histories import assert_leads_out, cluster
+from tests.operations.walk.etcd import settle, write
+from tests.operations.walk.events import lose_state
+from tests.operations.walk.histories import assert_leads_out, boot_with_disk, cluster, configure, killed_when, lose_host
 from tests.operations.walk.scripts import back_up
-from tests.operations.walk.stack import NAMES, Configuration, Declared, Stack
+from tests.operations.walk.stack import NAMES, Configuration, Declared
 from tests.operations.walk.world import Machine, World
-
-
-def lose_state(world: World) -> None:
-    world.stack, world.former = Stack(world.stack.number + 1), None
-
-
-def lose_host(world: World, name: str) -> None:
-    world.machines[name].power = "lost"
-    world.machines[name].stop()
 
 
 def kill_restore_after_it_began(world: World, source: str) -> None:
@@ -85,4 +78,34 @@ def test_a_host_that_is_lost_after_its_preflight_is_replaced(size: int, changes:
     world = World(Configuration(tuple(map(Declared, NAMES[:size]))))
     command(world, *UP, killed_after=changes)
     lose_host(world, "m1")
+    assert_leads_out(world)
+
+
+def test_stopped_members_of_a_lost_stack_start_before_the_data_of_one_are_copied() -> None:
+    world = cluster()
+    world.machines["m1"].stop()
+    settle(world)
+    write(world)
+    for name in ("m2", "m3"):
+        world.machines[name].stop()
+    lose_state(world)
+    assert_leads_out(world)
+
+
+def test_the_only_data_of_a_lost_stack_are_mounted_before_they_are_moved_away() -> None:
+    world = cluster(1, backup=False)
+    boot_with_disk(world, "m1", "unmounted")
+    lose_state(world)
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("is_adopted", [False, True])
+def test_a_stack_is_lost_in_the_middle_of_an_upgrade(is_adopted: bool) -> None:
+    world = cluster()
+    cluster_id = world.stack.cluster_id
+    configure(world, version="3.7.3")
+    world = killed_when(lambda later: later.machines["m2"].last_good.release == "3.7.3", world)
+    lose_state(world)
+    configure(world, adopt=cluster_id if is_adopted else "")
+    assert 'set adopt to "' not in command(world.copy(), *UP).words
     assert_leads_out(world)

@@ -5,6 +5,7 @@ from tests.operations.walk.etcd import settle
 from tests.operations.walk.histories import (
     add_m4,
     assert_leads_out,
+    boot_with_disk,
     cluster,
     damage_data,
     fill_database,
@@ -12,6 +13,7 @@ from tests.operations.walk.histories import (
     rebuild_m1,
     remove_m1,
 )
+from tests.operations.walk.stack import Declared
 from tests.operations.walk.world import Machine
 
 
@@ -65,4 +67,35 @@ def test_a_member_that_is_not_removed_yet_counts_for_the_quorum_that_a_repair_br
     command(world, *UP, "--skip-preview")
     world.machines["m2"].disk = "detached"
     world.machines["m2"].stop()
+    assert_leads_out(world)
+
+
+def test_a_member_that_is_not_removed_yet_counts_when_one_of_two_failed_members_leaves() -> None:
+    world = cluster(5)
+    remove_m1(world)
+    world.machines["m3"] = Machine(key=2)
+    damage_data(world, "m5")
+    assert_leads_out(world)
+
+
+def test_the_only_configured_member_is_not_restored_while_the_others_serve() -> None:
+    world = cluster()
+    assert command(world, "backup").code == 0
+    damage_data(world, "m1")
+    world.configuration = world.configuration.without("m2", "m3")
+    settle(world)
+    assert "If m2 or m3 still has its data, add m2, m3 to the configuration again" in command(world.copy(), *UP).words
+    assert_leads_out(world)
+
+
+def test_a_host_is_not_added_again_while_its_disk_is_not_mounted() -> None:
+    world = cluster(4)
+    boot_with_disk(world, "m1", "detached")
+    remove_m1(world)
+    settle(world)
+    assert command(world, *UP).code == 0
+    world.configuration = world.configuration.with_member(Declared("m1"))
+    refused = command(world, *UP)
+    assert (refused.code, len(world.cluster_of("m2").entries)) == (3, 3)
+    assert "/opt/etcd/data is not mounted" in refused.words
     assert_leads_out(world)

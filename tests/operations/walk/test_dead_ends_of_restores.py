@@ -9,6 +9,7 @@ from tests.operations.walk.etcd import settle
 from tests.operations.walk.histories import (
     add_m4,
     assert_leads_out,
+    boot_with_disk,
     cluster,
     configure,
     damage_data,
@@ -131,4 +132,27 @@ def test_the_last_data_on_a_disk_that_is_not_mounted_are_restored() -> None:
         world.machines[name].stop()
     world.machines["m2"].disk = "detached"
     world.machines["m2"].stop()
+    assert_leads_out(world)
+
+
+def test_a_change_that_fails_on_the_damaged_data_of_the_only_member_leads_to_a_restore() -> None:
+    world = cluster_with_backup(1)
+    damage_data(world, "m1")
+    configure(world, settings="faster")
+    settle(world)
+    assert "restore --from latest" in command(world.copy(), *UP).words
+    assert_leads_out(world)
+
+
+def test_a_restore_is_given_up_although_a_disk_is_lost() -> None:
+    world = restore_killed_when(lambda world: world.machines["m2"].restore.former, cluster_with_backup(2))
+    command(world, "restore", "--abort", killed_after=2)
+    boot_with_disk(world, "m1", "lost")
+    assert_leads_out(world)
+
+
+def test_a_restore_that_can_neither_be_finished_nor_be_given_up_continues_with_the_host_that_is_left() -> None:
+    world = restore_killed_when(lambda world: world.machines["m2"].restore.undo == "impossible", cluster_with_backup())
+    for name in ("m1", "m3"):
+        reinstall_and_write_key(world, name)
     assert_leads_out(world)

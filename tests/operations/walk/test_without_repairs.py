@@ -48,7 +48,7 @@ CASES = {
     "a disk that is not mounted is not named": Case(
         events.a_disk_is_not_mounted,
         0,
-        {"state.causes.mount_cause": lambda _: None},
+        {"state.causes.mount_cause": lambda _: None, "state.faults.mount_fix": lambda *_: ()},
         "law 4",
     ),
     "the plan waits for damaged data": Case(

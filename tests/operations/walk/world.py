@@ -180,7 +180,7 @@ class World:
     snapshots: dict[str, Data] = field(default_factory=dict)  # all that were ever saved, by their checksums
     store: list[str] = field(default_factory=list)  # the checksums of the backups, the oldest first
     files: dict[str, str] = field(default_factory=dict)  # the checksums of the administrator's snapshots, by path
-    former: Configuration | None = None  # of the last run that succeeded, or else of the bootstrap
+    former: Configuration | None = None  # of the last run that succeeded, or else of the bootstrap or the takeover
     in_use: int = 0  # the cluster to which a client has written last
     counted: int = 0
     history: list[str] = field(default_factory=list)

@@ -129,7 +129,9 @@ async def choose_revisions(
     """The desired state with the revision that each member starts with."""
     if options.as_configured:
         return desired
-    last_good = await read_last_good(list(untried_members(seen, desired)), hosts)
+    # For a former member, even the desired revision can be from before the tools became root.
+    names = desired.names if desired.authentication else untried_members(seen, desired)
+    last_good = await read_last_good(names, hosts)
     return with_healthy_revisions(seen, desired, last_good, snapshot_minor)
 
 

@@ -5,11 +5,13 @@ from collections.abc import Collection, Iterable
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.lost_quorum import install_before_restore, restore_ways
 from etcd_cluster.operations.plan.members import with_only
-from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.refusals import RESTORE, comma_list, refusal
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
+    begun_members,
     begun_restore,
     has_restored_majority,
+    is_committed,
     members_with_part,
     original_members,
     refuse_during_abort,
@@ -22,7 +24,9 @@ from etcd_cluster.operations.state.fixes import (
     Again,
     BringBack,
     ByHand,
+    Command,
     Fix,
+    MoveAway,
     SwitchOff,
     add_again_action,
     way,
@@ -201,7 +205,12 @@ def _refuse_too_few(seen: Observation, desired: Desired, without_part: Iterable[
         f"the restore of {desired.cluster} that has begun cannot be finished: "
         f"{comma_list(without_part)} lost the restored data, and the other members are no majority."
     )
-    if abort_obstacle(seen):
-        words = f"restore the snapshot by hand, as {BY_HAND_PAGE} describes"
-        return refusal(problem, way(ByHand(task="restore_by_hand", words=words)))
-    return refusal(problem, way(restore_command(desired, "--abort"), AGAIN))
+    if not abort_obstacle(seen):
+        return refusal(problem, way(restore_command(desired, "--abort"), AGAIN))
+    if is_committed(seen):  # so the hosts that are left have the restored data in their place
+        forget = MoveAway(members=begun_members(seen), paths=(RESTORE,))
+        status = Command(arguments=("status",), stack=desired.stack)
+        note = "It shows how the cluster can continue with the restored data."
+        return refusal(problem, way(forget, status, note=note))
+    words = f"restore the snapshot by hand, as {BY_HAND_PAGE} describes"
+    return refusal(problem, way(ByHand(task="restore_by_hand", words=words)))

@@ -27,9 +27,9 @@ from etcd_cluster.operations.plan.restore.steps import (
 from etcd_cluster.operations.plan.restore.unfinished import (
     begun_members,
     begun_restore,
+    is_committed,
     is_finished_somewhere,
     refuse_during_abort,
-    undo_state,
 )
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.alarms import cluster_alarms
@@ -164,8 +164,7 @@ def _is_damaged_after_check(seen: Observation) -> bool:
 
     Such a member never passes another check, and can be rebuilt only after the restore.
     """
-    is_committed = "impossible" in map(undo_state, seen.hosts)
-    return is_committed and any(damage_cause(host, seen) for host in seen.hosts)
+    return is_committed(seen) and any(damage_cause(host, seen) for host in seen.hosts)
 
 
 def _recorded_snapshot(record: RestoreRecord) -> Snapshot:

@@ -34,14 +34,18 @@ def with_healthy_revisions(
         else:
             members.append(target)
     restored = desired.model_copy(update={"members": tuple(members)})
-    return _with_former_tools(restored, not_as_configured(restored, desired))
+    return _with_former_tools(restored, last_good)
 
 
-def _with_former_tools(restored: Desired, kept: tuple[str, ...]) -> Desired:
+def _with_former_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> Desired:
     """A last good revision can be from before the tools became root. `pulumi up` ends this."""
     if not restored.authentication:
         return restored
-    tools = [DesiredUser(name=tools_user(name), has_all=True) for name in kept]
+    tools = []
+    for member in restored.members:
+        former = last_good.get(member.name)
+        if former and former.revision == member.revision and not former.has_root_tools:
+            tools.append(DesiredUser(name=tools_user(member.name), has_all=True))
     return restored.model_copy(update={"users": (*restored.users, *tools)})
 
 

@@ -58,7 +58,7 @@ def abort_obstacle(seen: Observation) -> str:
     begun = begun_restore(seen)
     if begun is None:
         return ""
-    if is_finished_somewhere(seen, begun.token) or "impossible" in map(undo_state, seen.hosts):
+    if is_committed(seen):
         return (
             "it has begun to open the client ports, "
             "so clients may have written to the restored data"
@@ -117,6 +117,13 @@ def has_restored_majority(seen: Observation, begun: RestoreRecord) -> bool:
 def is_finished_somewhere(seen: Observation, token: str) -> bool:
     """Whether the restore is finished on a host, so that its client port is open."""
     return any(host.restore is None and _has_part(host, token) for host in seen.hosts)
+
+
+def is_committed(seen: Observation) -> bool:
+    """Whether the restore that has begun has passed its check, and begun to open client ports."""
+    begun = begun_restore(seen)
+    is_finished = begun is not None and is_finished_somewhere(seen, begun.token)
+    return is_finished or "impossible" in map(undo_state, seen.hosts)
 
 
 def undo_state(host: ObservedHost) -> Undo:

@@ -179,8 +179,7 @@ if compgen -G "$ROOT/data/restored-*[0-9a-f]" >/dev/null; then report beside the
 firewall_state
 if has_data; then
   report data there
-elif [[ -e "$ROOT/identity.json" || "$unit" == *LoadState=loaded* ]] && place=$(missing_mount) &&
-  [[ -n "$place" ]]; then
+elif place=$(missing_mount) && [[ -n "$place" ]]; then
   report unmounted "$place"
   # Such data are not lost: `start` mounts them, and the next observation finds them.
   [[ ! -e "$ROOT/identity.json" ]] || report data there
