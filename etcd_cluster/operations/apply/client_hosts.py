@@ -14,6 +14,7 @@ from etcd_cluster.operations.plan.client_hosts_steps import (
     StopApiServers,
     UpdateClient,
 )
+from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.client_hosts import client_script, file_lines
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
@@ -50,7 +51,11 @@ async def apply_client_step(
     observed = {host.name: host for host in seen.client_hosts}
     match step:
         case UpdateClient(members=(name,)):
-            await _ClientChange(step, targets[name], observed[name], desired, hosts).apply()
+            drops_member = len(seen.member_list) > len(step.endpoints)
+            change = _ClientChange(
+                step, targets[name], observed[name], desired, hosts, drops_member
+            )
+            await change.apply()
         case StopApiServers():
             await run_on_hosts(hosts, step.members, lambda name: _stop_script(targets[name]), 120)
         case StartApiServers():
@@ -81,6 +86,7 @@ class _ClientChange:
     before: ObservedClientHost
     desired: Desired
     hosts: Hosts
+    drops_member: bool  # which leaves after this step
 
     async def apply(self) -> None:
         if self.before.api_server and self.target.texts and self.step.files:
@@ -164,6 +170,10 @@ class _ClientChange:
         if not self.target.is_kubeadm:
             correct = ByHand(task="correct_client", words=f"correct clients.{client.name}")
             ways.append(way(correct, UP, when="its owner, reload, check or timeout is wrong"))
+        if self.drops_member and self.step.keeps_certificates:
+            note = "That run brings them. Change the members after it."
+            when = "it needs new certificates, which this step does not bring"
+            ways.append(way(FORMER_MEMBERS, UP, when=when, note=note))
         return (*ways, remove_host_way(self.target, "you keep its files current yourself"))
 
     def _write_script(self) -> Script:

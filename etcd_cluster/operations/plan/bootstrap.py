@@ -58,7 +58,10 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
         return refusal
     if repair := plan_owner_repair(seen, desired):
         return repair
-    if outdated := outdated_members(seen, desired):
+    outdated = outdated_members(seen, desired)
+    # The switch restarts all at once. So a cluster that serves is recorded first, if possible.
+    can_start = any(host.current and not host.unit.is_started for host in seen.hosts)
+    if outdated and not (seen.has_quorum and can_start):
         switch = SwitchRevision(members=outdated, reason="the bootstrap was interrupted")
         return (switch, *_start_and_record(seen, names))
     return _start_and_record(seen, names)

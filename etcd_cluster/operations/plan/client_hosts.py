@@ -20,7 +20,7 @@ from etcd_cluster.operations.plan.client_hosts_updates import (
     plan_updates,
     renewal_step,
 )
-from etcd_cluster.operations.plan.members import voting_entries
+from etcd_cluster.operations.plan.members import outdated_members, voting_entries
 from etcd_cluster.operations.plan.steps import (
     Downgrade,
     MoveLeader,
@@ -199,7 +199,8 @@ def _with_steps_before_removal(
     if place == 0:  # a new member whose host is unreachable has not joined
         voting = {entry.client_url for entry in voting_entries(seen.member_list)}
         endpoints = [url for url in endpoints if url in voting]
-    usable = with_only_endpoints(desired) if desired.revokes_clients else desired
+    rejects_new_files = desired.revokes_clients and outdated_members(seen, desired)
+    usable = with_only_endpoints(desired) if rejects_new_files else desired
     problems = plan_updates(seen, usable, endpoints).problems
     if refusal := _refuse_removal(leaving, endpoints, problems, seen, desired):
         return planned[:place] or refusal

@@ -8,7 +8,15 @@ from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import mount_cause
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Action, Fix, Pulumi, add_again_action, way
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    Action,
+    Fix,
+    Pulumi,
+    Way,
+    add_again_action,
+    way,
+)
 from etcd_cluster.operations.state.inventory import (
     INSTALL_AGAIN,
     SET_PROBE,
@@ -16,6 +24,9 @@ from etcd_cluster.operations.state.inventory import (
     is_installation_hidden,
 )
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
+
+# A preview would end the run before it installs anything.
+UPLOAD = Pulumi(arguments=("up", "--skip-preview"))
 
 
 def refuse_missing_files(
@@ -52,14 +63,17 @@ def refuse_restore_without_files(
     actions: list[Action] = []
     if unconfigured := set(lacking).intersection(desired.unconfigured):
         actions.append(add_again_action(unconfigured))
-    # A preview would end the run before it installs anything.
-    actions += [Pulumi(arguments=("up", "--skip-preview")), AGAIN]
-    note = "Without quorum, Pulumi uploads the files and then refuses to go on."
     fix = (
-        way(SET_PROBE, *actions, when="the configuration has `probe: false`"),
-        way(*actions, when="it has not", note=note),
+        way(SET_PROBE, *actions, UPLOAD, AGAIN, when="the configuration has `probe: false`"),
+        upload_way(*actions, when="it has not"),
     )
     return refuse_missing_files(seen, lacking, fix)
+
+
+def upload_way(*changes: Action, when: str = "") -> Way:
+    """The way with which a restore gets the files of the configuration, after these changes."""
+    note = "Without quorum, Pulumi uploads the files and then refuses to go on."
+    return way(*changes, UPLOAD, AGAIN, when=when, note=note)
 
 
 def _needs_installation(seen: Observation, host: ObservedHost) -> bool:

@@ -97,15 +97,16 @@ def _refuse_without_quorum(seen: Observation, desired: Desired, name: str) -> Re
     restore: Fix = ()
     issues = health_issues(seen, desired)
     if seen.has_other_host_key(name):
-        restore = restore_ways(seen, desired)  # `status` has only the former key, and cannot help
-        if not _can_repairs_bring_quorum(seen, desired):
+        # `status` has only the former key, and cannot help.
+        restore = restore_ways(seen, desired, knows_members=False)
+        if not _may_get_quorum(seen, desired):
             # A run with the former key leads nowhere. Other repairs can save data for the restore.
             issues = membership_refusals.without_plain_up(issues)
     others = _other_recorded_members(seen, name)
     return membership_refusals.leaving_without_quorum(name, others, issues, desired.stack, restore)
 
 
-def _can_repairs_bring_quorum(seen: Observation, desired: Desired) -> bool:
+def _may_get_quorum(seen: Observation, desired: Desired) -> bool:
     """A host that does not answer may come back with its data. One with another key has none."""
     may_return = any(not host.has_other_host_key for host in seen.unreachable)
     return may_return or bool(issues_blocking_quorum(seen, desired))

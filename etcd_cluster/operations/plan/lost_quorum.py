@@ -3,7 +3,12 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.members import members_in_firewalls, members_with_data, quorum_of
+from etcd_cluster.operations.plan.members import (
+    can_repairs_bring_quorum,
+    members_in_firewalls,
+    members_with_data,
+    quorum_of,
+)
 from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS, RECOVERY_PAGE, comma_list
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
@@ -23,11 +28,11 @@ from etcd_cluster.operations.state.fixes import (
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def restore_ways(seen: Observation, desired: Desired) -> Fix:
+def restore_ways(seen: Observation, desired: Desired, *, knows_members: bool = True) -> Fix:
     """The ways that restore the cluster; none if the cluster has quorum or never existed.
 
     They always come after the way that brings a majority of the members back:
-    only that one loses nothing.
+    only that one loses nothing. Without `knows_members`, the configuration may have more members.
     """
     has_existed = desired.known_cluster or seen.has_member_files
     if seen.has_quorum or not has_existed:
@@ -46,7 +51,7 @@ def restore_ways(seen: Observation, desired: Desired) -> Fix:
     if all(host.is_bare for host in seen.hosts):
         return (install_before_restore(seen, when="all data of the members are lost for good"),)
     return (
-        *_add_before_restore(seen, desired),
+        *(_add_before_restore(seen, desired) if knows_members else ()),
         *_mount_before_restore(seen, desired),
         _restore_way(seen, desired),
         *restore_from_damaged(seen, desired),
@@ -63,10 +68,9 @@ def _add_before_restore(seen: Observation, desired: Desired) -> Fix:
 
 
 def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:
-    """A disk can have newer data than any snapshot, also if its repair brings no quorum."""
+    """A disk can have newer data than any other source, also if its repair brings no quorum."""
     unmounted = [host for host in seen.hosts if host.unmounted and host.identity]
-    may_get_quorum = len(seen.identities) >= quorum_of(len(desired.members))
-    if not unmounted or may_get_quorum or newest_member(seen):
+    if not unmounted or can_repairs_bring_quorum(seen, desired):
         return ()
     return (mount_way(unmounted, Command(arguments=("status",), stack=desired.stack)),)
 

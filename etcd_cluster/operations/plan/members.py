@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable
 
+from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import health_issues, is_outdated
 from etcd_cluster.operations.state.member_list import leaving_urls, listed_entry
@@ -48,6 +49,26 @@ def members_with_data(seen: Observation) -> tuple[str, ...]:
 def members_in_firewalls(seen: Observation) -> set[str]:
     """The members that the firewalls of recorded members name, also if they are not configured."""
     return {peer for name in seen.identities for peer in seen[name].peers}
+
+
+def repairable_voters(seen: Observation) -> list[ObservedHost]:
+    """The hosts of recorded members whose data are not known to be lost or damaged."""
+    return [
+        host
+        for host in seen.hosts
+        if host.identity and (host.data or host.unmounted) and not damage_cause(host, seen)
+    ]
+
+
+def can_repairs_bring_quorum(seen: Observation, desired: Desired) -> bool:
+    """Whether the cluster can get quorum without the hosts that are unreachable.
+
+    Without quorum, only the firewalls show who the members are: one that is new in the
+    configuration has no vote yet, and one that is not configured any more still has one.
+    """
+    members = members_in_firewalls(seen) or set(desired.names)
+    leaving = members.difference(desired.names)
+    return len(repairable_voters(seen)) + len(leaving) >= quorum_of(len(members))
 
 
 def voting_entries(entries: Iterable[Entry]) -> list[Entry]:

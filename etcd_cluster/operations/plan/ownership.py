@@ -10,9 +10,12 @@ from etcd_cluster.operations.plan.adoption_refusals import (
     refuse_unfinished_takeover,
 )
 from etcd_cluster.operations.plan.lost_quorum import mount_way, newest_member
-from etcd_cluster.operations.plan.members import members_in_firewalls, names_of, quorum_of
+from etcd_cluster.operations.plan.members import (
+    can_repairs_bring_quorum,
+    names_of,
+    repairable_voters,
+)
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.plan.unreachable import can_vote_after_repair
 from etcd_cluster.operations.state.causes import mount_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, Way, way
@@ -43,21 +46,20 @@ def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
     theirs = Observation(hosts=tuple(seen[name] for name in foreign))
     source = theirs.reached.get(newest_member(theirs))
     move_data = refusals.into_new_stack(theirs, source, desired.stack)
-    take_over = fix_before_new_cluster(seen, desired) or _after_repairs(theirs, move_data)
+    take_over = fix_before_new_cluster(seen, desired) or _after_repairs(theirs, desired, move_data)
     left_out = _unconfigured_members(theirs, desired)
     return refusals.foreign_cluster(foreign, take_over, left_out, adoption_ways(theirs, desired))
 
 
-def _after_repairs(theirs: Observation, move_data: Way) -> Fix:
+def _after_repairs(theirs: Observation, desired: Desired, move_data: Way) -> Fix:
     """Without quorum, nothing shows which member has the newest data. So repairs come first."""
     if theirs.has_quorum:
         return (move_data,)
     ways = []
     if unmounted := [host for host in theirs.hosts if host.unmounted and host.identity]:
         ways.append(mount_way(unmounted, AGAIN))
-    voters = [host for host in theirs.hosts if can_vote_after_repair(host, theirs)]
-    down = names_of(host for host in voters if is_down(host))
-    if down and len(voters) >= quorum_of(len(members_in_firewalls(theirs))):
+    down = names_of(host for host in repairable_voters(theirs) if is_down(host))
+    if down and can_repairs_bring_quorum(theirs, desired):
         words = f"make etcd start on {refusals.comma_list(down)}"
         start = ByHand(task="repair_former", words=words, members=down)
         ways.append(way(start, AGAIN, note="With quorum, no write is lost."))

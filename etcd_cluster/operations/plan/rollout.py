@@ -15,6 +15,7 @@ from etcd_cluster.operations.plan.join import refuse_moved, refuse_renamed
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import (
     has_healthy_majority,
+    members_in_firewalls,
     names_of,
     outdated_members,
     reached_members,
@@ -107,7 +108,8 @@ def _refuse_change_without_quorum(seen: Observation, desired: Desired) -> Refusa
     size = len(desired.members)
     # If the only configured member answers without quorum, the cluster has more members.
     answers_without_quorum = bool(seen.statuses) and not seen.has_quorum
-    is_alone = size == 1 and not answers_without_quorum
+    has_peers = answers_without_quorum or len(members_in_firewalls(seen)) > 1
+    is_alone = size == 1 and not has_peers
     if is_alone or has_healthy_majority(seen, desired):
         return None
     return refusals.no_quorum(size, health_issues(seen, desired), restore_ways(seen, desired))

@@ -4,13 +4,16 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members import members_in_firewalls, quorum_of
+from etcd_cluster.operations.plan.members import (
+    can_repairs_bring_quorum,
+    names_of,
+    repairable_voters,
+)
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Fix, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action
-from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import unreachable_fix
 
 
@@ -41,18 +44,8 @@ def issues_blocking_quorum(seen: Observation, desired: Desired) -> list[HealthIs
 
     None if there is quorum, or no such repair.
     """
-    if seen.has_quorum:
+    if seen.has_quorum or not can_repairs_bring_quorum(seen, desired):
         return []
-    voters = {host.name for host in seen.hosts if can_vote_after_repair(host, seen)}
-    # Members that are not configured any more vote until they are removed.
-    leaving = members_in_firewalls(seen).difference(desired.names)
-    if len(voters) + len(leaving) < quorum_of(len(desired.members) + len(leaving)):
-        return []
+    voters = names_of(repairable_voters(seen))
     issues = health_issues(seen, desired)
     return [issue.without_journal() for issue in issues if issue.member in voters and issue.fix]
-
-
-def can_vote_after_repair(host: ObservedHost, seen: Observation) -> bool:
-    """Whether the host has a recorded member whose data are not known to be lost."""
-    may_have_data = host.data or bool(host.unmounted)
-    return host.identity is not None and may_have_data and not damage_cause(host, seen)

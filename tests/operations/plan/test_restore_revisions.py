@@ -37,5 +37,7 @@ def test_a_release_that_cannot_read_the_snapshot_is_not_used() -> None:
 
 
 def test_only_data_of_a_later_minor_version_are_refused() -> None:
-    assert [refuse_later_data(minor, desired(3)) for minor in ("", "3.6")] == [None, None]
-    assert "has data of etcd 3.7, and this cluster runs etcd 3.6.16," in str(refuse_later_data("3.7", desired(3)))
+    assert [refuse_later_data(minor, desired(3), has_quorum=True) for minor in ("", "3.6")] == [None, None]
+    assert "has data of etcd 3.7, and this cluster runs etcd 3.6.16," in str(
+        refuse_later_data("3.7", desired(3), has_quorum=True)
+    )

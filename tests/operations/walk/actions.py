@@ -11,6 +11,7 @@ from pathlib import Path
 from etcd_cluster.operations.state import fixes
 from tests.operations.walk.accounts import change_users
 from tests.operations.walk.commands import UP, Line
+from tests.operations.walk.etcd import REFUSED
 from tests.operations.walk.events import RELEASES, bring_back, lose_state
 from tests.operations.walk.scripts import save_snapshot
 from tests.operations.walk.stack import Configuration, Declared
@@ -165,6 +166,8 @@ def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | Non
             return [_again(line, fixes.Again(add=("--from", "latest")))] if world.store and is_new else None
         case "correct_change" | "correct_configuration":
             is_wrong = world.configuration.settings == "refused"
+            if action.task == "correct_configuration":  # it may be corrected already, but not recorded
+                is_wrong |= any(machine.error == REFUSED for machine in world.machines.values())
             return [partial(_set, world, settings="plain")] if is_wrong else None
         case "create_from_backup":
             is_gone = all(world.machines[name].power == "lost" for name in world.configuration.names)
@@ -260,8 +263,8 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
 def _edited(now: Configuration, former: Configuration | None, action: fixes.Action) -> Configuration | None:
     match action, getattr(action, "key", "").split("."):
         case fixes.RaiseKey(), ["members", name, "rebuild"]:
-            member = now.member(name)
-            return member and now.with_member(member._replace(rebuild=member.rebuild + 1))
+            member = now.member(name)  # `status` does not know that it was just removed
+            return now.with_member(member._replace(rebuild=member.rebuild + 1)) if member else now
         case fixes.RaiseKey(), ["settings", "quota"]:
             return now._replace(quota=now.quota + 1)
         case fixes.RemoveKey(), ["pause_after"]:

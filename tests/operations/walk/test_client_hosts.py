@@ -16,6 +16,7 @@ from tests.operations.walk.histories import (
     cluster,
     configure,
     delete_data,
+    killed_when,
     rebuild_m1,
     remove_m1,
 )
@@ -294,6 +295,17 @@ def test_an_api_server_that_the_end_of_a_restore_has_not_reached_is_started_by_t
     world.nodes["cp2"].power = "on"
     assert steps(up(world)) == ["start apiserver on cp2"]
     assert working(world) == ALL
+
+
+@pytest.mark.parametrize("change", [remove_m1, rebuild_m1])
+def test_a_client_with_a_revoked_certificate_does_not_stop_a_member_from_leaving_for_ever(
+    change: Callable[[World], None],
+) -> None:
+    world = with_clients()
+    configure(world, generation=2, revoke=True)
+    world = killed_when(lambda later: working(later) == ["cp1"], world)
+    change(world)
+    assert_leads_out(world)
 
 
 def test_api_servers_that_a_lost_stack_has_stopped_start_when_they_switch_to_the_new_cluster() -> None:

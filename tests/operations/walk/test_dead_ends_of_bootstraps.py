@@ -73,3 +73,10 @@ def test_a_member_that_breaks_before_it_is_recorded_costs_no_writes(fault: Calla
     world = unrecorded_cluster()
     fault(world)
     assert_leads_out(world)
+
+
+def test_a_cluster_that_serves_before_all_members_have_started_does_not_restart_them_at_once() -> None:
+    world = killed_when(lambda later: later.serving, new_stack())
+    configure(world, settings="refused")
+    assert "is healthy again" in command(world, *UP).words
+    assert len(world.serving) == 3

@@ -99,3 +99,10 @@ def test_a_host_is_not_added_again_while_its_disk_is_not_mounted() -> None:
     assert (refused.code, len(world.cluster_of("m2").entries)) == (3, 3)
     assert "/opt/etcd/data is not mounted" in refused.words
     assert_leads_out(world)
+
+
+def test_one_of_two_members_starts_before_the_other_one_is_removed_and_its_settings_change() -> None:
+    world = cluster(2)
+    world.machines["m1"].stop()
+    world.configuration = world.configuration.without("m2")._replace(settings="faster")
+    assert_leads_out(world)

@@ -15,6 +15,7 @@ from tests.operations.walk.histories import (
     damage_data,
     delete_data,
     delete_user,
+    lose_host,
 )
 from tests.operations.walk.stack import Declared
 from tests.operations.walk.world import Machine, World
@@ -155,4 +156,24 @@ def test_a_restore_that_can_neither_be_finished_nor_be_given_up_continues_with_t
     world = restore_killed_when(lambda world: world.machines["m2"].restore.undo == "impossible", cluster_with_backup())
     for name in ("m1", "m3"):
         reinstall_and_write_key(world, name)
+    assert_leads_out(world)
+
+
+def test_a_release_that_cannot_read_the_snapshot_is_corrected_without_quorum() -> None:
+    world = cluster_with_backup(1)
+    reinstall_and_write_key(world, "m1")
+    configure(world, version="3.5.35")
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("size", [3, 5])
+def test_a_disk_that_exists_is_mounted_before_a_restore_is_advised(size: int) -> None:
+    world = cluster(size)
+    for name in world.configuration.names[2:]:
+        lose_host(world, name)
+    boot_with_disk(world, "m1", "detached")
+    if size == 3:  # a member that has not joined does not count for the quorum
+        add_m4(world)
+        settle(world)
+        command(world, *UP_WITHOUT_PREVIEW)
     assert_leads_out(world)

@@ -186,7 +186,7 @@ def _check_snapshot(
     """RefusalError if the members cannot start with this snapshot, or clients cannot use it."""
     as_configured = set(desired.names) - set(not_as_configured(restored, desired))
     refusal = (
-        refuse_later_data(minor, restored)
+        refuse_later_data(minor, restored, has_quorum=seen.has_quorum)
         or refuse_distant_minors(restored)
         or refuse_restore_without_files(seen, desired, as_configured)
         or refuse_authentication(accounts, desired)

@@ -1,5 +1,6 @@
 """Refuses a snapshot with which the restored cluster would not serve its clients. Pure."""
 
+from etcd_cluster.operations.plan.installation import upload_way
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.revisions import can_read
 from etcd_cluster.operations.plan.steps import Refusal
@@ -11,13 +12,12 @@ from etcd_cluster.operations.state.fixes import (
     Again,
     ByHand,
     ChangeRelease,
-    Pulumi,
     RevertKeys,
     way,
 )
 
 
-def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
+def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool) -> Refusal | None:
     """etcd 3.6 restores data of 3.7, but does not start with them."""
     versions = {
         target.revision.version
@@ -26,10 +26,11 @@ def refuse_later_data(snapshot_minor: str, desired: Desired) -> Refusal | None:
     }
     if not versions:
         return None
+    change = ChangeRelease(minor=snapshot_minor)
     return refusal(
         f"the snapshot has data of etcd {snapshot_minor}, "
         f"and this cluster runs etcd {comma_list(versions)}, which cannot read them.",
-        way(ChangeRelease(minor=snapshot_minor), UP, AGAIN),
+        way(change, UP, AGAIN) if has_quorum else upload_way(change),
         way(
             ByHand(task="choose_backup", words="name an earlier backup with --from"),
             when="the release has to stay",
@@ -46,12 +47,7 @@ def refuse_distant_minors(desired: Desired) -> Refusal | None:
     return refusal(
         f"the members would start with etcd {comma_list(versions)}, "
         "which cannot be in one cluster.",
-        way(
-            RevertKeys(keys=("release",)),
-            Pulumi(arguments=("up", "--skip-preview")),
-            AGAIN,
-            note="Without quorum, Pulumi uploads the files and then refuses to go on.",
-        ),
+        upload_way(RevertKeys(keys=("release",))),
     )
 
 
