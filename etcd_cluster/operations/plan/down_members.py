@@ -3,6 +3,7 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan.members import (
+    can_repairs_bring_quorum,
     has_healthy_majority,
     names_of,
     outdated_members,
@@ -71,12 +72,13 @@ def members_to_renew(seen: Observation, desired: Desired) -> tuple[str, ...]:
     Members with expired certificates still vote over connections that are open, and a restart would
     end this. If their certificates were changed one at a time, no member would pass its health
     check. Without quorum these are all running members with other certificates than desired,
-    because then the expired ones cannot be told from the others.
+    because then the expired ones cannot be told from the others. If too few members are left for a
+    quorum, no certificate helps.
     """
     outdated = outdated_members(seen, desired)
     renewable = tuple(name for name in outdated if _can_renew(seen[name], desired.target(name)))
     if not seen.has_quorum and not has_healthy_majority(seen, desired):
-        return renewable
+        return renewable if can_repairs_bring_quorum(seen, desired) else ()
     return tuple(name for name in renewable if _is_rejected_by_clients(seen[name]))
 
 

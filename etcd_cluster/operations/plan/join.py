@@ -26,6 +26,7 @@ from etcd_cluster.operations.plan.steps import (
 )
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
 from etcd_cluster.operations.state.adoption_stages import members_to_take_over
+from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import (
@@ -197,10 +198,8 @@ def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
     entry = listed_entry(seen, desired, name)
     if entry is None:
         return _newcomer_steps(host)
-    if has_lost_data(seen, host, entry):
-        remove = RemoveMember(
-            members=members, peer_url=entry.peer_url, reason="its data are missing"
-        )
+    if reason := _why_join_begins_again(seen, host, entry):
+        remove = RemoveMember(members=members, peer_url=entry.peer_url, reason=reason)
         return (remove, *_newcomer_steps(host))
     has_desired_revision = host.current == desired.target(name).revision.id
     is_starting = has_desired_revision and has_started_to_join(seen, host)
@@ -214,6 +213,15 @@ def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
     if entry.learner:
         steps.append(PromoteLearner(members=members))
     return (*steps, RecordNewMember(members=members))
+
+
+def _why_join_begins_again(seen: Observation, host: ObservedHost, entry: Entry) -> str:
+    if has_lost_data(seen, host, entry):
+        return "its data are missing"
+    # Before its join has ended, Pulumi has no membership that a higher `rebuild` could replace.
+    if host.identity is None and damage_cause(host, seen):
+        return "its data were damaged while it joined"
+    return ""
 
 
 def _newcomer_steps(host: ObservedHost) -> Plan:

@@ -46,7 +46,7 @@ def restore_ways(seen: Observation, desired: Desired, *, knows_members: bool = T
             way(
                 FORMER_MEMBERS, UP, when="you have just removed members that still have their data"
             ),
-            way(create, when="all hosts are lost for good", loses_data=True),
+            way(create, when="all hosts are lost or reinstalled", loses_data=True),
         )
     if all(host.is_bare for host in seen.hosts):
         return (install_before_restore(seen, when="all data of the members are lost for good"),)

@@ -83,9 +83,10 @@ def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
     if membership:
         return membership
 
-    # A single member that is down is rolled, with a health check.
+    # A single member that is down is rolled, with a health check, unless it waits in a pause.
     # If several are down, none can become healthy before the others are back.
-    if start_down and (not seen.has_quorum or len(down) > 1):
+    is_rolled = len(down) == 1 and not _paused_members(seen, desired).issuperset(down)
+    if start_down and not (seen.has_quorum and is_rolled):
         return (*start_down, *_plan_revisions(seen, desired))
 
     # All members that can start were started. No step repairs what is refused here.
@@ -140,7 +141,7 @@ def _plan_revisions(seen: Observation, desired: Desired) -> Plan:
     reached = names_of(reached_members(seen, desired))
     unhealthy = unhealthy_members(seen, desired)
     outdated = set(outdated_members(seen, desired))
-    paused = _paused_members(seen, desired, outdated, unhealthy)
+    paused = _paused_members(seen, desired)
     switching = outdated - paused
     unrecorded = [
         name for name in reached if has_unrecorded_revision(seen[name], desired.target(name))
@@ -181,10 +182,8 @@ def _is_recorded(host: ObservedHost) -> bool:
     return host.identity is not None and is_existing
 
 
-def _paused_members(
-    seen: Observation, desired: Desired, outdated: Iterable[str], unhealthy: Collection[str]
-) -> set[str]:
-    order = restart_order(seen, outdated, unhealthy)
+def _paused_members(seen: Observation, desired: Desired) -> set[str]:
+    order = restart_order(seen, outdated_members(seen, desired), unhealthy_members(seen, desired))
     restarts = [name for name in order if _needs_restart(seen, desired, name)]
     return paused_members(desired, restarts)
 

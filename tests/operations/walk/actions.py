@@ -170,7 +170,7 @@ def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | Non
                 is_wrong |= any(machine.error == REFUSED for machine in world.machines.values())
             return [partial(_set, world, settings="plain")] if is_wrong else None
         case "create_from_backup":
-            is_gone = all(world.machines[name].power == "lost" for name in world.configuration.names)
+            is_gone = not any(world.machines[name].good_data for name in world.configuration.names)
             return [partial(_new_stack, world), UP, RESTORE] if is_gone and world.store else None
         case "correct_addresses" | "destroy_other_stack" | "import_state" | "find_data" | "finish_restore_by_hand":
             return None  # the condition of its way is never true in a walk

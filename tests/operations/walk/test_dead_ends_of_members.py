@@ -7,9 +7,11 @@ from tests.operations.walk.histories import (
     assert_leads_out,
     boot_with_disk,
     cluster,
+    configure,
     damage_data,
     fill_database,
     killed_when,
+    lose_host,
     rebuild_m1,
     remove_m1,
 )
@@ -105,4 +107,32 @@ def test_one_of_two_members_starts_before_the_other_one_is_removed_and_its_setti
     world = cluster(2)
     world.machines["m1"].stop()
     world.configuration = world.configuration.without("m2")._replace(settings="faster")
+    assert_leads_out(world)
+
+
+def test_a_stopped_member_starts_although_it_waits_in_a_pause() -> None:
+    world = cluster()
+    configure(world, pause_after=1, settings="faster")
+    assert command(world, *UP).code == 0
+    world.machines["m3"].stop()
+    settle(world)
+    assert command(world, *UP).code == 0
+    assert world.machines["m3"].running.settings == world.machines["m1"].running.settings == "plain-2"
+
+
+def test_a_member_whose_data_are_damaged_before_its_join_has_ended_joins_again() -> None:
+    world = cluster()
+    add_m4(world)
+    world = killed_when(lambda later: later.machines["m4"].opened, world)
+    damage_data(world, "m4")
+    assert_leads_out(world)
+
+
+def test_no_certificates_are_renewed_for_a_cluster_that_cannot_get_its_quorum_back() -> None:
+    world = cluster()
+    former = world.machines["m2"].current
+    configure(world, authentication=True)  # the tools get other certificates
+    world = killed_when(lambda later: later.machines["m2"].current != former, world)
+    for name in ("m2", "m3"):
+        lose_host(world, name)
     assert_leads_out(world)
