@@ -60,9 +60,10 @@ def _after_repairs(theirs: Observation, desired: Desired, move_data: Way) -> Fix
         ways.append(mount_way(unmounted, AGAIN))
     down = names_of(host for host in repairable_voters(theirs) if is_down(host))
     if down and can_repairs_bring_quorum(theirs, desired):
-        words = f"make etcd start on {refusals.comma_list(down)}"
+        words = f"start etcd on {refusals.comma_list(down)}"
         start = ByHand(task="repair_former", words=words, members=down)
-        ways.append(way(start, AGAIN, note="With quorum, no write is lost."))
+        note = "With quorum, no write is lost. 'journalctl -u etcd' shows why a start fails."
+        ways.append(way(start, AGAIN, note=note))
     when = "that is not possible" if ways else ""
     return (*ways, move_data.model_copy(update={"when": when}))
 
