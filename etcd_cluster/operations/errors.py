@@ -111,7 +111,9 @@ class ScriptError(OperationError):
         self.code = code
         self.stderr = stderr
         self.fault = fault
-        self.fix = fault.fix(name) if fault else ()  # the sentence has its words
+        if fault and (fix := fault.fix(name)):  # the text keeps the advice of the sentence
+            self.problem = self.problem.replace(f". {fault.advice}", "")
+            self.fix = fix
 
     @property
     def reason(self) -> str:

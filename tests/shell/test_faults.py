@@ -98,3 +98,10 @@ def test_a_failed_mount_has_the_first_line_of_its_output(tmp_path: Path, mount: 
     done = place.run("begin_abort", TOKEN="t")
     assert done.returncode == 66
     assert done.stderr.startswith(f"{place.root}/data cannot be mounted{detail}. Attach its disk and mount it, then")
+
+
+def test_a_script_error_has_its_advice_once_in_its_text_and_once_as_data() -> None:
+    fault = example("not_mounted")
+    error = ScriptError("m1", "start", 66, str(fault), fault)
+    assert str(error) == f"{error.problem}. {fault.advice}"
+    assert [way.actions[0].empty for way in error.fix] == [False, True]

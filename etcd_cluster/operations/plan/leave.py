@@ -97,8 +97,8 @@ def _refuse_without_quorum(seen: Observation, desired: Desired, name: str) -> Re
     restore: Fix = ()
     issues = health_issues(seen, desired)
     if seen.has_other_host_key(name):
-        # `status` has only the former key, and cannot help.
-        restore = restore_ways(seen, desired, knows_members=False)
+        # `status` has only the former key, and cannot help. `desired` may lack configured members.
+        restore = restore_ways(seen, desired, adds_members=False)
         if not _may_get_quorum(seen, desired):
             # A run with the former key leads nowhere. Other repairs can save data for the restore.
             issues = membership_refusals.without_plain_up(issues)

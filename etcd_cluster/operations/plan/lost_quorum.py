@@ -28,11 +28,12 @@ from etcd_cluster.operations.state.fixes import (
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def restore_ways(seen: Observation, desired: Desired, *, knows_members: bool = True) -> Fix:
+def restore_ways(seen: Observation, desired: Desired, *, adds_members: bool = True) -> Fix:
     """The ways that restore the cluster; none if the cluster has quorum or never existed.
 
     They always come after the way that brings a majority of the members back:
-    only that one loses nothing. Without `knows_members`, the configuration may have more members.
+    only that one loses nothing. With `adds_members`, the first way asks for the members of the
+    cluster that are not among the desired ones.
     """
     has_existed = desired.known_cluster or seen.has_member_files
     if seen.has_quorum or not has_existed:
@@ -51,7 +52,7 @@ def restore_ways(seen: Observation, desired: Desired, *, knows_members: bool = T
     if all(host.is_bare for host in seen.hosts):
         return (install_before_restore(seen, when="all data of the members are lost for good"),)
     return (
-        *(_add_before_restore(seen, desired) if knows_members else ()),
+        *(_add_before_restore(seen, desired) if adds_members else ()),
         *_mount_before_restore(seen, desired),
         _restore_way(seen, desired),
         *restore_from_damaged(seen, desired),

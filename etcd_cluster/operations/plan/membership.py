@@ -103,7 +103,8 @@ def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
     removed = voters.difference(desired.names)
     if not removed or 2 * len(removed) < len(voters):
         return None
-    return membership_refusals.only_a_minority_configured(removed, restore_ways(seen, desired))
+    restore = restore_ways(seen, desired, adds_members=False)  # the refusal has that way
+    return membership_refusals.only_a_minority_configured(removed, restore)
 
 
 def _may_be_learner(host: ObservedHost) -> bool:

@@ -10,7 +10,16 @@ from string import Formatter
 from typing import NamedTuple
 from urllib.parse import unquote
 
-from etcd_cluster.operations.state.fixes import AGAIN, Fix, mount_fix
+from etcd_cluster.operations.state.fixes import (
+    AFTER_THAT_RUN,
+    AGAIN,
+    ByHand,
+    Fix,
+    FreeSpace,
+    OnHost,
+    mount_fix,
+    way,
+)
 
 
 class Sentence(NamedTuple):
@@ -183,10 +192,24 @@ class Fault:
         return self._with_values(SENTENCES[self.kind].advice)
 
     def fix(self, member: str) -> Fix:
-        """The advice as data, if the next run would only fail in the same way without it."""
-        if self.kind in {"not_mounted", "mount_failed"}:
-            return mount_fix(member, self.values["path"], AGAIN)
-        return ()
+        """The advice as data; none if it depends on the command."""
+        fix: Fix = ()
+        match self.kind:
+            case kind if kind.startswith("no_space_"):
+                note = "Archived data are in /opt/etcd/data/left-* and before-*."
+                fix = (way(FreeSpace(member=member, path=self.values["path"]), AGAIN, note=note),)
+            case "mount_failed" | "not_mounted":
+                fix = mount_fix(member, self.values["path"], AGAIN)
+            case "etcd_may_serve":
+                stop = OnHost(members=(member,), command="systemctl stop etcd")
+                fix = (way(stop, AGAIN, when="etcd hangs"),)
+            case "directory_locked" | "host_locked":
+                fix = (AFTER_THAT_RUN,)
+            case "etcdutl_failed":
+                fix = (way(ByHand(task="correct", words="correct this"), AGAIN),)
+            case "lock_lost" | "other_restore" | "other_snapshot" | "upload_damaged":
+                fix = (way(AGAIN),)
+        return fix
 
     def __str__(self) -> str:
         """The problem, then the advice."""
