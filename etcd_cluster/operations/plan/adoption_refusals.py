@@ -18,6 +18,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
     UP,
+    UP_WITHOUT_PREVIEW,
     Again,
     ByHand,
     ChangeRelease,
@@ -364,7 +365,5 @@ def refuse_restore_on_new_hosts(
     lost = Again(add=("--lost", ",".join(new)))
     without = way(SwitchOff(members=new), lost, when="clients do not have their new files")
     ways = (without,) if len(new) < len(desired.members) else ()
-    # A preview would end the run before it installs anything.
-    install = Pulumi(arguments=("up", "--skip-preview"))
-    with_own = way(*OWN_CERTIFICATES, install, AGAIN, note=ONLY_NEW_FILES)
+    with_own = way(*OWN_CERTIFICATES, UP_WITHOUT_PREVIEW, AGAIN, note=ONLY_NEW_FILES)
     return refusal(f"{comma_list(new)} cannot start: {ONLY_TAKEN_OVER}.", *ways, with_own)

@@ -17,7 +17,7 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.plan.stop import healthy_client_urls, refuse_stop
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import Pulumi, way
+from etcd_cluster.operations.state.fixes import UP_WITHOUT_PREVIEW, way
 from etcd_cluster.operations.state.member_list import (
     former_cluster_ids,
     listed_entry,
@@ -28,7 +28,7 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 # A preview sees that Pulumi creates a membership, but not whether it deletes one before.
 # `leave` checks again.
 SKIP_PREVIEW = way(
-    Pulumi(arguments=("up", "--skip-preview")),
+    UP_WITHOUT_PREVIEW,
     when="the configuration of this member is unchanged, and only its last run did not finish",
 )
 

@@ -10,9 +10,9 @@ from etcd_cluster.operations.state.causes import mount_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
+    UP_WITHOUT_PREVIEW,
     Action,
     Fix,
-    Pulumi,
     Way,
     add_again_action,
     way,
@@ -24,9 +24,6 @@ from etcd_cluster.operations.state.inventory import (
     is_installation_hidden,
 )
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
-
-# A preview would end the run before it installs anything.
-UPLOAD = Pulumi(arguments=("up", "--skip-preview"))
 
 
 def refuse_missing_files(
@@ -64,7 +61,13 @@ def refuse_restore_without_files(
     if unconfigured := set(lacking).intersection(desired.unconfigured):
         actions.append(add_again_action(unconfigured))
     fix = (
-        way(SET_PROBE, *actions, UPLOAD, AGAIN, when="the configuration has `probe: false`"),
+        way(
+            SET_PROBE,
+            *actions,
+            UP_WITHOUT_PREVIEW,
+            AGAIN,
+            when="the configuration has `probe: false`",
+        ),
         upload_way(*actions, when="it has not"),
     )
     return refuse_missing_files(seen, lacking, fix)
@@ -73,7 +76,7 @@ def refuse_restore_without_files(
 def upload_way(*changes: Action, when: str = "") -> Way:
     """The way with which a restore gets the files of the configuration, after these changes."""
     note = "Without quorum, Pulumi uploads the files and then refuses to go on."
-    return way(*changes, UPLOAD, AGAIN, when=when, note=note)
+    return way(*changes, UP_WITHOUT_PREVIEW, AGAIN, when=when, note=note)
 
 
 def _needs_installation(seen: Observation, host: ObservedHost) -> bool:

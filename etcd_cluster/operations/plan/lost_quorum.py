@@ -14,12 +14,12 @@ from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     UP,
+    UP_WITHOUT_PREVIEW,
     Action,
     ByHand,
     Command,
     Fix,
     Mount,
-    Pulumi,
     ReplaceHosts,
     Way,
     add_again_action,
@@ -130,8 +130,7 @@ def install_before_restore(seen: Observation, when: str = "") -> Way:
     actions: list[Action] = []
     if seen.unreachable:
         actions.append(ReplaceHosts(members=tuple(sorted(seen.why_unreachable))))
-    # A preview would end the run before it installs anything.
-    actions.append(Pulumi(arguments=("up", "--skip-preview")))
+    actions.append(UP_WITHOUT_PREVIEW)
     note = (
         "It installs etcd, starts no member, "
         "and ends with a refusal that has the command for the restore."

@@ -328,6 +328,8 @@ Action = Annotated[
 ]
 AGAIN = Again()
 UP = Pulumi(arguments=("up",))
+# For a state in which the preview would end the run before it installs or records anything.
+UP_WITHOUT_PREVIEW = Pulumi(arguments=("up", "--skip-preview"))
 
 
 class Way(Record):

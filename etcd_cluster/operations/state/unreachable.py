@@ -6,6 +6,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
     UP,
+    UP_WITHOUT_PREVIEW,
     Action,
     BringBack,
     Fix,
@@ -20,7 +21,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 # For a cluster whose keys are arguments in a program.
 RECORD_LOGIN = way(
-    Pulumi(arguments=("up", "--skip-preview")),
+    UP_WITHOUT_PREVIEW,
     AGAIN,
     when="the program has a newer login than the last run had",
     note="Without quorum, Pulumi records the login and then refuses to go on.",

@@ -6,7 +6,15 @@ import pytest
 
 from tests.operations.walk.commands import KILLED, UP, command
 from tests.operations.walk.events import ADOPTION_EVENTS, EVENTS
-from tests.operations.walk.histories import add_m4, assert_leads_out, cluster, configure, damage_data, delete_data
+from tests.operations.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    cluster,
+    configure,
+    damage_data,
+    delete_data,
+    lose_host,
+)
 from tests.operations.walk.stack import Stack
 from tests.operations.walk.walk import walk
 from tests.operations.walk.world import Machine, World
@@ -26,8 +34,7 @@ def adopted() -> World:
 
 
 def lose(world: World) -> None:
-    world.machines["m3"].power = "lost"
-    world.machines["m3"].stop()
+    lose_host(world, "m3")
 
 
 def reinstall(world: World) -> None:

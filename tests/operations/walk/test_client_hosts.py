@@ -17,6 +17,7 @@ from tests.operations.walk.histories import (
     configure,
     delete_data,
     killed_when,
+    lose_host,
     rebuild_m1,
     remove_m1,
 )
@@ -55,11 +56,6 @@ def processes(world: World) -> list[int]:
 
 def known_members(world: World) -> set[tuple[str, ...]]:
     return {endpoints(world, node) for node in world.nodes.values()}
-
-
-def lose(world: World, name: str) -> None:
-    world.machines[name].power = "lost"
-    world.machines[name].stop()
 
 
 def test_a_second_run_changes_nothing() -> None:
@@ -211,7 +207,7 @@ def test_a_member_cannot_leave_if_an_unreachable_client_knows_no_other(
 
 def test_clients_get_a_renewal_while_the_host_of_a_member_is_away() -> None:
     world = with_clients()
-    lose(world, "m3")
+    lose_host(world, "m3")
     configure(world, leaf=2)
     assert command(world, *UP).code == 3
     assert {node.files["client.crt"] for node in world.nodes.values()} == {"1g1 2"}
@@ -254,7 +250,7 @@ def test_after_an_adoption_the_clients_follow_through_all_phases() -> None:
 
 def test_a_restore_stops_the_api_servers_and_starts_them_without_the_lost_member() -> None:
     world = with_clients()
-    lose(world, "m3")
+    lose_host(world, "m3")
     done = command(world, *RESTORE, "--lost", "m3", "--json")
     assert [step.split(" on ")[0] for step in steps(done.progress)] == [
         "close the client port and stop etcd",

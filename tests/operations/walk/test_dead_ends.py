@@ -13,6 +13,7 @@ from tests.operations.walk.histories import (
     delete_data,
     delete_user,
     fill_database,
+    lose_host,
     rebuild_m1,
     remove_m1,
 )
@@ -36,8 +37,7 @@ def test_a_member_without_its_user_is_repaired_if_the_quorum_needs_it_to_replace
 
 def test_a_member_without_its_user_is_repaired_although_a_change_waits_for_a_lost_host() -> None:
     world = cluster()
-    world.machines["m3"].power = "lost"
-    world.machines["m3"].stop()
+    lose_host(world, "m3")
     configure(world, settings="faster")
     delete_user(world)
     assert_leads_out(world)
@@ -101,8 +101,7 @@ def test_a_host_that_is_lost_in_a_restore_leads_to_the_end_of_the_restore_first(
     world = cluster()
     command(world, "restore", "--yes", "--from", "m1", killed_after=14)
     assert world.machines["m3"].restore.begun
-    world.machines["m3"].power = "lost"
-    world.machines["m3"].stop()
+    lose_host(world, "m3")
     assert command(world, *STATUS).fix[0].actions[0].arguments == ("restore",)
     assert_leads_out(world)
 
@@ -119,8 +118,7 @@ def test_a_member_that_leaves_its_reinstalled_host_without_quorum_is_not_asked_f
 
 def test_a_new_stack_can_replace_a_host_that_was_lost_with_the_state() -> None:
     world = cluster()
-    world.machines["m2"].power = "lost"
-    world.machines["m2"].stop()
+    lose_host(world, "m2")
     world.stack, world.former = Stack(2), None
     assert_leads_out(world)
 
@@ -230,8 +228,7 @@ def test_a_quorum_that_needs_a_removed_member_is_not_waited_for(power: str) -> N
 
 def test_removed_members_are_not_forgotten_if_all_configured_hosts_are_lost() -> None:
     world = cluster(backup=False)
-    world.machines["m1"].power = "lost"
-    world.machines["m1"].stop()
+    lose_host(world, "m1")
     world.configuration = world.configuration.without("m2", "m3")
     assert_leads_out(world)
 

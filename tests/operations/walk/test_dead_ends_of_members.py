@@ -32,8 +32,7 @@ def test_a_full_database_does_not_keep_a_damaged_member_from_leaving() -> None:
 
 def test_a_full_database_does_not_keep_a_member_on_its_lost_host() -> None:
     world = cluster()
-    world.machines["m3"].power = "lost"
-    world.machines["m3"].stop()
+    lose_host(world, "m3")
     fill_database(world)
     remove_m1(world)
     settle(world)
@@ -62,13 +61,11 @@ def test_a_learner_does_not_count_for_a_quorum_that_needs_a_removed_member() -> 
 
 def test_a_member_that_is_not_removed_yet_counts_for_the_quorum_that_a_repair_brings() -> None:
     world = cluster(backup=False)
-    world.machines["m3"].power = "lost"
-    world.machines["m3"].stop()
+    lose_host(world, "m3")
     remove_m1(world)
     settle(world)
     command(world, *UP, "--skip-preview")
-    world.machines["m2"].disk = "detached"
-    world.machines["m2"].stop()
+    boot_with_disk(world, "m2", "detached")
     assert_leads_out(world)
 
 

@@ -129,10 +129,8 @@ def test_a_restore_that_has_begun_asks_for_a_detached_disk() -> None:
 def test_the_last_data_on_a_disk_that_is_not_mounted_are_restored() -> None:
     world = cluster(backup=False)
     for name in ("m1", "m3"):
-        world.machines[name].power = "lost"
-        world.machines[name].stop()
-    world.machines["m2"].disk = "detached"
-    world.machines["m2"].stop()
+        lose_host(world, name)
+    boot_with_disk(world, "m2", "detached")
     assert_leads_out(world)
 
 

@@ -31,7 +31,14 @@ from etcd_cluster.operations.state.accounts import describe_denial, tools_user
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.client_hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Command, Pulumi, Way, way
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP_WITHOUT_PREVIEW,
+    ByHand,
+    Command,
+    Way,
+    way,
+)
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -161,7 +168,7 @@ def _other_revision_ways(
     if untried:
         yield way(
             ByHand(task="correct_configuration", words="correct the configuration"),
-            Pulumi(arguments=("up", "--skip-preview")),
+            UP_WITHOUT_PREVIEW,
             when="the cause is the configured revision, "
             f"with which {comma_list(untried)} never became healthy",
             note="It uploads the files, and then refuses to go on.",
