@@ -3,17 +3,19 @@
 
 put_file() { # FILE < content
   local fresh="$1.new"
-  cat >"$fresh"
+  dd of="$fresh" bs=64K conv=fsync status=none
   chmod 0644 "$fresh"
-  sync "$fresh"
   mv -fT "$fresh" "$1"
 }
 
 put_link() { # TARGET NAME
-  [[ ! -L "$2" || "$(readlink "$2")" != "$1" ]] || return 0
-  [[ -L "$2" || ! -e "$2" ]] || fault 66 foreign_file path="$2"
-  ln -sfn "$1" "$2.new"
-  mv -fT "$2.new" "$2"
+  if [[ ! -L "$2" ]]; then
+    [[ ! -e "$2" ]] || fault 66 foreign_file path="$2"
+    ln -sT "$1" "$2"
+  elif [[ "$(exec readlink "$2")" != "$1" ]]; then
+    ln -sfn "$1" "$2.new"
+    mv -fT "$2.new" "$2"
+  fi
 }
 
 enter_new_directory() { # PATH: creates it for root alone, and makes it the working directory

@@ -67,7 +67,8 @@ install_unit() { # FILE
 # Also keeps the last good revision and the running one. The running revision shows whether a change
 # needs a restart, and after several certificate renewals it is not one of the last three.
 keep_last_three() {
-  local old last_good running
+  local old last_good running all=("$ROOT"/revisions/*)
+  ((${#all[@]} > 3)) || return 0
   last_good=$(readlink "$ROOT/proved" || true)
   running=$(readlink "/proc/$(systemctl show -p MainPID --value etcd.service)/cwd" || true)
   find "$ROOT/revisions" -mindepth 1 -maxdepth 1 -type d -printf '%T@ %p\n' | sort -rn | tail -n +4 | cut -d' ' -f2- |

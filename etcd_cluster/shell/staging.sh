@@ -6,7 +6,7 @@ source "$LIBRARY/space.sh"
 # Creates STAGING, an empty directory beside DESTINATION. If it is not renamed, it is deleted when
 # the script ends.
 begin_staging() { # DESTINATION
-  PLACE=$(dirname "$1")
+  PLACE=${1%/*}
   trap 'report_full_disk "$?"; rm -rf "${STAGING:-}"' EXIT
   STAGING=$(mktemp -d "$PLACE/.incoming.XXXXXX")
 }
@@ -21,7 +21,7 @@ there, then run 'pulumi up' again; nothing was changed"
 
 # Puts the files of the bundle on standard input into STAGING.
 unpack_bundle() {
-  local list
+  local list names
   (
     cd "$STAGING" && awk '
     /^==> [A-Za-z0-9][A-Za-z0-9._\/-]* [0-7][0-7][0-7][0-7]$/ {
@@ -33,7 +33,10 @@ unpack_bundle() {
       next
     }
     { print > name }'
-    for list in .mode.*; do xargs chmod "${list#.mode.}" <"$list"; done
+    for list in .mode.*; do
+      mapfile -t names <"$list"
+      chmod "${list#.mode.}" "${names[@]}"
+    done
     rm .mode.*
   )
 }

@@ -61,16 +61,17 @@ Configure a tar archive instead"
 # pick DIRECTORY: moves the programs from anywhere below DIRECTORY into STAGING. etcdutl is
 # optional.
 pick() {
-  local binary found
+  local binary found programs=()
   for binary in etcd etcdctl etcdutl; do
     found=$(find "$1" -type f -perm -0100 -name "$binary" -print -quit)
     if [ -n "$found" ]; then
-      chmod 0755 "$found"
-      mv "$found" "$STAGING/$binary"
+      programs+=("$found")
     elif [ "$binary" != etcdutl ]; then
       fail "$source does not contain the program $binary; nothing was changed"
     fi
   done
+  chmod 0755 "${programs[@]}"
+  mv "${programs[@]}" "$STAGING/"
 }
 
 # etcd must run on this host, and must have the configured version, because plans depend on this

@@ -152,7 +152,7 @@ fi
 printf -v now '%(%s)T' -1
 report clock "$now"
 report unit "$unit"
-if [[ "$unit" != *SubState=running* ]]; then
+if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
   report journal "$(end_of_journal 2>/dev/null || true)"
 fi
 report current "$current"$'\n'"$release"

@@ -65,11 +65,18 @@ processes() {
   done
 }
 
-holders() {
+listeners() { # PORTS [OPTIONS of ss...]: prints "PORT ADDRESS:PORT PROGRAM" for each one
   local bound users
   while read -r _ _ _ bound _ users _; do
-    report holder "${bound##*:} $bound $users"
-  done < <(exec ss -Hltnp "( sport = :${PORTS// / or sport = :} )" 2>/dev/null)
+    echo "${bound##*:} $bound $users"
+  done < <(exec ss -Hltn "${@:2}" "( sport = :${1// / or sport = :} )" 2>/dev/null)
+}
+
+is_among() { [[ $'\n'"$2" == *$'\n'"$1 "* ]]; } # PORT LISTENERS
+
+holders() {
+  local listener
+  while read -r listener; do report holder "$listener"; done < <(listeners "$PORTS" -p)
 }
 
 leftovers() {
@@ -147,24 +154,24 @@ facts() {
 
 # Listens on all free ports of PORTS..., for at most two minutes, and prints these ports.
 listen() {
-  local place=$ADDRESS port tries free=() arguments=()
+  local place=$ADDRESS port tries found free=() arguments=()
   [[ "$ADDRESS" != *:* ]] || place="[$ADDRESS]"
+  found=$(listeners "$*")
   for port; do
-    if [[ -z "$(ss -Hltn "sport = :$port")" ]]; then
-      free+=("$port") && arguments+=(-l "$place:$port")
-    fi
+    is_among "$port" "$found" || { free+=("$port") && arguments+=(-l "$place:$port"); }
   done
   [[ ${#free[@]} -gt 0 ]] || return 0
   listening=yes
   # The kernel completes connections to a listening socket, even if no program accepts them.
   systemd-run --quiet --collect --unit=etcd-preflight --property=RuntimeMaxSec=120 \
     systemd-socket-activate "${arguments[@]}" sleep 120
-  for ((tries = 0; tries < 40; tries++)); do
-    [[ -z "$(ss -Hltn "sport = :${free[-1]}")" ]] || break
-    sleep 0.05
+  for ((tries = 0; tries < 100; tries++)); do
+    found=$(listeners "$*")
+    ! is_among "${free[-1]}" "$found" || break
+    sleep 0.02
   done
   for port in "${free[@]}"; do
-    if [[ -n "$(ss -Hltn "sport = :$port")" ]]; then echo "$port"; fi
+    if is_among "$port" "$found"; then echo "$port"; fi
   done
 }
 

@@ -8,7 +8,8 @@ source "$LIBRARY/revisions.sh"
 
 lock
 put_file "$ROOT/initial.yml" <<<"$INITIAL"
-compose_configuration "$(basename "$(readlink "$ROOT/current")")"
+current=$(readlink "$ROOT/current")
+compose_configuration "${current##*/}"
 [[ -z "$LAST_GOOD" ]] || put_link "revisions/$LAST_GOOD" "$ROOT/proved"
 put_file "$ROOT/identity.json" <<<"$IDENTITY"
 sync "$ROOT"
