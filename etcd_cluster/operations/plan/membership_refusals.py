@@ -22,6 +22,7 @@ from etcd_cluster.operations.state.fixes import (
     RevertKeys,
     Wait,
     Way,
+    rebuild_action,
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue
@@ -151,7 +152,14 @@ def leaving_a_weak_cluster(
         HealthIssue(member=other, words="the member is not in the cluster at the moment")
         for other in sorted(absent)
     ]
-    return _after_repair_of_others(name, problem, [*missing, *issues], retryable=bool(absent))
+    issues = [*missing, *issues]
+    # Pulumi begins all replacements of a run at once, so this one can be first by chance.
+    may_end_in_this_run = bool(absent) or any(map(_needs_rebuild, issues))
+    return _after_repair_of_others(name, problem, issues, retryable=may_end_in_this_run)
+
+
+def _needs_rebuild(issue: HealthIssue) -> bool:
+    return any(rebuild_action(issue.member) in way_out.actions for way_out in issue.fix)
 
 
 def leaving_last(name: str) -> Refusal:

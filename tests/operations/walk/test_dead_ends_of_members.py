@@ -48,6 +48,15 @@ def test_a_member_that_votes_does_not_leave_while_the_database_is_full() -> None
     assert "m1 cannot leave yet" in command(world, *UP, "--skip-preview").words
 
 
+def test_a_healthy_member_waits_until_the_same_run_has_rebuilt_a_damaged_one() -> None:
+    world = cluster()
+    damage_data(world, "m3")
+    configure(world, members=(Declared("m1", rebuild=1), Declared("m2"), Declared("m3", rebuild=1)))
+    settle(world)
+    done = command(world, *UP)
+    assert (done.code, world.serving) == (0, ["m1", "m2", "m3"]), done.words
+
+
 def test_a_learner_does_not_count_for_a_quorum_that_needs_a_removed_member() -> None:
     world = cluster(2)
     add_m4(world)
