@@ -221,6 +221,7 @@ async def _from_member(
     print_progress(f"{name} saves a snapshot of its data")
     try:
         if host.has_wrong_owner and not host.status:  # the copy of its data runs as the user etcd
+            print_progress(f"{name}: the user etcd must own its files for that; correcting this")
             await hosts.run(name, Script("repair_owner"))
         await recovery_files.save_snapshot(path, snapshot_parts(name, desired, seen, hosts))
     except ScriptError as error:
