@@ -152,6 +152,8 @@ class _ClientChange:
         if files:
             print_progress(f"{name} has its former files again")
             result = await self._check_former_files(files, now)
+        if lost := [file for file in self._lost_files() if file in now.files]:
+            result += f". It keeps the new {', '.join(lost)}, which it had lost"
         await self._run(client_script("finish", self.target))
         return OperationError(f"{name}: {reason}\n{result}. {NO_OTHER}", *self._fix())
 
@@ -188,6 +190,7 @@ class _ClientChange:
             RECORD=self._record().model_dump_json(),
             RELOAD=self.step.reload,
             KEEP="yes" if self._replaces_foreign_files() else "",
+            LOST=" ".join(self._lost_files()),
             OLD_MANIFEST=text_digest(server.manifest) if server else "",
             NEW_MANIFEST=self._new_manifest(),
             **{f"TEXT_{index}": texts[name] for index, name in enumerate(names)},
@@ -212,6 +215,17 @@ class _ClientChange:
             check=text_digest(self.target.client.check),
             files={**self.before.record.files, **digests},
         )
+
+    def _lost_files(self) -> list[str]:
+        """The files of this step that an earlier run has written, and that are missing.
+
+        The client may still work with what it has read. It would not start again without them.
+        """
+        record = self.before.record
+        if record.stack != self.desired.token_prefix:
+            return []
+        missing = {*record.files, ENDPOINTS}.difference(self.before.files)
+        return [name for name in self.step.files if name in missing]
 
     def _replaces_foreign_files(self) -> bool:
         """This program has no other copy of them."""

@@ -119,6 +119,16 @@ def test_a_check_that_fails_brings_back_the_former_files_and_reloads_them(node: 
     assert (node.files, node.reloads, node.plan()) == (before, ["one", "bad", "one"], ClientUpdates())
 
 
+@pytest.mark.parametrize("name", ["ca.crt", "endpoints"])
+def test_a_check_that_fails_does_not_delete_a_file_again_that_the_host_had_lost(node: Node, name: str) -> None:
+    node.update()
+    before = node.files
+    (node.directory / name).unlink()
+    with pytest.raises(OperationError, match=f"works with them. It keeps the new {name}, which it had lost"):
+        node.update("bad")
+    assert node.files == before
+
+
 @pytest.mark.parametrize(
     ("keys", "problem"),
     [

@@ -130,10 +130,11 @@ class ClientShell:
             raise ScriptError(self.name, self.script.name, CHANGED, f"{kubeadm.MANIFEST} has changed")
         if self["NEW_MANIFEST"] or self["RELOAD"] == "restart":
             self._require_other_api_server()
+        texts = {line.split()[0]: self[f"TEXT_{index}"] for index, line in enumerate(self["WRITE"].splitlines())}
         if node.former is None:
-            node.former = dict(node.files), node.manifest, node.record
-        for index, line in enumerate(self["WRITE"].splitlines()):
-            node.files[line.split()[0]] = self[f"TEXT_{index}"]
+            lost = {name: texts[name] for name in self["LOST"].split()}
+            node.former = node.files | lost, node.manifest, node.record
+        node.files |= texts
         node.record, node.needs_reload = self["RECORD"], node.needs_reload or bool(self["RELOAD"])
         self._set_manifest(self["NEW_MANIFEST"] or node.manifest)
         for member in {*endpoints(self.world, node)} - {*known}:

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Replaces files of a client, each with one rename, after it has saved all former ones.
 # WRITE has a line "NAME MODE PATH" for each file, and TEXT_0, TEXT_1... have their texts.
+# LOST names those that somebody has deleted: the new ones are saved in their place.
 # Needs OWNER, RECORD, RELOAD, KEEP; NEW_MANIFEST or nothing, and the digest OLD_MANIFEST.
 source "$LIBRARY/client_hosts.sh"
 source "$LIBRARY/locks.sh"
@@ -27,6 +28,7 @@ save_former_files() {
   while read -r name _ path; do
     [[ ! -e "$path" && ! -L "$path" ]] || cp -aT "$path" "$fresh/$name"
   done <<<"$FILES"
+  for name in $LOST; do cp -aT "./$name" "$fresh/$name"; done
   [[ ! -e "$RECORDS/record.json" ]] || cp -a "$RECORDS/record.json" "$fresh"
   sync -f "$fresh"
   mv -T "$fresh" "$PENDING"
