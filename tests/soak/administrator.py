@@ -215,8 +215,8 @@ class Administrator:
                     site.members[name] |= self.hosts.member(name)
             case fixes.WriteHostKey(member=name):
                 site.members[name] |= self.hosts.member(name)
-            case fixes.ChangeRelease(minor=minor):
-                site.config["release"] = release(next(one for one in VERSIONS if one.startswith(f"{minor}.")))
+            case fixes.ChangeRelease(minor=minor, version=version):
+                site.config["release"] = release(next(one for one in VERSIONS if one.startswith(version or minor)))
             case _:
                 raise NotImplementedError(f"the administrator cannot {action}")
 

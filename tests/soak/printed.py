@@ -30,6 +30,7 @@ TEXTS = {
     "raise_key": r"raise `(?P<key>[\w.]+)`",
     "remove_key": r"remove `(?P<key>[\w.]+)`",
     "revert_keys": r"restore the former (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration",
+    "change_release": r"change `release` to etcd (?P<version>(?P<minor>\d+\.\d+)\.\d+)",
     "remove_members": rf"remove {MEMBERS} from the configuration",
     "replace_hosts": rf"write `address` and `host_key` of another host for (?:each of )?{MEMBERS}",
     "write_host_key": r"write the new host key into members\.(?P<member>m\d)\.host_key",

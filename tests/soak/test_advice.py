@@ -25,6 +25,7 @@ ACTIONS = (
     fixes.RemoveKey(key="pause_after"),
     fixes.RevertKeys(),
     fixes.RevertKeys(keys=("release", "ports.peer")),
+    fixes.ChangeRelease(minor="3.6", version="3.6.16"),
     fixes.RemoveMembers(members=BOTH),
     fixes.ReplaceHosts(members=BOTH),
     fixes.WriteHostKey(member="m1"),

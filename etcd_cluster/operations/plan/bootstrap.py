@@ -69,8 +69,9 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
 
 def _start_and_record(seen: Observation, names: tuple[str, ...]) -> Plan:
     record = RecordMembers(members=names)
-    if stopped := names_of(host for host in seen.hosts if not host.unit.is_started):
-        return (Start(members=stopped, reason="not running"), record)
+    stopped = (host for host in seen.hosts if not host.unit.is_started or host.fails_for_its_owner)
+    if members := names_of(stopped):
+        return (Start(members=members, reason="not running"), record)
     return (record,)
 
 

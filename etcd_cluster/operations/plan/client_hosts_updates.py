@@ -73,6 +73,8 @@ def renewal_step(
         return None
     if server and not server.is_ready:
         return None
+    if not target.is_kubeadm and not host.endpoints:
+        return None  # it has lost that file, and would not work after a reload
     return UpdateClient(
         members=(target.name,),
         files=files,

@@ -56,14 +56,14 @@ def plan_owner_repair(seen: Observation, desired: Desired) -> Plan:
     This program repairs the owner when it starts a member, and systemd never does. The step comes
     before every step that needs healthy members, because these may need the quorum that it brings.
     """
-    failed = []
-    for name in names_of(reached_members(seen, desired)):
-        host = seen[name]
-        if host.has_wrong_owner and host.unit.has_failed and _has_member_data(seen, desired, name):
-            failed.append(name)
+    failed = tuple(
+        name
+        for name in names_of(reached_members(seen, desired))
+        if seen[name].fails_for_its_owner and _has_member_data(seen, desired, name)
+    )
     if not failed:
         return ()
-    return (Start(members=tuple(failed), reason="the user etcd gets its files back"),)
+    return (Start(members=failed, reason="the user etcd gets its files back"),)
 
 
 def members_to_renew(seen: Observation, desired: Desired) -> tuple[str, ...]:

@@ -59,12 +59,12 @@ def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     )
     if refusal:
         return refusal
+    if not seen.has_quorum:
+        return _plan_without_quorum(seen, desired, name)
     if name not in seen.reached:
         reason = seen.why_unreachable.get(name, "not checked")
         fix = unreachable_fix(seen, desired, [name])
         return membership_refusals.unreachable_newcomer(name, reason, fix)
-    if not seen.has_quorum:
-        return _plan_without_quorum(seen, desired, name)
     entry = listed_entry(seen, desired, name)
     if entry and _has_joined(seen[name], entry):
         return ()
@@ -86,7 +86,7 @@ def _is_before_takeover(seen: Observation, desired: Desired) -> bool:
 
 
 def _plan_without_quorum(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
-    if seen[name].has_member_files:
+    if name in seen.reached and seen[name].has_member_files:
         return ()
     if repair := plan_owner_repair(seen, desired):
         return repair

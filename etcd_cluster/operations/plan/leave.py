@@ -157,6 +157,11 @@ def _issues_before_leave(seen: Observation, desired: Desired, name: str) -> list
         # Members with a full database still vote, and get a larger quota only after this repair.
         desired = without_quota(desired)
     issues = [issue for issue in health_issues(seen, desired) if issue.member != name or may_vote]
+    # Nobody has to repair a member that is removed. A run without this change removes it.
+    issues = [
+        issue.model_copy(update={"fix": ()}) if issue.member in desired.unconfigured else issue
+        for issue in issues
+    ]
     for peer_url in seen.failed:
         entry = find_entry(seen.member_list, peer_url)
         member = entry.name if entry and entry.name else peer_url

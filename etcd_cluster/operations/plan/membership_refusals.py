@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable, Mapping
 
+from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.plan.members import quorum_of
 from etcd_cluster.operations.plan.refusals import (
     DESTROY,
@@ -16,6 +17,7 @@ from etcd_cluster.operations.state.fixes import (
     UP,
     BringBack,
     ByHand,
+    ChangeRelease,
     Command,
     Fix,
     Pulumi,
@@ -63,13 +65,19 @@ def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
     return _after_repair_of_others(name, problem, issues)
 
 
-def joining_with_another_minor(name: str, wanted: str, minors: Iterable[str]) -> Refusal:
-    """One run would change the minor version and the members."""
+def joining_with_another_minor(name: str, wanted: Version, running: Collection[Version]) -> Refusal:
+    """One run would change the minor version and the members.
+
+    The former configuration may have that release too, for example in a paused upgrade.
+    """
+    minors = sorted({version.minor for version in running})
+    newest = max(running)
+    change = ChangeRelease(minor=newest.minor, version=str(newest))
     return refusal(
         f"{name} cannot join with etcd {wanted}, "
         f"because the other members run {' and '.join(minors)}. "
         "The release and the members change in separate runs.",
-        way(RevertKeys(keys=("release",)), UP, note=f"Change the release after {name} has joined."),
+        way(change, UP, note=f"Change to {wanted} after {name} has joined."),
         way(FORMER_MEMBERS, UP, when=f"{name} can wait until all members run {wanted}"),
     )
 

@@ -93,10 +93,10 @@ def refuse_other_minor(
     The cluster rejects an earlier version, and a later one needs the checks of an upgrade first.
     Without `release`, the release of the member's revision counts.
     """
-    minors = {version.minor for other, version in _running_versions(seen).items() if other != name}
+    running = [version for other, version in _running_versions(seen).items() if other != name]
     wanted = _parse_version(release or desired.target(name).revision.version)
-    if wanted and minors and wanted.minor not in minors:
-        return membership_refusals.joining_with_another_minor(name, str(wanted), sorted(minors))
+    if wanted and running and all(version.minor != wanted.minor for version in running):
+        return membership_refusals.joining_with_another_minor(name, wanted, running)
     return None
 
 

@@ -111,8 +111,7 @@ def _mask_cause(host: ObservedHost) -> Cause | None:
 
 def _owner_cause_without_quorum(host: ObservedHost, seen: Observation) -> Cause | None:
     """With a change that waits, `pulumi up` fails at an unreachable host before any repair."""
-    cannot_start = host.unit.has_failed and host.has_wrong_owner and host.data
-    if cannot_start and seen.unreachable and not seen.has_quorum:
+    if host.fails_for_its_owner and host.data and seen.unreachable and not seen.has_quorum:
         return _cause_with_fix(WRONG_OWNER, OnHost(members=(host.name,), command=REPAIR_OWNER))
     return None
 

@@ -256,13 +256,16 @@ class ReplaceHosts(Record):
 
 
 class ChangeRelease(Record):
-    """Write the latest release of this minor version into the configuration."""
+    """Write a release of this minor version into the configuration."""
 
     action: Literal["change_release"] = "change_release"
     minor: str
+    version: str = ""  # empty: the latest one
 
     def __str__(self) -> str:
         """The action in words."""
+        if self.version:
+            return f"change `release` to etcd {self.version}"
         return f"change to the latest release of {self.minor}"
 
 

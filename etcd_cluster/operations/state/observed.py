@@ -204,6 +204,11 @@ class ObservedHost(Record):
         return self.data or self.identity is not None
 
     @property
+    def fails_for_its_owner(self) -> bool:
+        """Whether systemd starts etcd in vain. Only a start by this program corrects the owner."""
+        return self.has_wrong_owner and self.unit.has_failed
+
+    @property
     def is_bare(self) -> bool:
         """Whether the host has no release and no files of a member, as after a reinstallation."""
         has_files = self.installed or self.has_member_files

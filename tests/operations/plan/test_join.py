@@ -101,7 +101,7 @@ def test_no_member_joins_with_another_minor_version() -> None:
         steps = plan_join(seen, desired(3, revision(release=release)), "m2")
         assert isinstance(steps, Refusal)
         assert f"m2 cannot join with etcd {release}, because the other members run 3.6" in steps.words
-        assert "Change the release after m2 has joined" in steps.words
+        assert f"Change to {release} after m2 has joined" in steps.words
 
 
 def test_no_member_joins_without_quorum() -> None:

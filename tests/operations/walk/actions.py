@@ -278,7 +278,8 @@ def _edited(now: Configuration, former: Configuration | None, action: fixes.Acti
         case fixes.RemoveMembers(), _:
             return now.without(*action.members)
         case fixes.ChangeRelease(), _:
-            return now._replace(version=max(one for one in RELEASES if one.startswith(action.minor)))
+            version = action.version or max(one for one in RELEASES if one.startswith(action.minor))
+            return now._replace(version=version, downgrade=now.downgrade if now.downgrade == action.minor else "")
         case fixes.RevertKeys(), _:
             reverted = former and _reverted(now, former, action.keys)
             # The release may have been restored by an earlier advice, and only the stack does not know it yet.

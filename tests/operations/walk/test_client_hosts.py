@@ -342,3 +342,12 @@ def test_no_command_breaks_a_law_in_walks_with_clients() -> None:
     solved = set()
     for seed in SEEDS:
         walk(seed, solved, EVENTS | CLIENT_EVENTS, clients=CLIENT_HOSTS)
+
+
+def test_a_client_that_has_lost_its_endpoints_is_not_reloaded_for_a_certificate_alone() -> None:
+    world = with_clients()
+    del world.nodes["db1"].files["endpoints"]
+    lose_host(world, "m3")
+    configure(world, leaf=2)
+    command(world, *UP)
+    assert "db1" in working(world)

@@ -80,3 +80,9 @@ def test_a_cluster_that_serves_before_all_members_have_started_does_not_restart_
     configure(world, settings="refused")
     assert "is healthy again" in command(world, *UP).words
     assert len(world.serving) == 3
+
+
+def test_a_member_that_has_never_started_gets_its_files_from_a_new_user_etcd() -> None:
+    world = killed_when(lambda later: later.machines["m3"].current, new_stack())
+    delete_user(world, "m1")
+    assert_leads_out(world)

@@ -142,3 +142,36 @@ def test_no_certificates_are_renewed_for_a_cluster_that_cannot_get_its_quorum_ba
     for name in ("m2", "m3"):
         lose_host(world, name)
     assert_leads_out(world)
+
+
+def test_a_member_that_is_removed_needs_no_rebuild() -> None:
+    world = cluster()
+    damage_data(world, "m1")
+    configure(world, members=(Declared("m2"), Declared("m3", rebuild=1)))
+    settle(world)
+    refused = command(world.copy(), *UP, "--skip-preview").words
+    assert "Restore the former `members.m3`" in refused
+    assert "rebuild" not in refused
+    assert_leads_out(world)
+
+
+def test_a_lost_new_member_does_not_hide_that_the_cluster_has_no_quorum() -> None:
+    world = cluster(2)
+    add_m4(world)
+    world = killed_when(lambda later: later.machines["m4"].identity, world)
+    lose_host(world, "m4")
+    world.machines["m1"].power = "off"
+    world.machines["m1"].stop()
+    assert_leads_out(world)
+
+
+def test_a_member_joins_a_paused_upgrade_with_the_release_of_the_others() -> None:
+    world = cluster(version="3.5.35")
+    configure(world, version="3.6.16", pause_after=1)
+    assert command(world, *UP).code == 0
+    [upgraded] = [name for name in world.serving if world.machines[name].current.version == "3.6.16"]
+    world.machines[upgraded] = Machine(key=2)
+    world.configuration = world.configuration.with_member(Declared(upgraded, key=2))
+    settle(world)
+    assert "Change `release` to etcd 3.5.35" in command(world.copy(), *UP).words
+    assert_leads_out(world)

@@ -175,3 +175,10 @@ def test_a_disk_that_exists_is_mounted_before_a_restore_is_advised(size: int) ->
         settle(world)
         command(world, *UP_WITHOUT_PREVIEW)
     assert_leads_out(world)
+
+
+def test_a_restore_that_has_begun_gives_a_new_user_etcd_its_files() -> None:
+    world = restore_killed_when(lambda later: later.machines["m1"].restore.former, cluster_with_backup(2))
+    world.machines["m1"].stop()
+    delete_user(world, "m1")
+    assert_leads_out(world)

@@ -36,6 +36,7 @@ from etcd_cluster.operations.state.alarms import cluster_alarms
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues, is_outdated
+from etcd_cluster.operations.state.inventory import MISSING_USER
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.restores import RestoreRecord
 
@@ -132,7 +133,7 @@ def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str])
         elif is_outdated(seen[name], desired.target(name)):
             outdated.append(name)
             stopped.append(name)
-        elif not seen[name].unit.is_started:
+        elif _needs_start(seen[name]):
             stopped.append(name)
     steps: list[Step] = []
     if outdated:
@@ -142,6 +143,12 @@ def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str])
     if stopped or not _has_passed_check(seen, desired):
         steps.append(CheckRestored(members=names))
     return tuple(steps)
+
+
+def _needs_start(host: ObservedHost) -> bool:
+    """If the user etcd is missing, the check names `pulumi up`, which creates it."""
+    can_get_its_files = host.fails_for_its_owner and MISSING_USER not in host.missing
+    return not host.unit.is_started or can_get_its_files
 
 
 def _with_last_steps(steps: Plan, seen: Observation, desired: Desired) -> Plan | Refusal:
