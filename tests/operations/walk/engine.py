@@ -234,7 +234,8 @@ class Up:
         )
         if result.waiting:
             pulumi.log.warn("the change of c is paused")
-        self.stack.completed = phase_after_run(self.stack.completed, self.renewal, result)
+        last = self.renewal if self.is_takeover else self.stack.completed  # as `Adoption.phases` has it
+        self.stack.completed = phase_after_run(last, self.renewal, result)
 
     def _differs(self) -> bool:
         seen = self.look()
