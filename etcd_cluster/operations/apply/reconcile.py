@@ -26,6 +26,7 @@ from etcd_cluster.operations.plan.account_steps import AccountStep
 from etcd_cluster.operations.plan.accounts import watch_reminders
 from etcd_cluster.operations.plan.client_hosts import config_map_reminders
 from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.repetition import why_in_vain
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.rollout import refuse_damaged
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
@@ -40,6 +41,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
 from etcd_cluster.operations.state.client_hosts import DELIVERED, delivered_hosts
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import Command, way
 from etcd_cluster.operations.state.observed import Observation
 
 MAX_SURPRISES = 3  # how often the cluster may change unexpectedly during a run
@@ -176,12 +178,12 @@ async def _do_steps(
             break
 
         seen = await with_accounts(seen, desired, hosts) if reads_accounts else seen
-        steps = planner(seen, desired)
-        if isinstance(steps, Refusal):
+        steps = _steps_or_error(planner(seen, desired), done, seen, desired)
+        if isinstance(steps, OperationError):
             surprises += 1
             if not has_begun or surprises > MAX_SURPRISES:
-                raise steps.error()
-            # A single missing answer must not leave the change unfinished.
+                raise steps
+            # A single missing or late answer must not leave the change unfinished.
             seen = await _observe_after_pause(desired, hosts)
             continue
         if not steps or isinstance(steps[0], Pause):
@@ -210,6 +212,19 @@ async def _do_steps(
             # Never repeat a step without a new observation: it may be done.
             seen = await _observe_after_pause(desired, hosts)
     raise NotHealthyError(f"{desired.cluster}: {ENDLESS}")
+
+
+def _steps_or_error(
+    planned: Plan | Refusal, done: list[Step], seen: Observation, desired: Desired
+) -> Plan | OperationError:
+    """The plan, unless it is a refusal or begins with a step that was just undone."""
+    if isinstance(planned, Refusal):
+        return planned.error()
+    if planned and (problem := why_in_vain(planned[0], done)):
+        status = Command(arguments=("status",), stack=desired.stack)
+        fix = way(status, note="It shows what to repair.")
+        return NotHealthyError(f"{problem}\n{describe_cluster(seen, desired)}\n", fix)
+    return planned
 
 
 def _announce_plan(steps: Plan, seen: Observation, desired: Desired) -> None:

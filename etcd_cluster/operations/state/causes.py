@@ -88,7 +88,8 @@ def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     """The cause if etcd cannot start with its data."""
     # While etcd starts for the first time, the journal may still end with errors of former data.
     has_ended = host.unit.restarts or host.unit.has_failed
-    if host.status or not has_ended:
+    # The journal and the unit also outlive data that were archived.
+    if host.status or not has_ended or not host.data:
         return None
     error = _last_damage_error(host)
     if not error:

@@ -24,6 +24,10 @@ def test_a_damaged_log_leads_to_the_rebuild_of_the_member() -> None:
     assert "Raise `members.m3.rebuild`" in words
 
 
+def test_the_errors_of_archived_data_count_for_nothing() -> None:
+    assert reason(changed(crashed(MISMATCH), "m3", data=False, identity=None, initial=None)) == ""
+
+
 def test_without_quorum_no_member_can_be_rebuilt() -> None:
     words = str(plan(crashed(MISMATCH, quorum=False), confirmed()[1]))
     assert "rebuild" not in words

@@ -8,6 +8,8 @@ source "$LIBRARY/service.sh"
 
 lock
 if is_loaded; then systemctl disable --now --quiet etcd.service; fi
+# Otherwise, the failures of these data would count for the next ones.
+systemctl reset-failed etcd.service 2>/dev/null || true
 archive_data
 rm -f "$ROOT/initial.yml" "$ROOT/identity.json"
 # A VM that is deleted next loses its power without a clean shutdown.
