@@ -16,6 +16,7 @@ from tests.operations.walk.events import RELEASES, bring_back, lose_state
 from tests.operations.walk.scripts import save_snapshot
 from tests.operations.walk.stack import Configuration, Declared
 from tests.operations.walk.users import CLIENT
+from tests.operations.walk.vm_engine import new_world, refresh
 from tests.operations.walk.world import Machine, Restore, World
 
 Work = Callable[[], object] | Line  # by hand, or a command
@@ -46,8 +47,7 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
         case fixes.Again():
             return [_again(line, action)]
         case fixes.Pulumi():
-            is_up = action.arguments[0] == "up"
-            return [("pulumi", *action.arguments)] if is_up else None  # there are no VMs, and the data are needed
+            return _pulumi(world, action.arguments)
         case fixes.Command():
             return _command(action.arguments)
         case fixes.Wait():
@@ -101,6 +101,12 @@ def _again(line: Line, action: fixes.Again) -> Line:
         place = words.index(option)
         del words[place : place + 1 + (option in VALUED)]
     return (*words, *action.add)
+
+
+def _pulumi(world: World, arguments: Line) -> list[Work] | None:
+    if arguments == ("refresh",) and world.configuration.vms:
+        return [partial(refresh, world)]
+    return [("pulumi", *arguments)] if arguments[0] == "up" else None  # the data are needed
 
 
 def _command(arguments: Line) -> list[Work] | None:
@@ -293,11 +299,13 @@ def _reverted(now: Configuration, former: Configuration, keys: tuple[str, ...]) 
         match key.split("."):
             case ["release"]:
                 now = now._replace(version=former.version, downgrade=former.downgrade)
+            case ["image" | "machine", *_]:
+                now = now._replace(vms=former.vms)
             case ["members"]:
                 now = now._replace(members=former.members)
             case ["members", name]:
                 now = now.with_member(member) if (member := former.member(name)) else now.without(name)
-    return now if keys else former._replace(generation=now.generation, clients=now.clients)
+    return now if keys else former._replace(generation=now.generation, clients=now.clients, renewals=now.renewals)
 
 
 def _apply(world: World, before: Configuration, edited: Configuration) -> None:
@@ -331,6 +339,9 @@ def _replace_host(world: World, name: str) -> None:
 
 def _new_stack(world: World) -> None:
     lose_state(world)
+    if world.configuration.vms:
+        world.machines = new_world(world.configuration).machines
+        return
     for name in world.configuration.names:
         _replace_host(world, name)
 

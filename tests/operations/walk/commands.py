@@ -18,6 +18,7 @@ from tests.operations.walk.engine import Up, run_command
 from tests.operations.walk.etcd import write
 from tests.operations.walk.hosts import Run
 from tests.operations.walk.states import seen_states, state_of
+from tests.operations.walk.vm_engine import UpOnVms
 from tests.operations.walk.world import World
 from tests.operations.world import KilledError
 
@@ -76,7 +77,7 @@ def _answer(run: Run, line: Line) -> Outcome:
             return _status(answer)
         fix = json.loads(answer.text).get("fix", ()) if "--json" in line else ()
         return Outcome(line, answer.code, answer.text, fix=FIX.validate_python(fix))
-    up = Up(run)
+    up = UpOnVms(run) if run.world.configuration.vms else Up(run)
     if "--skip-preview" not in line:
         up.preview()
     up.update()

@@ -36,7 +36,7 @@ def _spec(configuration: Configuration) -> ClusterSpec:
 def _configured(*_: object) -> ClusterSpec:
     configuration = runs[-1].world.configuration
     clients = {"clients": configuration.clients, "check": configuration.check}
-    return _spec(Configuration(configuration.members, configuration.version, **clients))
+    return _spec(Configuration(configuration.members, configuration.version, vms=configuration.vms, **clients))
 
 
 def _connections(targets, *_: object, **__: object) -> Connections:

@@ -137,10 +137,13 @@ class Up:
 
     def update(self) -> None:
         self.stack.begun = self.renewal
-        _side_by_side([self._member(member) for member in self.configuration.members])
+        self._apply_members()
         self._rollout()
         gone = [name for name in self.stack.members if not self.configuration.member(name)]
         _side_by_side([self._deleted(name) for name in gone])
+
+    def _apply_members(self) -> None:
+        _side_by_side([self._member(member) for member in self.configuration.members])
 
     def _joins(self, member: Declared) -> bool:
         old = self.stack.members.get(member.name)

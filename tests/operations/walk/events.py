@@ -12,6 +12,7 @@ from tests.operations.walk.commands import UP, command
 from tests.operations.walk.scripts import back_up
 from tests.operations.walk.stack import GIB, NAMES, Declared, Stack
 from tests.operations.walk.users import CLIENT
+from tests.operations.walk.vm_engine import refresh
 from tests.operations.walk.world import Machine, World
 
 Event = Callable[[World, Random], str | None]
@@ -102,7 +103,8 @@ def the_release_changes(world: World, random: Random) -> None:
 
 @event(2)
 def a_member_is_added(world: World, random: Random) -> None:
-    free = [name for name in NAMES if name not in world.configuration.names and world.machines[name].power == "on"]
+    usable = [name for name in NAMES if world.configuration.vms or world.machines[name].power == "on"]
+    free = [name for name in usable if name not in world.configuration.names]
     if free:
         name = random.choice(free)
         added = world.configuration.with_member(Declared(name, world.machines[name].key))
@@ -159,6 +161,19 @@ ADOPTION_EVENTS: dict[Event, int] = {
     a_new_stack_adopts_the_cluster: 20,
     the_adopted_certificates_are_replaced_or_kept: 8,
 }
+
+
+# only in aimed walks: with `@event`, they would change the history of every seed
+
+
+def a_wrong_host_key_is_written(world: World, random: Random) -> None:
+    member = random.choice(world.configuration.members)
+    world.history.append(f"a wrong host key is pasted for {member.name}")
+    _change(world, random, members=world.configuration.with_member(member._replace(key=-world.count())).members)
+
+
+def certificates_of_members_are_renewed(world: World, random: Random) -> None:
+    _change(world, random, renewals=world.configuration.renewals + 1)
 
 
 # users
@@ -379,6 +394,45 @@ def the_database_is_full(world: World, random: Random) -> str | None:
     name = random.choice(world.serving)
     world.cluster_of(name).size = int(world.machines[name].running.settings.rpartition("-")[2]) * GIB
     return "the database has reached its quota"
+
+
+# VMs
+
+
+def the_image_changes(world: World, random: Random) -> None:
+    vms = world.configuration.vms
+    _change(world, random, vms=vms._replace(image=vms.image + 1))
+
+
+def the_vms_are_resized(world: World, random: Random) -> None:
+    vms = world.configuration.vms
+    _change(world, random, vms=vms._replace(memory=vms.memory + 1))
+
+
+def a_vm_is_deleted_with_its_volumes(world: World, random: Random) -> str:
+    name, _ = _host(world, random)
+    world.machines[name] = Machine(power="lost")
+    return f"the VM of {name} is deleted with its volumes"
+
+
+def pulumi_refresh(world: World, _: Random) -> str:
+    refresh(world)
+    return "$ pulumi refresh"
+
+
+def on_vms(weights: dict[Event, int]) -> dict[Event, int]:
+    """The events for a configuration with `vms`. The stack has the keys and the disks of its VMs."""
+    impossible = (
+        a_host_is_reinstalled_with_its_key,
+        a_host_is_reinstalled_with_a_new_key,
+        most_hosts_are_reinstalled,
+        a_wrong_host_key_is_written,
+        a_disk_is_not_mounted,
+        the_state_is_lost,
+        *ADOPTION_EVENTS,
+    )
+    own = {the_image_changes: 4, the_vms_are_resized: 5, a_vm_is_deleted_with_its_volumes: 4, pulumi_refresh: 2}
+    return weights | dict.fromkeys(impossible, 0) | own
 
 
 def _erase(machine: Machine) -> None:

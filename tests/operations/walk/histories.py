@@ -6,11 +6,12 @@ from tests.operations.walk.administrator import lead_out
 from tests.operations.walk.commands import STATUS, UP, command
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.stack import GIB, NAMES, Configuration, Declared
+from tests.operations.walk.vm_engine import new_world
 from tests.operations.walk.world import World
 
 
 def cluster(size: int = 3, **keys: object) -> World:
-    world = World(Configuration(tuple(map(Declared, NAMES[:size])), **keys))
+    world = new_world(Configuration(tuple(map(Declared, NAMES[:size])), **keys))
     assert command(world, *UP).code == 0
     return world
 

@@ -36,8 +36,13 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
 
 
 def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
-    """A run that has printed its plan was not refused at first: it may do these steps, and meet an obstacle then."""
-    is_refused = outcome.code == RefusalError.exit_code and "  plan: " not in outcome.progress
+    """A run that has printed its plan was not refused at first: it may do these steps, and meet an obstacle then.
+
+    The same applies to a run in which Pulumi has created a VM. But no run may then say that nothing was changed.
+    """
+    has_begun = "  plan: " in outcome.progress or bool(_domains(after) - _domains(before))
+    denies_changes = "nothing was changed" in outcome.words.lower()
+    is_refused = denies_changes or (outcome.code == RefusalError.exit_code and not has_begun)
     for name, machine in before.machines.items():
         token = token_of(machine)
         # A new voter has the data of the cluster before it has an identity.
@@ -52,6 +57,10 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -
         yield "law 1: the command was refused, and has changed the host of a client"
     if is_refused and after.store != before.store:
         yield "law 1: the command was refused, and has changed the store"
+
+
+def _domains(world: World) -> set[str]:
+    return {vm.domain for vm in world.stack.vms.values() if vm.domain}
 
 
 def _without_uploads(machine: Machine) -> Machine:

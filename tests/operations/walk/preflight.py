@@ -13,7 +13,8 @@ def run_preflight(run: Run, desired: Desired, member: str) -> None:
     visit = _visit(run, desired)
     if not visit.unreachable:
         return
-    all_existing = desired.preflight.model_copy(update={"existing": tuple(run.world.configuration.names)})
+    existing = tuple(one.name for one in desired.members if not one.data_volume)
+    all_existing = desired.preflight.model_copy(update={"existing": existing})
     desired = desired.model_copy(update={"preflight": all_existing})
     findings = all_findings(desired, visit.model_copy(update={"hosts": {}}))
     if blocking_errors(findings, desired, visit, {member}):

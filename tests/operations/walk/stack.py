@@ -14,6 +14,7 @@ from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.client_texts import authority_digests
 from etcd_cluster.operations.state.desired import WITH_FORMER, Revision
 from tests.operations.walk.users import CLIENT, CLIENT_PREFIX
+from tests.operations.walk.vm_state import Hardware, RecordedVm, exported_vms, written_vms
 
 NAMES = ("m1", "m2", "m3", "m4", "m5")
 CLIENT_HOSTS = ("cp1", "cp2", "db1")
@@ -53,6 +54,8 @@ class Configuration(NamedTuple):
     leaf: int = 1  # another number renews the certificates of clients
     check: str = "check"  # of the plain client. Any other command fails
     switch_to: str = ""
+    renewals: int = 0  # of the certificates of members. Time causes them, so no edit takes one back
+    vms: Hardware | None = None  # None: the members are on existing hosts
 
     @property
     def names(self) -> list[str]:
@@ -100,6 +103,7 @@ class Stack:
     begun: Rotation = field(default_factory=Rotation)  # the phase of the last run
     adopted: Adopted | None = None
     root_tools: bool = False
+    vms: dict[str, RecordedVm] = field(default_factory=dict)
 
     @property
     def prefix(self) -> str:
@@ -123,7 +127,7 @@ class Stack:
             if one
         ]
         sentinel = {"urn": "pulumi:index:Stash::sentinel", "type": "pulumi:index:Stash", "outputs": {"output": "c"}}
-        return {"deployment": {"resources": [sentinel, *resources]}}
+        return {"deployment": {"resources": [sentinel, *resources, *exported_vms(self.vms)]}}
 
 
 def address(name: str) -> str:
@@ -143,19 +147,20 @@ def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> R
     trusted = "+".join([*adopted, *(f"{stack.number}g{generation}" for generation in trust.trusted)])
     trusted += "-revoked" * bool(renewal.revoked and configuration.clients)
     settings = f"{configuration.settings}-{configuration.quota}"
-    tools = "-root" * stack.root_tools
+    leaves = "-root" * stack.root_tools + f"-leaf{configuration.renewals}" * bool(configuration.renewals)
     return Revision(
         release=configuration.version,
         settings=settings,
-        credentials=f"{stack.number}g{trust.signs}-{trusted}{tools}{WITH_FORMER * renewal.serves_adopted}",
+        credentials=f"{stack.number}g{trust.signs}-{trusted}{leaves}{WITH_FORMER * renewal.serves_adopted}",
         restart=f"{configuration.version}-{settings}-{trusted}",
     )
 
 
-def target(member: Declared) -> dict[str, Any]:
+def target(member: Declared, *, is_vm: bool = False) -> dict[str, Any]:
     """A member in the input of operations, without its revision."""
     login = {"address": address(member.name), "user": "root", "host_key": host_key(member.name, member.key)}
-    return {"name": member.name, "address": login["address"], "host": login, "host_identity": login["host_key"]}
+    machine = {"host_identity": "", "data_volume": True} if is_vm else {"host_identity": login["host_key"]}
+    return {"name": member.name, "address": login["address"], "host": login, **machine}
 
 
 def common(stack: Stack) -> dict[str, Any]:
@@ -181,7 +186,9 @@ def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dic
         "downgrade": configuration.downgrade,
         "pause_after": configuration.pause_after,
         "preflight": {"quota": configuration.quota * GIB},
-        "members": [target(member) | {"revision": made} for member in configuration.members],
+        "members": [
+            target(member, is_vm=bool(configuration.vms)) | {"revision": made} for member in configuration.members
+        ],
     }
 
 
@@ -234,4 +241,5 @@ def written(configuration: Configuration) -> dict[str, object]:
         for member in configuration.members
     }
     keys = {"name": "c", "release": {"version": configuration.version, **download}, "members": members}
+    keys |= written_vms(configuration.names) if configuration.vms else {}
     return keys | {"allow": ["even_size"], "clients": _clients(configuration)}

@@ -44,6 +44,7 @@ def state_of(world: World) -> int:
         (name, one.declared == configuration.member(name), one.installed, bool(one.membership))
         for name, one in sorted(stack.members.items())
     )
+    recorded += tuple((name, vm.state) for name, vm in sorted(stack.vms.items()))
     hosts = tuple(host_of(name, machine) for name, machine in world.machines.items())
     phase = stack.completed.generation, stack.completed.phase
     nodes = tuple((str(node), *sorted(node.files.items()), node.record) for node in world.nodes.values())

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 from random import Random
+from typing import NamedTuple
 
 from tests.operations.walk.administrator import has_data_left, lead_out
 from tests.operations.walk.commands import STATUS, UP, Line, command
@@ -9,15 +10,25 @@ from tests.operations.walk.etcd import settle, write
 from tests.operations.walk.events import EVENTS, Event
 from tests.operations.walk.stack import NAMES, Configuration, Declared
 from tests.operations.walk.states import seen_states, state_of
+from tests.operations.walk.vm_engine import new_world
 from tests.operations.walk.world import World
 
 LENGTH = 8  # events
 SIZES = (1, 2, 3, 3, 3, 3, 3, 3, 4, 5)
 DRAWS = 10  # of events, until one is possible
-REPAIRED = 0.25  # how often the walk goes on from the repaired cluster. Otherwise faults add up
 
 
-def walk(seed: int, solved: set[tuple[int, Line]], events: Mapping[Event, int] = EVENTS, **keys: object) -> None:
+class Aim(NamedTuple):
+    repaired: float = 0.25  # how often the walk goes on from the repaired cluster. Otherwise faults add up
+    first_kill: int | None = None  # the first run is killed so many changes after its members have started
+
+
+UNAIMED = Aim()
+
+
+def walk(
+    seed: int, solved: set[tuple[int, Line]], events: Mapping[Event, int] = EVENTS, aim: Aim = UNAIMED, **keys: object
+) -> None:
     """AssertionError with the seed and the history if the product breaks a law.
 
     `solved` has the states that earlier walks have found a way out of, each with the administrator's first command.
@@ -25,17 +36,20 @@ def walk(seed: int, solved: set[tuple[int, Line]], events: Mapping[Event, int] =
     """
     random = Random(seed)  # noqa: S311
     members = tuple(map(Declared, NAMES[: random.choice(SIZES)]))
-    world = World(Configuration(members, random.choice(["3.5.35", "3.6.16"]), backup=random.random() < 0.7, **keys))
+    world = new_world(Configuration(members, random.choice(["3.5.35", "3.6.16"]), backup=random.random() < 0.7, **keys))
     world.history.append(f"a new stack: {world.configuration}")
     current = world
+    changes = random.randrange(24) if random.random() < 0.1 else None
+    if aim.first_kill is not None:
+        changes = (5 if world.configuration.vms else 4) * len(members) + aim.first_kill
     try:
-        command(world, *UP, killed_after=random.randrange(24) if random.random() < 0.1 else None)
+        command(world, *UP, killed_after=changes)
         for _ in range(LENGTH):
             current = world
             _happen(world, random, events)
             if not has_data_left(world):
                 return
-            first, is_kept = random.choice([UP, STATUS]), random.random() < REPAIRED
+            first, is_kept = random.choice([UP, STATUS]), random.random() < aim.repaired
             case = state_of(world), first
             if is_kept or case not in solved:
                 current = world if is_kept else world.copy()
