@@ -26,8 +26,8 @@ from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
 
-SECONDS = 10  # that this check may add to a run
-CLIENT_SECONDS = 8  # less, so that the host of a client cannot prevent the check of the members
+SECONDS = 10  # for the host of each member. The rollout waits longer for a slow one
+CLIENT_SECONDS = 8  # for the host of each client
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -46,19 +46,19 @@ async def probe_hosts(
     members = tuple(member for member in desired.members if member.name in existing)
     not_checked = f"{desired.cluster} was not checked"
     try:
-        async with asyncio.timeout(SECONDS):
-            seen = await observe_now(desired.model_copy(update={"members": members}))
-    except TimeoutError:
-        pulumi.log.warn(f"{not_checked}: not every host answered within {SECONDS} s")
-        return None
+        seen = await observe_now(desired.model_copy(update={"members": members}), SECONDS)
     except OperationError as error:
         pulumi.log.warn(f"{not_checked}: {error}")
         return None
-    if not seen.hosts and not recreated:  # so nothing shows whether there is a cluster
+    if not (seen.hosts or recreated or _has_slow_host(seen)):  # so nothing can show a cluster
         problem = f"{not_checked}: {seen.unreachable_text}"
         pulumi.log.warn(problem_with_fix(problem, _connection_fix(seen, desired)))
         return None
     return ProbeResult(desired=desired, recreated=frozenset(recreated), observation=seen)
+
+
+def _has_slow_host(seen: Observation) -> bool:
+    return any(host.slow for host in seen.unreachable)
 
 
 def _connection_fix(seen: Observation, desired: Desired) -> Fix:
@@ -108,23 +108,18 @@ async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:
 async def _observe_stack(stack: str, cluster: str) -> tuple[Desired, Observation]:
     """The desired state of the stack's last run, and what its hosts report now."""
     desired = without_client_hosts(await asyncio.to_thread(export.read_desired, stack, cluster))
-    try:
-        # A host that hangs is an issue like any other: its own limit has to end first.
-        async with asyncio.timeout(SECONDS + desired.limits.observe):
-            return desired, await observe_now(desired)
-    except TimeoutError:
-        raise OperationError("not every host answered in time") from None
+    return desired, await observe_now(desired)
 
 
-async def observe_now(desired: Desired) -> Observation:
-    """What the hosts report now. Does not wait for a host to boot."""
+async def observe_now(desired: Desired, seconds: float | None = None) -> Observation:
+    """What the hosts report now, each within `seconds`. Does not wait for a host to boot."""
     host_limits = _with_observe_at_most(desired.limits, SECONDS)
     # etcdctl waits for a part of limits.observe. With a high limit, a member without quorum would
     # not answer in time.
     etcdctl_limits = _with_observe_at_most(desired.limits, DesiredLimits().observe)
     limited = desired.model_copy(update={"limits": etcdctl_limits})
     async with Connections(all_logins(desired), host_limits, patience=0) as hosts:
-        seen = await observe_with_clients(limited, hosts, CLIENT_SECONDS)
+        seen = await observe_with_clients(limited, hosts, CLIENT_SECONDS, seconds)
         return await with_accounts(seen, limited, hosts)
 
 
@@ -136,6 +131,8 @@ def is_repair_needed(result: ProbeResult) -> bool:
     """Whether the rollout must repair a cluster whose configuration did not change."""
     if result.recreated:  # then its inputs change
         return False
+    if _has_slow_host(result.observation):
+        return True  # the rollout waits for limits.observe
     steps = plan(result.observation, result.desired)
     if not isinstance(steps, Refusal):
         return bool(steps) and not isinstance(steps[0], Pause)

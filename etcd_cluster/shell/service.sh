@@ -2,6 +2,7 @@
 # Starts and stops etcd.service.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
+source "$LIBRARY/frozen.sh"
 source "$LIBRARY/units.sh"
 
 is_loaded() { [[ "$(systemctl show -p LoadState --value etcd.service)" == loaded ]]; }
@@ -32,6 +33,7 @@ adapt_unit() { # before etcd starts: the host may have changed since the last st
 }
 
 start_etcd() { # does not wait: etcd is ready only when the cluster has quorum
+  stop_if_frozen
   mount_data
   enable_unit etcd.service
   adapt_unit
@@ -40,6 +42,7 @@ start_etcd() { # does not wait: etcd is ready only when the cluster has quorum
 }
 
 restart_etcd() {
+  stop_if_frozen
   systemctl reset-failed etcd.service 2>/dev/null || true
   systemctl restart --no-block etcd.service
   await_ready
@@ -48,6 +51,7 @@ restart_etcd() {
 halt_etcd() { # it does not start at the next boot either
   is_loaded || return 0
   systemctl disable --quiet etcd.service
+  stop_if_frozen
   # A leader tries for seconds to move its leadership, although all members stop. Its log is on the
   # disk already.
   if ! timeout 2 systemctl stop etcd.service; then

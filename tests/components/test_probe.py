@@ -40,7 +40,7 @@ def as_input(wanted: Desired) -> DesiredInput:
 def test_a_failed_check_is_a_warning_and_the_preview_continues(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    async def fails(_: Desired, __: Connections) -> Observation:
+    async def fails(*_: object) -> Observation:
         raise ScriptError("m1", "health", 66, "no space left")
 
     monkeypatch.setattr(client_hosts, "observe", fails)
@@ -52,7 +52,7 @@ def test_a_failed_check_is_a_warning_and_the_preview_continues(
 def test_hosts_that_refuse_the_login_are_not_reported_as_a_missing_cluster(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    async def refuses(_: Desired, __: Connections) -> Observation:
+    async def refuses(*_: object) -> Observation:
         refused = (Unreachable(name=f"m{n}", reason="the host rejects the SSH key", refused=True) for n in (1, 2, 3))
         return Observation(hosts=(), unreachable=tuple(refused))
 
@@ -69,7 +69,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     seen, wanted = confirmed()
     failed = BackupAttempt(time="2026-12-23T10:00:00Z", ended="failed", reason="the store does not answer")
 
-    async def observed(_: Desired, __: Connections) -> Observation:
+    async def observed(*_: object) -> Observation:
         return changed(seen, "m2", backups=HostBackups(every=60, backup=failed))
 
     monkeypatch.setattr(client_hosts, "observe", observed)
@@ -89,7 +89,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
 
 
 def test_hosts_without_a_route_are_not_blamed_on_the_login(monkeypatch, capsys) -> None:
-    async def no_route(_: Desired, __: Connections) -> Observation:
+    async def no_route(*_: object) -> Observation:
         return Observation(hosts=(), unreachable=(Unreachable(name="m1", reason="Network is unreachable"),))
 
     monkeypatch.setattr(client_hosts, "observe", no_route)
@@ -164,7 +164,7 @@ def test_a_stopped_member_is_started_even_if_another_host_is_unreachable() -> No
 def test_a_host_that_hangs_is_an_issue_of_the_other_stack(monkeypatch: pytest.MonkeyPatch) -> None:
     seen, wanted = confirmed()
 
-    async def hangs(_: Desired, __: Connections) -> Observation:
+    async def hangs(*_: object) -> Observation:
         await asyncio.sleep(0.1)  # until the limit of this host
         return unreachable(seen, "m2")
 
@@ -189,3 +189,25 @@ def test_a_high_limit_does_not_make_a_member_without_quorum_too_slow_for_the_pre
         probe.observe_now(wanted.model_copy(update={"limits": wanted.limits.model_copy(update={"observe": 90})}))
     )
     assert waits == [3] * len(seen.hosts)
+
+
+@pytest.mark.parametrize("slow", [{"m2"}, {"m1", "m2", "m3"}])
+def test_a_slow_host_discards_no_other_answer_and_is_left_to_the_rollout(monkeypatch, capsys, slow) -> None:
+    seen, _ = confirmed()
+
+    async def run(_, name, *__):
+        if name in slow:
+            await asyncio.Event().wait()
+        return ""
+
+    monkeypatch.setattr(Connections, "run", run)
+    monkeypatch.setattr("etcd_cluster.operations.observe.cluster.parse_host", lambda member, _: seen[member.name])
+    monkeypatch.setattr(probe, "SECONDS", 0.01)
+    looked = look()
+    assert looked
+    assert looked.observation.reached.keys() == seen.reached.keys() - slow
+    assert probe.is_repair_needed(looked)
+    probe.print_preview(looked, "c1", [])
+    printed = capsys.readouterr().err
+    assert "m2: it has not answered within 0.01 s" in printed
+    assert "not checked" not in printed

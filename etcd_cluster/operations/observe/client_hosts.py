@@ -30,10 +30,16 @@ async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -
     return seen.model_copy(update={"client_hosts": observed})
 
 
-async def observe_with_clients(desired: Desired, hosts: Hosts, seconds: float = 0) -> Observation:
-    """Members and clients at the same time. `seconds` replaces limits.observe for the clients."""
+async def observe_with_clients(
+    desired: Desired, hosts: Hosts, seconds: float = 0, member_seconds: float | None = None
+) -> Observation:
+    """Members and clients at the same time. `seconds` replaces limits.observe for the clients.
+
+    `member_seconds` is a further limit for the host of each member.
+    """
     seen, observed = await asyncio.gather(
-        observe(desired, hosts), _observe_all(desired, hosts, seconds or desired.limits.observe)
+        observe(desired, hosts, member_seconds),
+        _observe_all(desired, hosts, seconds or desired.limits.observe),
     )
     return seen.model_copy(update={"client_hosts": observed})
 

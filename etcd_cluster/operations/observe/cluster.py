@@ -16,14 +16,29 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost, Un
 REQUESTS = 6  # each request to etcd may take limits.observe divided by this: 3 s of the usual 20
 
 
-async def observe(desired: Desired, hosts: Hosts) -> Observation:
-    """What every host reports. A host that does not answer in time is listed as unreachable."""
+async def observe(desired: Desired, hosts: Hosts, seconds: float | None = None) -> Observation:
+    """What every host reports. A host that does not answer in time is listed as unreachable.
+
+    `seconds` is a further limit for each host, which includes the login.
+    """
     names = [target.name for target in desired.members if target.name in hosts.names]
-    results = await asyncio.gather(*(_observe_host(name, desired, hosts) for name in names))
+    results = await asyncio.gather(
+        *(_observe_within(seconds, name, desired, hosts) for name in names)
+    )
     reachable = tuple(host for host in results if isinstance(host, ObservedHost))
     unreachable = tuple(host for host in results if isinstance(host, Unreachable))
     seen = Observation(hosts=reachable, unreachable=unreachable)
     return seen.model_copy(update={"failed": await _failed_peer_urls(seen, desired, hosts)})
+
+
+async def _observe_within(
+    seconds: float | None, name: str, desired: Desired, hosts: Hosts
+) -> ObservedHost | Unreachable:
+    try:
+        async with asyncio.timeout(seconds):
+            return await _observe_host(name, desired, hosts)
+    except TimeoutError:
+        return Unreachable(name=name, reason=f"it has not answered within {seconds} s", slow=True)
 
 
 async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHost | Unreachable:

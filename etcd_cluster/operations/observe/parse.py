@@ -91,6 +91,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         snapshot_room=int(values["snapshot_room"]) if values["snapshot_room"] else None,
         boot=values["boot"],
         defragmenting=bool(values["defragmenting"]),
+        frozen=bool(values["frozen"]),
         defrag_problem=values["defrag_problem"][:LINE_LENGTH],
         backups=backups.parse_host_backups(values["backups"]),
         restore=RestoreRecord.read(

@@ -9,7 +9,7 @@ from etcd_cluster.operations.plan.members import (
     outdated_members,
     reached_members,
 )
-from etcd_cluster.operations.plan.steps import Plan, Start, SwitchRevision
+from etcd_cluster.operations.plan.steps import Plan, RestartFrozen, Start, SwitchRevision
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
@@ -48,6 +48,19 @@ def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
     if stopped and seen.has_quorum:
         return (Start(members=stopped, reason="not running"),)
     return ()
+
+
+def plan_frozen_restart(seen: Observation, desired: Desired) -> Plan:
+    """The step for frozen members. They do not vote, so it needs no quorum, and may bring it.
+
+    They keep their revision, as after a crash.
+    """
+    frozen = tuple(
+        name
+        for name in names_of(reached_members(seen, desired))
+        if seen[name].frozen and seen[name].current and _has_member_data(seen, desired, name)
+    )
+    return (RestartFrozen(members=frozen, reason="etcd is frozen"),) if frozen else ()
 
 
 def plan_owner_repair(seen: Observation, desired: Desired) -> Plan:

@@ -8,6 +8,7 @@ from etcd_cluster.operations.plan.down_members import (
     can_start,
     down_and_outdated,
     members_to_renew,
+    plan_frozen_restart,
     plan_owner_repair,
     plan_start_outdated,
 )
@@ -64,6 +65,8 @@ def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
     if refusal:
         return refusal
 
+    if restart := plan_frozen_restart(seen, desired):
+        return (*restart, *_plan_revisions(seen, desired))
     reached = reached_members(seen, desired)
     if stopped := names_of(target for target in reached if can_start(seen, desired, target)):
         return (Start(members=stopped, reason="not running"), *_plan_revisions(seen, desired))

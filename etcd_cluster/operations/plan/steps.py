@@ -58,6 +58,12 @@ class Start(Step):
     template = "start {names}"
 
 
+class RestartFrozen(Start):
+    """Kills frozen members and starts them. Each host checks again that its member is frozen."""
+
+    template = "restart {names}"
+
+
 class RecordMembers(Step):
     """Waits until all members are healthy, then writes their identity.
 

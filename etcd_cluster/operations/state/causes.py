@@ -48,6 +48,9 @@ REPAIR_OWNER = (
     f"cd {paths.ROOT} && chgrp etcd credentials && chown etcd: data && "
     "chown -R etcd: credentials/* data/member && systemctl restart --no-block etcd"
 )
+RESTART_FROZEN = (
+    "systemctl kill --signal=KILL etcd; systemctl thaw etcd; systemctl restart --no-block etcd"
+)
 
 
 class Cause(Record):
@@ -72,6 +75,14 @@ def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
         or failure_cause(host)
         or _lost_files_cause(host)
     )
+
+
+def frozen_cause(host: ObservedHost) -> Cause | None:
+    """The cause if the kernel does not run etcd. The plan repairs it, unless the run is refused."""
+    if not host.frozen:
+        return None
+    restart = OnHost(members=(host.name,), command=RESTART_FROZEN)
+    return Cause(words="etcd is frozen by SIGSTOP or 'systemctl freeze'", fix=(way(restart),))
 
 
 def mount_cause(host: ObservedHost) -> Cause | None:

@@ -8,7 +8,13 @@ from typing import NamedTuple
 
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import lasting_errors
-from etcd_cluster.operations.state.causes import Cause, damage_cause, known_cause, unknown_cause
+from etcd_cluster.operations.state.causes import (
+    Cause,
+    damage_cause,
+    frozen_cause,
+    known_cause,
+    unknown_cause,
+)
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE, ByHand, Fix, Repair
 from etcd_cluster.operations.state.member_list import (
@@ -158,11 +164,11 @@ def repair_action(issues: Iterable[HealthIssue]) -> Repair | ByHand:
 
 
 def is_down(host: ObservedHost) -> bool:
-    """Whether etcd on this host does not vote: it is stopped, or crashes again and again."""
+    """Whether etcd on this host does not vote: it is stopped or frozen, or keeps crashing."""
     unit = host.unit
     waits_for_restart = unit.sub.startswith("auto-restart")
     starts_again = unit.active == "activating" and unit.restarts > 0
-    return waits_for_restart or starts_again or not unit.is_started
+    return waits_for_restart or starts_again or host.frozen or not unit.is_started
 
 
 def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
@@ -192,7 +198,7 @@ def has_unrecorded_revision(host: ObservedHost, target: DesiredMember) -> bool:
 
 def _is_wait_useless(host: ObservedHost, seen: Observation) -> bool:
     has_wrong_certificate = any(certificate.is_wrong for certificate in host.served)
-    return has_wrong_certificate or damage_cause(host, seen) is not None
+    return host.frozen or has_wrong_certificate or damage_cause(host, seen) is not None
 
 
 def _cause(
@@ -215,7 +221,7 @@ def _cause(
 
 def _silence_cause(host: ObservedHost, seen: Observation, desired: Desired) -> Cause:
     """Why etcd does not answer clients."""
-    if cause := known_cause(host, seen):
+    if cause := known_cause(host, seen) or frozen_cause(host):
         return cause
     cause = unknown_cause(host, seen)
     if not cause.fix and _has_failed_first_start(host, seen, desired):

@@ -167,6 +167,8 @@ class ObservedHost(Record):
     disk_free: int
     snapshot_room: int | None = None  # free bytes for snapshots, which may be on another disk
     boot: str = ""  # an ID that changes with every boot
+    # The process exists, but the kernel does not run it. systemd still reports a started unit.
+    frozen: bool = Field(default=False, exclude_if=not_)
     defragmenting: bool = False
     defrag_problem: str = ""  # why the timer did not defragment the member when that was due
 
@@ -252,11 +254,21 @@ class Unreachable(Record):
     name: str
     reason: str
     refused: bool = False  # the host answers, but refuses the login
+    # A quick look has ended before the limits of this host. With more time, it may answer.
+    slow: bool = Field(default=False, exclude_if=not_)
 
     @property
     def has_other_host_key(self) -> bool:
         """Whether the host answers with another key than the pinned one: it may be reinstalled."""
         return self.reason.startswith(OTHER_HOST_KEY)
+
+
+class BrokenLink(Record):
+    """The host of one running member cannot connect to the peer port of another one."""
+
+    source: str
+    target: str
+    port: int
 
 
 class Observation(Record):
@@ -269,6 +281,8 @@ class Observation(Record):
     authentication: ObservedAccounts | None = Field(default=None, exclude_if=_is_none)
     # Only if a plan needs them: no health check waits for a client.
     client_hosts: tuple[ObservedClientHost, ...] = Field(default=(), exclude_if=not_)
+    # Only if a plan needs them: no health check tries the links.
+    broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
 
     @computed_field  # type: ignore[prop-decorator]
     @property

@@ -5,6 +5,7 @@
 # program for work that the shell can do itself. In a subshell, `exec` saves a process.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/etcdctl.sh"
+source "$LIBRARY/frozen.sh"
 source "$LIBRARY/restores.sh"
 source "$LIBRARY/served_certificates.sh"
 source "$LIBRARY/service.sh"
@@ -118,7 +119,8 @@ has_other_etcd() {
   [[ "$(exec readlink "/proc/${BASH_REMATCH[1]}/exe")" != "$REAL/releases/"* ]]
 }
 
-unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
+unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts \
+  -p MainPID -p FreezerState)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
   unit=${unit/ActiveState=activating/ActiveState=failed}
@@ -203,6 +205,8 @@ read_file stage "$ROOT/former/stage"
 [[ -z "$stage" || "$stage" == taken* ]] || from_file takeover_record "$ROOT/former/member.json"
 if [[ -z "$running" && ! -e "$ROOT/identity.json" ]] && has_other_etcd; then
   report other_etcd yes
+elif is_frozen "$unit"; then
+  report frozen yes
 # Before the unit is active, etcd does not listen, and etcdctl would only wait.
 elif [[ "$process" != 0 && "$unit" == *ActiveState=active* && -x "$ETCDCTL" ]]; then
   ask_member

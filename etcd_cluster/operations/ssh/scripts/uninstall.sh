@@ -5,6 +5,7 @@
 # they are deleted. Units that this program did not install stay.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/firewall.sh"
+source "$LIBRARY/frozen.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/login.sh"
 source "$LIBRARY/time_servers.sh"
@@ -71,6 +72,7 @@ if is_of_another_stack || is_of_another_member; then exit 0; fi
 for file in "${UNIT%/*}"/etcd-{backup,defrag,drill,metrics}.{timer,service}; do
   remove_unit "$file"
 done
+if is_ours "$UNIT"; then stop_if_frozen; fi
 remove_unit "$UNIT"
 remove_unit "$FIREWALL_UNIT"
 rm -f "$AFTER_FLUSH"

@@ -1,0 +1,75 @@
+"""Broken links between running members. Pure.
+
+Raft uses only the links of the leader. So all members are healthy while a link between two
+followers is broken, until one of the two becomes the leader.
+"""
+
+from collections.abc import Collection
+
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.causes import Cause
+from etcd_cluster.operations.state.fixes import ByHand, way
+from etcd_cluster.operations.state.observed import BrokenLink, Observation, ObservedHost
+
+
+def broken_pairs(links: Collection[BrokenLink]) -> list[tuple[str, ...]]:
+    """The two members of each link, sorted. etcd needs connections in both directions."""
+    return sorted({tuple(sorted((link.source, link.target))) for link in links})
+
+
+def unlinked_members(seen: Observation, name: str) -> set[str]:
+    """The members whose link with this member is broken."""
+    pairs = [pair for pair in broken_pairs(seen.broken_links) if name in pair]
+    return {other for pair in pairs for other in pair} - {name}
+
+
+def leader_name(seen: Observation) -> str:
+    """The member that leads with quorum; empty if no observed one does."""
+    return next((host.name for host in seen.hosts_with_quorum if host.is_leader), "")
+
+
+def link_cause(host: ObservedHost, seen: Observation) -> Cause | None:
+    """The cause if broken links keep the member from the leader, or from an election."""
+    unlinked = unlinked_members(seen, host.name)
+    if host.has_quorum or not unlinked:
+        return None
+    if seen.has_quorum and leader_name(seen) not in unlinked:
+        return None
+    own = [link for link in seen.broken_links if host.name in {link.source, link.target}]
+    problem = f"etcd has no quorum, because {describe_links(own)}"
+    return Cause(words=problem, fix=(way(repair_links_action(own)),))
+
+
+def describe_links(links: Collection[BrokenLink]) -> str:
+    """Who cannot connect to whom, in one line."""
+    routes = {(link.source, link.target) for link in links}
+    texts = []
+    for source, target in sorted(routes):
+        if (target, source) not in routes:
+            texts.append(f"{source} cannot connect to {target}")
+        elif source < target:
+            texts.append(f"{source} and {target} cannot connect to each other")
+    return ", ".join(texts)
+
+
+def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
+    """The fix."""
+    pairs = broken_pairs(links)
+    between = ", and ".join(f"between {first} and {second}" for first, second in pairs)
+    [port] = {link.port for link in links}
+    return ByHand(
+        task="repair_links",
+        words=f"make firewalls and routes pass TCP port {port} in both directions {between}",
+        members=tuple(sorted({name for pair in pairs for name in pair})),
+    )
+
+
+def link_warnings(seen: Observation) -> tuple[str, ...]:
+    """One warning for all broken links, with the fix."""
+    if not seen.broken_links:
+        return ()
+    problem = (
+        f"{describe_links(seen.broken_links)}. "
+        "A member without a link to the leader cannot serve clients."
+    )
+    return (problem_with_fix(problem, (way(repair_links_action(seen.broken_links)),)),)
