@@ -24,6 +24,7 @@ class World(Minors):
     cut: int | None = None
     changes: int = 0
     loses_large_packets: bool = False
+    cut_routes: set[tuple[str, str]] = field(default_factory=set)  # the first cannot connect to the second
     done: list[tuple[str, str]] = field(default_factory=list)
 
     @property
@@ -45,6 +46,10 @@ class World(Minors):
             raise UnreachableError(name, "switched off")
         if script.name == "try_packets":
             return "".join(f"{goal} 1500\n" for goal in script.values["TARGETS"].split() if self.loses_large_packets)
+        if script.name == "try_links":
+            dead = [to for to, other in self.machines.items() if (name, to) in self.cut_routes or not other.running]
+            addresses = {etcd(to).address for to in dead}
+            return "\n".join(goal for goal in script.values["TARGETS"].split() if goal.split("/")[0] in addresses)
         if script.name in {"observe", "health", "received"}:
             self.live(name)
             return {"observe": self._seen, "health": self._healths, "received": str}[script.name](name)

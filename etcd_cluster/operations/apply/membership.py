@@ -23,6 +23,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.links import unlinked_members
 from etcd_cluster.operations.state.member_list import (
     find_entry,
     with_joined_members,
@@ -78,8 +79,12 @@ def _best_voter(seen: Observation, desired: Desired, *, besides: str) -> Observe
         raise ChangedError(
             f"{besides} cannot be added, promoted or removed: no other member is healthy"
         )
-    best = max(applied, key=lambda name: (name not in unhealthy, applied[name], name))
-    return seen[best]
+
+    def rank(name: str) -> tuple[bool, bool, bool, int, str]:
+        unlinked = unlinked_members(seen, name)  # it leads next, if the leader is removed
+        return unlinked <= {besides}, not unlinked, name not in unhealthy, applied[name], name
+
+    return seen[max(applied, key=rank)]
 
 
 def _promoter(seen: Observation, desired: Desired, learner: str) -> tuple[ObservedHost, str]:

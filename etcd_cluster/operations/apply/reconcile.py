@@ -22,9 +22,11 @@ from etcd_cluster.operations.errors import (
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.plan.account_steps import AccountStep
 from etcd_cluster.operations.plan.accounts import watch_reminders
 from etcd_cluster.operations.plan.client_hosts import config_map_reminders
+from etcd_cluster.operations.plan.links import needs_links, unless_links_block
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.repetition import why_in_vain
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
@@ -81,7 +83,8 @@ async def converge(
         *config_map_reminders(done, desired),
         *watch_reminders(done),
     )
-    for warning in (*warnings(seen, desired), *not_ready, *reminders):
+    linked = await with_links(seen, desired, hosts)
+    for warning in (*warnings(linked, desired), *not_ready, *reminders):
         warn(warning)
     pauses = [step for step in plan(seen, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
@@ -120,7 +123,7 @@ async def _with_fix_of_next_run(
     """
     if not error.issues or any(issue.fix for issue in error.issues):
         return error
-    seen = await observe(desired, hosts)
+    seen = await with_links(await observe(desired, hosts), desired, hosts)
     next_plan = plan(seen, desired)
     obstacle = next_plan if isinstance(next_plan, Refusal) else refuse_damaged(seen, desired)
     if obstacle is None:
@@ -178,7 +181,8 @@ async def _do_steps(
             break
 
         seen = await with_accounts(seen, desired, hosts) if reads_accounts else seen
-        steps = _steps_or_error(planner(seen, desired), done, seen, desired)
+        seen, planned = await _plan_with_links(planner, seen, desired, hosts)
+        steps = _steps_or_error(planned, done, seen, desired)
         if isinstance(steps, OperationError):
             surprises += 1
             if not has_begun or surprises > MAX_SURPRISES:
@@ -225,6 +229,18 @@ def _steps_or_error(
         fix = way(status, note="It shows what to repair.")
         return NotHealthyError(f"{problem}\n{describe_cluster(seen, desired)}\n", fix)
     return planned
+
+
+async def _plan_with_links(
+    planner: Planner, seen: Observation, desired: Desired, hosts: Hosts
+) -> tuple[Observation, Plan | Refusal]:
+    """The plan, and its observation. The links between members are tried only if they matter."""
+    planned = planner(seen, desired)
+    if needs_links(planned):
+        seen = await with_links(seen, desired, hosts)
+    if seen.broken_links:
+        planned = unless_links_block(planner(seen, desired), seen)
+    return seen, planned
 
 
 def _announce_plan(steps: Plan, seen: Observation, desired: Desired) -> None:

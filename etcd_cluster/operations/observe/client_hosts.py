@@ -4,6 +4,7 @@ import asyncio
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.ssh.client_hosts import client_script
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.client_hosts import (
@@ -33,15 +34,15 @@ async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -
 async def observe_with_clients(
     desired: Desired, hosts: Hosts, seconds: float = 0, member_seconds: float | None = None
 ) -> Observation:
-    """Members and clients at the same time. `seconds` replaces limits.observe for the clients.
+    """Members and clients at the same time, and then the links between the members.
 
-    `member_seconds` is a further limit for the host of each member.
+    `seconds` replaces limits.observe for the clients. `member_seconds` limits each member further.
     """
     seen, observed = await asyncio.gather(
         observe(desired, hosts, member_seconds),
         _observe_all(desired, hosts, seconds or desired.limits.observe),
     )
-    return seen.model_copy(update={"client_hosts": observed})
+    return await with_links(seen.model_copy(update={"client_hosts": observed}), desired, hosts)
 
 
 async def _observe_all(

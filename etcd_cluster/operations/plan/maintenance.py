@@ -8,6 +8,7 @@ from collections.abc import Collection, Sequence
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.alarms import refuse_alarms
+from etcd_cluster.operations.plan.links import unless_links_block
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.maintenance_steps import (
     Compact,
@@ -96,13 +97,13 @@ def remaining_members(kind: type[Step], names: Collection[str], done: Sequence[S
 
 def _one_at_a_time(
     kind: type[Step], names: Collection[str], seen: Observation, unhealthy: Collection[str] = ()
-) -> Plan:
+) -> Plan | Refusal:
     """One step for each member. The leader is the last, and leadership moves before its step."""
     steps: list[Step] = []
     for name in restart_order(seen, names, unhealthy):
         steps += plan_leader_move(seen, name, unhealthy)
         steps.append(kind(members=(name,), reason="unhealthy" if name in unhealthy else ""))
-    return tuple(steps)
+    return unless_links_block(tuple(steps), seen)
 
 
 def _refuse_unhealthy(

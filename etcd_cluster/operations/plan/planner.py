@@ -7,6 +7,7 @@ from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootst
 from etcd_cluster.operations.plan.client_hosts import with_client_steps, with_passwords_first
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
+from etcd_cluster.operations.plan.links import unless_links_block
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import is_checked, members_with_data
 from etcd_cluster.operations.plan.ownership import refuse_hosts
@@ -24,7 +25,8 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
 
     Run only the first step, then plan again.
     """
-    planned = with_client_steps(_plan_cluster(seen, desired), seen, desired)
+    planned = unless_links_block(_plan_cluster(seen, desired), seen)
+    planned = with_client_steps(planned, seen, desired)
     return with_passwords_first(with_account_steps(planned, seen, desired), seen, desired)
 
 

@@ -29,6 +29,7 @@ from etcd_cluster.operations.state.client_hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.fixes import UP, Fix, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action
+from etcd_cluster.operations.state.links import repair_links_action
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
@@ -84,6 +85,8 @@ def preview(
         advice = _describe_fixes(issues).rstrip()
         return Preview(state=state, steps=text, advice=advice, fix=(way(repair_action(issues)),))
     fix = _ways_to_continue(steps, seen, desired) or _way_for_clients(seen, desired)
+    if not fix and seen.broken_links:  # the warning about them has the text
+        fix = (way(repair_links_action(seen.broken_links)),)
     return Preview(state=state, steps=text, fix=fix)
 
 

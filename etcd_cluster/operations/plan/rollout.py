@@ -47,6 +47,7 @@ from etcd_cluster.operations.state.health import (
     is_restart_needed,
     issue_of,
 )
+from etcd_cluster.operations.state.links import unlinked_members
 from etcd_cluster.operations.state.member_list import has_new_cluster_id
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
@@ -231,8 +232,12 @@ def plan_leader_move(seen: Observation, name: str, unhealthy: Collection[str]) -
 
 
 def new_leader(seen: Observation, name: str, unhealthy: Collection[str]) -> str | None:
-    """The first healthy other member that is not behind. Hosts are not read at the same instant."""
-    candidates = seen.statuses.keys() - {name, *unhealthy}
+    """The first healthy other member that has no broken link, and is not behind.
+
+    Hosts are not read at the same instant.
+    """
+    healthy = seen.statuses.keys() - {name, *unhealthy}
+    candidates = [other for other in healthy if not unlinked_members(seen, other)]
     applied = {other: seen.statuses[other].applied for other in candidates}
     least = max(applied.values(), default=0) - MAX_ENTRIES_BEHIND
     return min((other for other in candidates if applied[other] >= least), default=None)

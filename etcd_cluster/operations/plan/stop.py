@@ -6,6 +6,7 @@
 from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.plan import membership_refusals
+from etcd_cluster.operations.plan.links import refuse_interruption
 from etcd_cluster.operations.plan.members import is_checked, names_of, quorum_of, voting_entries
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
@@ -19,7 +20,7 @@ SMALL_CLUSTER = 2  # a cluster of so many voters loses its quorum whenever one o
 def refuse_stop(
     name: str, seen: Observation, desired: Desired, healthy_urls: Collection[str]
 ) -> Refusal | None:
-    """The refusal if the cluster loses its quorum without this member.
+    """The refusal if the cluster loses its quorum without this member, or cuts another one off.
 
     None otherwise, and always in a cluster of one or two members.
     """
@@ -38,7 +39,7 @@ def refuse_stop(
     is_dead = name not in seen.reached and bool(healthy_urls) and own_url not in healthy_urls
     healthy_others = len(voter_urls.intersection(healthy_urls) - {own_url})
     if is_dead or healthy_others >= quorum_of(size):
-        return None
+        return refuse_interruption(name, seen) if own_url in healthy_urls else None
     issues = _issues_of_others(name, seen, desired)
     refusal = membership_refusals.stopping_needed_member(name, size, healthy_others, issues)
     return refusal.model_copy(update={"retryable": _is_join_expected(desired, voter_urls)})

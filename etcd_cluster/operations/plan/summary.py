@@ -11,6 +11,7 @@ from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, Fix, RemoveKey, RevertKeys, way
 from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.links import broken_pairs, link_warnings
 from etcd_cluster.operations.state.member_list import with_joined_members, without_members
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.space import space_warnings
@@ -43,6 +44,9 @@ def health_summary(seen: Observation, desired: Desired) -> str:
     learners = _listed_members(seen, desired, learner=True)
     noun = "voters" if learners else "members"
     parts = [f"{healthy} of {size} {noun} healthy"]
+    parts += [
+        f"broken link between {one} and {other}" for one, other in broken_pairs(seen.broken_links)
+    ]
     parts += [f"learner {name}" for name in sorted(learners)]
     leaders = names_of(host for host in seen.hosts_with_quorum if host.is_leader)
     parts.append(f"leader {leaders[0]}" if leaders else "no leader")
@@ -82,8 +86,8 @@ def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
 
 
 def warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """What needs attention, but is no reason to change or to refuse anything."""
-    texts = []
+    """What needs attention, also if nothing is changed or refused."""
+    texts = [*link_warnings(seen)]
     backups = seen.backups
     if backups and backups.warnings:
         heading = f"the backups of {desired.cluster} need attention:"

@@ -17,6 +17,7 @@ from etcd_cluster.operations.state.causes import (
 )
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE, ByHand, Fix, Repair
+from etcd_cluster.operations.state.links import link_cause
 from etcd_cluster.operations.state.member_list import (
     former_cluster_ids,
     has_lost_data,
@@ -211,6 +212,8 @@ def _cause(
         return Cause(words=problem)
     if host.status is None:
         return _silence_cause(host, seen, desired)
+    if cause := link_cause(host, seen):
+        return cause
     problem = (
         _status_problem(host, host.status, desired)
         or _cluster_problem(host, seen, desired)
@@ -221,7 +224,7 @@ def _cause(
 
 def _silence_cause(host: ObservedHost, seen: Observation, desired: Desired) -> Cause:
     """Why etcd does not answer clients."""
-    if cause := known_cause(host, seen) or frozen_cause(host):
+    if cause := known_cause(host, seen) or frozen_cause(host) or link_cause(host, seen):
         return cause
     cause = unknown_cause(host, seen)
     if not cause.fix and _has_failed_first_start(host, seen, desired):

@@ -33,11 +33,19 @@ def link_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     unlinked = unlinked_members(seen, host.name)
     if host.has_quorum or not unlinked:
         return None
-    if seen.has_quorum and leader_name(seen) not in unlinked:
+    can_get_leader = leader_name(seen) not in unlinked if seen.has_quorum else _can_elect(seen)
+    if can_get_leader:
         return None
     own = [link for link in seen.broken_links if host.name in {link.source, link.target}]
     problem = f"etcd has no quorum, because {describe_links(own)}"
     return Cause(words=problem, fix=(way(repair_links_action(own)),))
+
+
+def _can_elect(seen: Observation) -> bool:
+    """Whether a member has links to enough running members."""
+    running = {host.name for host in seen.hosts if host.running and not host.frozen}
+    size = len(seen.hosts) + len(seen.unreachable)
+    return any(2 * len(running - unlinked_members(seen, name)) > size for name in running)
 
 
 def describe_links(links: Collection[BrokenLink]) -> str:

@@ -36,6 +36,7 @@ READING = {
     "clients",
     "last_good",
     "raft_log",
+    "try_links",
     "try_packets",
 }
 FAILED = 66
@@ -152,7 +153,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         """The model has no connections, no single keys, and no v2 data."""
 
     _connections = _clients = _disconnect = _fail_handshake = _try_packets = _nothing
-    _check_v2store = _is_busy = _nothing
+    _check_v2store = _is_busy = _try_links = _nothing
 
     # members
 

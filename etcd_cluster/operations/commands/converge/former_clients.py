@@ -22,6 +22,7 @@ from etcd_cluster.operations.observe.clients import (
     lasting_clients,
     read_connections,
 )
+from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.adoption_phases import adoption_verdict
 from etcd_cluster.operations.plan.client_hosts import hosts_without_files
@@ -36,6 +37,7 @@ from etcd_cluster.operations.plan.former_clients import (
     refused_clients,
     success_text,
 )
+from etcd_cluster.operations.plan.links import refuse_interruption
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.rollout import new_leader
 from etcd_cluster.operations.plan.steps import MoveLeader
@@ -155,6 +157,9 @@ def _undecided_clients(trial: Trial) -> set[str]:
 async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
     """Waits until all members are healthy, and makes sure that this one is not the leader."""
     seen = await wait_healthy(desired, hosts, "step", stable_seconds=0)
+    seen = await with_links(seen, desired, hosts)
+    if refusal := refuse_interruption(name, seen):
+        raise refusal.error()
     successor = new_leader(seen, name, set())
     if seen[name].is_leader and successor:
         step = MoveLeader(members=(name, successor))

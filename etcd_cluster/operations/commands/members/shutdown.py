@@ -17,6 +17,8 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.links import with_links
+from etcd_cluster.operations.plan.members import is_checked
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.plan.stop import refuse_stop
 from etcd_cluster.operations.progress import print_progress
@@ -26,6 +28,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.refresh import refresh_all_members
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import is_down
+from etcd_cluster.operations.state.links import unlinked_members
 from etcd_cluster.operations.state.member_list import initial_members, listed_entry
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
@@ -64,14 +67,28 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts) -> None:
         print_progress(reason)
         return
     healthy_urls = await read_healthy_urls(seen, desired, hosts)
+    seen = await _with_links_of(healthy_urls, seen, desired, hosts)
     if refusal := refuse_stop(name, seen, desired, healthy_urls):
         raise refusal.error()
     if name in seen.why_unreachable:
         print_progress(f"{not_stopped_text(name, seen)}. The cluster works without {name}")
         return
-    await _move_leadership(seen[name], healthy_urls, desired, hosts)
+    unlinked = [other for other in desired.voters if unlinked_members(seen, other.name)]
+    successor_urls = healthy_urls - {other.client_url for other in unlinked}
+    await _move_leadership(seen[name], successor_urls, desired, hosts)
     print_progress(f"stop {name}")
     await hosts.run(name, Script("stop"))
+
+
+async def _with_links_of(
+    healthy_urls: frozenset[str], seen: Observation, desired: Desired, hosts: Hosts
+) -> Observation:
+    """The observation with the healthy members: only their hosts can try the links between them."""
+    healthy = [member.name for member in desired.voters if member.client_url in healthy_urls]
+    others = with_only_members(desired, *(name for name in healthy if not is_checked(seen, name)))
+    more = await observe(others, hosts, desired.limits.observe)
+    wider = seen.model_copy(update={"hosts": (*seen.hosts, *more.hosts)})
+    return await with_links(wider, desired, hosts)
 
 
 def _why_not_this_member(name: str, seen: Observation, desired: Desired) -> str:

@@ -32,8 +32,9 @@ from etcd_cluster.operations.state.client_copies import ExpiryWarning, expiry_wa
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.fixes import UP, Action, Fix, MoveAway, OnHost, Repair, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_outdated
+from etcd_cluster.operations.state.links import link_warnings
 from etcd_cluster.operations.state.member_list import without_members
-from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.observed import BrokenLink, Observation, ObservedHost
 
 UNITS = "/etc/systemd/"
 HEALTHY = "healthy"
@@ -82,6 +83,7 @@ class ClusterStatus(Record):
     state: str  # one line
     preview: Preview = Field(serialization_alias="verdict")
     members: tuple[MemberStatus, ...]
+    broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
     # When the certificate of each client expires.
     clients: Mapping[str, datetime] = Field(default={})
     client_hosts: tuple[ClientHostStatus, ...] = Field(default=(), exclude_if=not_)
@@ -94,14 +96,14 @@ class ClusterStatus(Record):
     authentication: AuthenticationStatus | None = Field(
         default=None, exclude_if=lambda value: value is None
     )
-    warnings: tuple[str, ...] = ()  # about the size of the database
+    warnings: tuple[str, ...] = ()  # about broken links, and the size of the database
     renewal: Rotation | None = Field(default=None, exclude_if=lambda value: value is None)
     backups: BackupSummary | None = Field(default=None, exclude_if=lambda value: value is None)
 
     @property
     def as_desired(self) -> bool:
         """Whether every member is as desired, no step is planned, and no client is locked out."""
-        if self.denied or self.preview.steps != NOTHING_TO_CHANGE:
+        if self.denied or self.broken_links or self.preview.steps != NOTHING_TO_CHANGE:
             return False
         if any(host.problem for host in self.client_hosts):
             return False
@@ -144,7 +146,8 @@ def build_status(
         denied=denied,
         authentication=authentication_status(seen, desired),
         expiring=expiry_warnings(desired, seen.clock),
-        warnings=space.space_warnings(seen, desired),
+        broken_links=seen.broken_links,
+        warnings=(*link_warnings(seen), *space.space_warnings(seen, desired)),
         renewal=desired.renewal,
         backups=seen.backups,
     )

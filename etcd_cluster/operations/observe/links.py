@@ -1,0 +1,71 @@
+"""Tries the links between running members. Plans need that, and health checks do not."""
+
+import asyncio
+from collections.abc import Collection
+from itertools import chain, permutations
+
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.observe.cluster import observe, request_seconds
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import is_down
+from etcd_cluster.operations.state.member_list import listed_entry
+from etcd_cluster.operations.state.observed import BrokenLink, Observation
+
+Route = tuple[str, str]  # from the first member to the second
+
+
+async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+    """The observation with the links that have failed twice, while their members ran."""
+    failed = await _failed_routes(_expected_routes(seen, desired), desired, hosts, handshake=True)
+    if failed:  # a member may have stopped or restarted since the observation
+        ends = tuple(map(desired.target, sorted(set(chain(*failed)))))
+        now = await observe(desired.model_copy(update={"members": ends}), hosts)
+        failed &= _expected_routes(now, desired)
+        failed = await _failed_routes(failed, desired, hosts, handshake=False)
+    links = tuple(
+        BrokenLink(source=source, target=target, port=desired.peer_port)
+        for source, target in sorted(failed)
+    )
+    return seen.model_copy(update={"broken_links": links})
+
+
+def _expected_routes(seen: Observation, desired: Desired) -> set[Route]:
+    """From members that run or start, to members that answer and whose firewall has the first."""
+    members = [
+        host
+        for host in seen.hosts
+        if host.name in desired.names
+        and (host.status or not is_down(host))
+        and (not seen.has_quorum or listed_entry(seen, desired, host.name))
+    ]
+    return {
+        (source.name, target.name)
+        for source, target in permutations(members, 2)
+        if target.status and (not target.peers or source.name in target.peers)
+    }
+
+
+async def _failed_routes(
+    routes: Collection[Route], desired: Desired, hosts: Hosts, *, handshake: bool
+) -> set[Route]:
+    async def failed_from(name: str) -> list[Route]:
+        by_endpoint = {
+            f"{desired.target(target).address}/{desired.peer_port}": (source, target)
+            for source, target in sorted(routes)
+            if source == name
+        }
+        values = {
+            "TARGETS": " ".join(by_endpoint),
+            "HANDSHAKE": "yes" if handshake else "",
+            "SECONDS_EACH": str(request_seconds(desired)),
+        }
+        try:
+            printed = await hosts.run(name, Script("try_links", values), desired.limits.observe)
+        except (UnreachableError, ScriptError):
+            return []  # the other ends try these links too
+        return [route for endpoint, route in by_endpoint.items() if endpoint in printed.split()]
+
+    sources = sorted({source for source, _ in routes})
+    return set(chain(*await asyncio.gather(*map(failed_from, sources))))

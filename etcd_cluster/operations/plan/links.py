@@ -1,0 +1,114 @@
+"""Refuses steps that would cut a member off, because links between members are broken. Pure.
+
+If all links of the leader work, every healthy member counts for quorum, and can come back after
+a stop. So a member is interrupted only under such a leader, and leadership moves only to one.
+"""
+
+from etcd_cluster.operations.plan.adoption_steps import TakeOver
+from etcd_cluster.operations.plan.maintenance_steps import Defragment, Reboot
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.steps import (
+    AddLearner,
+    MoveLeader,
+    Plan,
+    Refusal,
+    RemoveMember,
+    RenewCertificates,
+    Roll,
+    Start,
+    Step,
+    SwitchRevision,
+    UpdateFirewall,
+    WaitHealthy,
+)
+from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.links import (
+    describe_links,
+    leader_name,
+    link_cause,
+    repair_links_action,
+    unlinked_members,
+)
+from etcd_cluster.operations.state.observed import Observation
+
+Interruption = Roll | Reboot | Defragment | RemoveMember | TakeOver
+
+
+def needs_links(planned: Plan | Refusal) -> bool:
+    """Whether broken links can change this plan, or the fix of this refusal."""
+    if isinstance(planned, Refusal):
+        return bool(planned.issues)
+    return any(isinstance(step, Interruption | MoveLeader | WaitHealthy) for step in planned)
+
+
+def unless_links_block(planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
+    """The plan, or the refusal if broken links block one of its steps.
+
+    A repair before that step is not refused. The next plan judges the steps after it.
+    """
+    if isinstance(planned, Refusal) or not seen.broken_links:
+        return planned
+    leader = leader_name(seen)
+    joining = {step.members[0] for step in planned if isinstance(step, AddLearner)}
+    for step in planned:
+        if blocked := _refuse_useless_wait(step, seen):
+            return blocked
+        if _is_repair(step, seen):
+            break
+        if isinstance(step, MoveLeader):
+            leader = step.members[1]
+        elif isinstance(step, Interruption):
+            name = step.members[0]
+            returns = name in joining or not isinstance(step, RemoveMember)
+            if blocked := refuse_interruption(name, seen, leader, returns=returns):
+                return blocked
+    return planned
+
+
+def refuse_interruption(
+    name: str, seen: Observation, leader: str = "", *, returns: bool = True
+) -> Refusal | None:
+    """The refusal if the cluster would have a leader with a broken link while this member stops.
+
+    `leader` replaces the observed one. The links of a member that does not return do not count.
+    """
+    leader = leader or leader_name(seen)
+    ignored = set() if returns else {name}
+    if leader and leader != name:
+        if unlinked_members(seen, leader) <= ignored:
+            return None
+        return _refusal(
+            f"{name} is not interrupted while the leader {leader} has a broken link", seen
+        )
+    others = [host.name for host in seen.hosts_with_quorum if host.name != name]
+    if not others or any(unlinked_members(seen, other) <= ignored for other in others):
+        return None
+    return _refusal(
+        f"{name} is not interrupted, because each other leader would cut a member off", seen
+    )
+
+
+def _is_repair(step: Step, seen: Observation) -> bool:
+    """Whether the step may be urgent, and stops no member that serves."""
+    if not isinstance(step, Interruption):
+        return isinstance(step, UpdateFirewall | Start | SwitchRevision | RenewCertificates)
+    if isinstance(step, Roll) and not step.restarted:
+        return True
+    if isinstance(step, RemoveMember) and step.peer_url in seen.failed:
+        return True
+    host = seen.reached.get(step.members[0])
+    return host is not None and not host.has_quorum
+
+
+def _refuse_useless_wait(step: Step, seen: Observation) -> Refusal | None:
+    if not isinstance(step, WaitHealthy | Roll):
+        return None
+    cut_off = [
+        host.name for host in seen.hosts if host.name in step.members and link_cause(host, seen)
+    ]
+    return _refusal(f"{comma_list(cut_off)} cannot become healthy", seen) if cut_off else None
+
+
+def _refusal(problem: str, seen: Observation) -> Refusal:
+    links = seen.broken_links
+    return refusal(f"{problem}: {describe_links(links)}.", way(repair_links_action(links), AGAIN))

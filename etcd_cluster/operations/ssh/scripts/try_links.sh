@@ -1,0 +1,27 @@
+# shellcheck shell=bash
+# Prints those of the TARGETS, each ADDRESS/PORT, to which this host cannot connect. Changes
+# nothing. It opens new connections, as etcd does after a restart: a firewall may pass only those
+# that are open. With HANDSHAKE, it also prints targets that are slow or reject the certificate.
+
+# etcd logs a warning for each connection that ends without a handshake.
+shake_hands() { # TARGET
+  local address=${1%/*} ssl="$ROOT/current/ssl"
+  [[ "$address" != *:* ]] || address="[$address]"
+  timeout 1 openssl s_client -connect "$address:${1#*/}" -CAfile "$ssl/peer-ca.crt" \
+    -cert "$ssl/peer.crt" -key "$ssl/peer.key"
+}
+
+# The kernel of the other host answers, so its load does not matter. A lost packet is sent again.
+open_connection() { # TARGET
+  # shellcheck disable=SC2016  # for the inner shell
+  timeout "$SECONDS_EACH" bash --norc -c ': <>"/dev/tcp/$1"' _ "$1"
+}
+
+can_connect() { # TARGET
+  if [[ -n "$HANDSHAKE" ]] && type -P openssl; then shake_hands "$1"; else open_connection "$1"; fi
+}
+
+for target in $TARGETS; do
+  can_connect "$target" </dev/null &>/dev/null || echo "$target" &
+done
+wait

@@ -1,0 +1,94 @@
+"""Broken links between members, on simulated hosts. m1 is the leader."""
+
+import asyncio
+
+import pytest
+
+from etcd_cluster.operations.commands.members.leave import leave_cluster
+from etcd_cluster.operations.commands.members.shutdown import stop_member
+from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.links import with_links
+from etcd_cluster.operations.observe.wait import wait_healthy
+from tests.operations.apply.maintained import maintained
+from tests.operations.observations import with_settings
+from tests.operations.runs import run
+
+
+def roll_out(place):
+    place.wanted = with_settings(place.wanted, "other")
+    run(place)
+
+
+INTERRUPT_THE_LEADER = {
+    "rollout": roll_out,
+    "reboot": lambda place: place.command("reboot"),
+    "defrag": lambda place: place.command("defrag"),
+    "leave": lambda place: asyncio.run(leave_cluster("m1", place.wanted, place)),
+    "shutdown": lambda place: asyncio.run(stop_member("m1", place.wanted, place)),
+}
+
+
+@pytest.mark.parametrize("command", INTERRUPT_THE_LEADER)
+def test_nothing_changes_until_the_link_between_the_only_two_followers_is_repaired(command):
+    place = maintained(cut_routes={("m3", "m2")})
+    with pytest.raises(RefusalError, match=r"(?s)m3 cannot connect to m2.*port 2380 .* between m2 and m3"):
+        INTERRUPT_THE_LEADER[command](place)
+    assert not place.done
+    place.cut_routes.clear()
+    INTERRUPT_THE_LEADER[command](place)
+    assert place.leader() != "m1"
+
+
+@pytest.mark.parametrize("command", INTERRUPT_THE_LEADER)
+def test_leadership_moves_to_the_member_whose_links_all_work(command):
+    place = maintained(5, cut_routes={("m2", "m3"), ("m5", "m3")})
+    INTERRUPT_THE_LEADER[command](place)
+    assert place.leader() == "m4"
+
+
+def test_a_follower_reboots_if_the_leader_has_all_its_links():
+    place = maintained(cut_routes={("m3", "m2")})
+    place.command("reboot", "m2")
+    assert place.ran("reboot") == ["m2"]
+
+
+def test_a_member_that_could_not_connect_to_the_leader_again_does_not_reboot_but_can_leave():
+    place = maintained(cut_routes={("m2", "m1")})
+    with pytest.raises(RefusalError, match="the leader m1 has a broken link"):
+        place.command("reboot", "m2")
+    asyncio.run(leave_cluster("m2", place.wanted, place))
+    assert place.voters() == ["m1", "m3"]
+
+
+def test_a_stopped_member_starts_and_the_run_warns_of_the_link(capsys):
+    place = maintained(5, cut_routes={("m3", "m2")})
+    place.machines["m4"].wanted, place.machines["m4"].running = False, None
+    run(place)
+    assert place.healthy("m4")
+    assert "m3 cannot connect to m2. A member without" in capsys.readouterr().err
+
+
+def test_a_member_that_stops_after_the_observation_has_no_broken_link():
+    place = maintained()
+    seen = asyncio.run(observe(place.wanted, place))
+    place.machines["m2"].wanted, place.machines["m2"].running = False, None
+    assert not asyncio.run(with_links(seen, place.wanted, place)).broken_links
+
+
+def test_a_link_that_fails_once_is_not_broken(monkeypatch):
+    place = maintained(cut_routes={("m3", "m2")})
+    seen, run_script = asyncio.run(observe(place.wanted, place)), place.run
+
+    async def heals(name, script, seconds=None):
+        if script.name == "observe":
+            place.cut_routes.clear()
+        return await run_script(name, script, seconds)
+
+    monkeypatch.setattr(place, "run", heals)
+    assert not asyncio.run(with_links(seen, place.wanted, place)).broken_links
+
+
+def test_a_health_check_tries_no_link():
+    place = maintained(cut_routes={("m3", "m2")})
+    assert not asyncio.run(wait_healthy(place.wanted, place, "step")).broken_links
