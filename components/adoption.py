@@ -30,7 +30,7 @@ class Adoption:
         """RunError if the configuration does not fit what this stack has done before."""
         self._late = late
         self._memory = memory
-        self._has_cluster = memory.is_bootstrapped or bool(memory.last.get("cluster_id"))
+        self._has_cluster = memory.is_bootstrapped
         recorded = memory.recorded(STASH, RECORD).get("output")
         self._recorded = Adopted.model_validate_json(recorded) if recorded else None
         self._refuse_other_cluster()

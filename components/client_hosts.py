@@ -1,6 +1,5 @@
 """The hosts of clients in the input of operations, and what the last rollout has left there."""
 
-import json
 from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime
@@ -99,8 +98,7 @@ def client_places(spec: ClusterSpec) -> tuple[str, ...]:
 
 def last_delivered(memory: Memory) -> Mapping[str, Any]:
     """What the hosts of clients had after the last rollout: a `Delivered` for each."""
-    stdout = memory.recorded(export.LOCAL_COMMAND, export.ROLLOUT).get("stdout")
-    delivered: Mapping[str, Any] = json.loads(stdout or "{}").get(DELIVERED, {})
+    delivered: Mapping[str, Any] = memory.recorded_output(export.ROLLOUT).get(DELIVERED, {})
     return delivered
 
 

@@ -37,10 +37,22 @@ class Memory:
         desired: Mapping[str, Any] = json.loads(stdin) if stdin else {}
         return desired
 
+    def recorded_output(self, suffix: str) -> Mapping[str, Any]:
+        """What this command has last printed; empty if it never ran."""
+        stdout = self.recorded(export.LOCAL_COMMAND, suffix).get("stdout")
+        output: Mapping[str, Any] = json.loads(stdout) if stdout else {}
+        return output
+
+    @property
+    def cluster_id(self) -> str:
+        """The ID of the cluster, also from a run that did not end; empty if there is none."""
+        output = self.recorded_output(export.ROLLOUT) or self.recorded_output(export.BOOTSTRAP)
+        return str((output or self.last).get("cluster_id", ""))
+
     @property
     def is_bootstrapped(self) -> bool:
-        """Whether a rollout has succeeded, also in a run that did not end."""
-        return bool(self.recorded(export.LOCAL_COMMAND, export.ROLLOUT))
+        """Whether the stack has a cluster."""
+        return bool(self.cluster_id)
 
 
 def recorded_outputs(resources: Mapping[str, Any], kind: str, name: str) -> Mapping[str, Any]:

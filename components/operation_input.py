@@ -80,6 +80,8 @@ class MemberInput(InputRecord):
     host_identity: pulumi.Input[str]
     data_volume: bool
     revision: RevisionInput | None = None
+    rebuild: int | None = None
+    first_rebuild: int | None = None
 
     def without_identity(self) -> "MemberInput":
         """The member for a command that must not wait until its machine exists."""
@@ -176,6 +178,7 @@ class DesiredInput(InputRecord):
     metrics_networks: Sequence[str] | None = None
     downgrade: str | None = None
     pause_after: int | None = None
+    known_cluster: pulumi.Input[str] | None = None
     restored_cluster: str | None = None
     adopt: str | None = None
     root_tools: bool | None = None

@@ -23,6 +23,7 @@ from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.component import Component, is_inside_apply
 from etcd_cluster.components.default_profile import with_default_profile
+from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.installed import installations
 from etcd_cluster.components.hosts.ownership import Ownership
@@ -104,13 +105,14 @@ class Cluster(Component, ClusterOutputs):
         adoption, phases = _settle_configuration(late, memory)
         spec = late.spec
         uploads = files_to_upload(spec)
-        checked_options = _after_checks(opts, late, memory, adoption)
+        departures = Departures(late, memory)
+        checked_options = _after_checks(opts, late, memory, adoption, departures)
         super().__init__(export.COMPONENT, resource_name, checked_options)
         self._is_stack_cluster = memory.is_stack_cluster
         sentinel = protection.create_sentinel(resource_name, memory, self._part())
 
         # Hosts
-        hosts = ClusterHosts(late, memory, sentinel=sentinel, opts=self._part())
+        hosts = ClusterHosts(late, memory, departures, sentinel=sentinel, opts=self._part())
         installed = installations(spec, hosts.hosts, memory)
         checked_hosts = Preflight(spec, hosts.hosts, installed, opts=self._part()).hosts
         own_hosts = checked_hosts  # a takeover has checked whose they are
@@ -158,7 +160,7 @@ class Cluster(Component, ClusterOutputs):
         protection.protect_data(spec, self._part(first_deleted), is_wanted=bool(self._protect))
 
         # Files on this machine
-        gate = WriteGate(has_cluster="cluster_id" in memory.last, cluster_id=running.cluster_id)
+        gate = WriteGate(has_cluster=memory.is_bootstrapped, cluster_id=running.cluster_id)
         former_ca = memory.last.get("ca_certificate", "")
         directories = client_files.write_after_gate(
             folders, pki.client_files, gate, former_ca=former_ca, adopted=adopted
@@ -200,7 +202,11 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
 
 
 def _after_checks(
-    opts: pulumi.ResourceOptions, late: LateSpec, memory: Memory, adoption: Adoption
+    opts: pulumi.ResourceOptions,
+    late: LateSpec,
+    memory: Memory,
+    adoption: Adoption,
+    departures: Departures,
 ) -> pulumi.ResourceOptions:
     """The options of the component, which then waits for the checks that need Outputs.
 
@@ -213,6 +219,7 @@ def _after_checks(
         await neighbours.refuse_shared_hosts(late, earlier, memory)
         await refuse_blocked_replacements(late, memory)
         await adoption.check()
+        await departures.check()
         return []
 
     own_options = pulumi.ResourceOptions(

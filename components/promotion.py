@@ -54,8 +54,8 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -
     reason = spec.promotion.reason if spec.promotion else ""
 
     def outputs_after(rollout: list[Any]) -> tuple[History, Mapping[str, str]]:
-        _, waiting, is_applied = rollout
-        if waiting or not is_applied:
+        _, waiting, left_out, is_applied = rollout
+        if waiting or left_out or not is_applied:
             return last.get(OUTPUT) or {}, overrides
         now = datetime.now(UTC)
         history = with_health_check(former, comparable_values(spec), now)
@@ -64,7 +64,9 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -
             return history, {**overrides, timestamp(now): reason}
         return history, overrides
 
-    rollout = pulumi.Output.all(cluster.cluster_id, cluster.waiting, cluster.applied)
+    rollout = pulumi.Output.all(
+        cluster.cluster_id, cluster.waiting, cluster.left_out, cluster.applied
+    )
     outputs = rollout.apply(outputs_after)
     memory.outputs[OUTPUT] = outputs[0]
     if overrides or reason:

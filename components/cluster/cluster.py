@@ -4,16 +4,17 @@ import json
 import shlex
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import partial
 
 import pulumi
 import pulumi_command as command
 
 from etcd_cluster.components.accounts import with_users
-from etcd_cluster.components.client_hosts import last_delivered
 from etcd_cluster.components.cluster.preview import ClusterCheck, new_mark
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
+from etcd_cluster.components.hosts.ssh import first_rebuild
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.memory import Memory
@@ -26,6 +27,7 @@ from etcd_cluster.components.operation_input import (
 )
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import WITH_FORMER
 from etcd_cluster.remote.host import SshTarget
@@ -41,6 +43,7 @@ class RunningCluster(Component):
     cluster_id: pulumi.Output[str]
     known_cluster: pulumi.Output[str]  # the same, but the preview of a change knows it too
     waiting: pulumi.Output[list[str]]  # members that wait for `pause_after`
+    left_out: pulumi.Output[list[str]]  # members whose hosts were unreachable
     # Clients of the former authority, and clients that connected without it. Both are None if this
     # run did not look for them.
     refused: pulumi.Output[list[str] | None]
@@ -63,11 +66,13 @@ class RunningCluster(Component):
         super().__init__("etcd:cluster:Cluster", spec.name, opts)
         self._cluster_name = spec.name
         self._members = members
+        self._memory = memory
+        self._departures = hosts.departures
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
-        desired = _rollout_input(spec, hosts.common_input, members, pki.rotation)
+        desired = _rollout_input(spec, hosts.common_input, members, pki.rotation, memory)
         desired = with_users(desired, spec, pki.passwords).with_client_hosts(client_hosts)
         recorded = recorded_hosts(late, memory)
-        self._check = ClusterCheck(desired, recorded, last_delivered(memory), probe=spec.probe)
+        self._check = ClusterCheck(desired, recorded, memory, probe=spec.probe)
 
         stdin = _membership_input(desired).as_stdin()
         self._memberships = []
@@ -75,6 +80,8 @@ class RunningCluster(Component):
             after = [hosts.lifecycles[member].shutdown, *members[member].resources]
             membership = self._create_membership(hosts.hosts[member], stdin, after, sentinel)
             self._memberships.append(membership)
+        if _needs_bootstrap_resource(spec, memory):
+            desired = replace(desired, known_cluster=self._create_bootstrap(desired))
         self._create_rollout(desired)
         self.known_cluster = self._record_cluster_id()
         self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
@@ -87,7 +94,9 @@ class RunningCluster(Component):
 
         # Hooks and triggers find these members. They have run when all memberships are registered.
         registered = pulumi.Output.all(*(membership.urn for membership in self._memberships))
-        joining = registered.apply(lambda _: sorted(self._joining))
+        joining = registered.apply(
+            lambda _: {name: self._departures.leaves_first(name) for name in self._joining}
+        )
         installing = registered.apply(members_with_lost_files)
         self._check.print_preview(self.known_cluster, joining, installing)
 
@@ -95,7 +104,7 @@ class RunningCluster(Component):
         self,
         host: SshTarget,
         stdin: pulumi.Output[str],
-        after: list[pulumi.Resource],
+        after: list[pulumi.Input[pulumi.Resource]],
         sentinel: pulumi.Resource,
     ) -> command.local.Command:
         # The command line changes if the machine is replaced, even if `data_identity` does not show
@@ -103,17 +112,30 @@ class RunningCluster(Component):
         join: pulumi.Output[str] = pulumi.Output.from_input(host.identity).apply(
             lambda machine: command_line("join", host.name, "--machine", shlex.quote(machine))
         )
+        create = join.apply(partial(self._first_join, host.name))
         hooks = self._membership_hooks(host.name)
         return local_command(
             f"{self._cluster_name}-{host.name}-membership",
             stdin=stdin,
-            create=join,
+            create=create,
             update=join,
             delete=command_line("leave", host.name),
             triggers=[host.data_identity],
             remembers=True,  # the machine that the member joined from
             opts=self.child(hooks=hooks, deleted_with=sentinel, depends_on=after),
         )
+
+    def _first_join(self, member: str, join: str) -> str:
+        """The command that creates the membership.
+
+        A member that leaves before the rollout can wait until another one has joined. So in such a
+        run, members on existing hosts do not leave their join to the rollout.
+        """
+        at_once = f"{join} --now"
+        recorded = self._memory.recorded(export.LOCAL_COMMAND, f"-{member}{export.MEMBERSHIP}")
+        if recorded.get("create") in {join, at_once}:
+            return str(recorded["create"])
+        return at_once if self._departures.leaving else join
 
     def _membership_hooks(self, member: str) -> pulumi.ResourceHookBinding:
         """Notes that Pulumi creates or updates the membership: a preview has no output of it."""
@@ -131,6 +153,20 @@ class RunningCluster(Component):
             before_create=[pulumi.ResourceHook(f"{name}-entering", note_creation, opts=always)],
             before_update=[pulumi.ResourceHook(f"{name}-changing", note_update)],
         )
+
+    def _create_bootstrap(self, desired: DesiredInput) -> pulumi.Output[str]:
+        """The ID of the new cluster. The stack has it also if the rollout fails at a client."""
+        bootstrap = local_command(
+            f"{self._cluster_name}{export.BOOTSTRAP}",
+            stdin=replace(desired, declared=None, users=None).as_stdin(),
+            create=command_line("converge", "--bootstrap"),
+            # An update would lose its output.
+            opts=self.child(
+                depends_on=self._memberships, ignore_changes=["stdin", "create", "interpreter"]
+            ),
+        )
+        output = _stdout(bootstrap, "the bootstrap").apply(json.loads)
+        return output.apply(lambda result: str(result["cluster_id"]))
 
     def _create_rollout(self, desired: DesiredInput) -> None:
         name = self._cluster_name
@@ -157,6 +193,7 @@ class RunningCluster(Component):
         output = _stdout(rollout, "the rollout").apply(json.loads)
         self.cluster_id = output.apply(lambda result: str(result["cluster_id"]))
         self.waiting = output.apply(lambda result: _warn_of_pause(name, result.get("waiting", [])))
+        self.left_out = output.apply(lambda result: result.get("left_out", []))
         self.refused = output.apply(lambda result: result.get("refused"))
         self.accepted = output.apply(lambda result: result.get("accepted"))
 
@@ -172,13 +209,27 @@ class RunningCluster(Component):
         return stash.output
 
 
+def _needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:
+    """Clients without hosts get their files only after the rollout, which records the ID too."""
+    if memory.is_bootstrapped:
+        return bool(memory.recorded_output(export.BOOTSTRAP))
+    return bool(spec.clients_with_hosts) and not spec.adopt
+
+
 def _rollout_input(
-    spec: ClusterSpec, common: DesiredInput, members: Mapping[str, MemberFiles], rotation: Rotation
+    spec: ClusterSpec,
+    common: DesiredInput,
+    members: Mapping[str, MemberFiles],
+    rotation: Rotation,
+    memory: Memory,
 ) -> DesiredInput:
     """The whole desired state. Only the running cluster gets it, so a change runs no guard."""
     desired = replace(
         common,
-        members=[_member_input(members[name], rotation) for name in sorted(members)],
+        members=[
+            _with_rebuild(_member_input(members[name], rotation), spec, memory)
+            for name in sorted(members)
+        ],
         client_networks=list(spec.networks.client),
         metrics_networks=list(spec.networks.metrics),
         downgrade=spec.release.downgrade,
@@ -199,6 +250,17 @@ def _member_input(files: MemberFiles, rotation: Rotation) -> MemberInput:
         return files.desired
     credentials = pulumi.Output.concat(revision.credentials, WITH_FORMER)
     return replace(files.desired, revision=replace(revision, credentials=credentials))
+
+
+def _with_rebuild(member: MemberInput, spec: ClusterSpec, memory: Memory) -> MemberInput:
+    """Pulumi rebuilds VMs, and the plan all other members."""
+    if member.data_volume:
+        return member
+    return replace(
+        member,
+        rebuild=spec.members[member.name].rebuild or None,
+        first_rebuild=first_rebuild(member.name, spec, memory) or None,
+    )
 
 
 def _membership_input(desired: DesiredInput) -> DesiredInput:

@@ -11,9 +11,12 @@ from typing import TYPE_CHECKING, Any
 
 import pulumi
 
+from etcd_cluster.components.client_hosts import last_delivered
 from etcd_cluster.components.component import gather
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import DesiredInput
 from etcd_cluster.operations.plan.plan_lines import plan_lines, with_first_files
+from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired
 
 if TYPE_CHECKING:
@@ -34,13 +37,15 @@ class ClusterCheck:
         self,
         desired: DesiredInput,
         recorded: Recorded,
-        delivered: Mapping[str, Any],
+        memory: Memory,
         *,
         probe: bool,
     ) -> None:
         self._desired = desired
         self._recorded = recorded
-        self._delivered = delivered  # to the hosts of clients
+        self._delivered = last_delivered(memory)  # to the hosts of clients
+        self._cluster_id = memory.cluster_id
+        self._has_left_out = "left_out" in memory.recorded_output(export.ROLLOUT)
         self._probe = probe
         self._result: asyncio.Future[ProbeResult | None] | None = None
         self._future_hosts: list[str] = []  # all members, if none of their hosts can be checked
@@ -67,20 +72,26 @@ class ClusterCheck:
     def print_preview(
         self,
         known_cluster: pulumi.Output[str],
-        joining: pulumi.Output[list[str]],
+        joining: pulumi.Output[dict[str, bool]],
         installing: pulumi.Output[list[str]],
     ) -> None:
-        """In a preview, prints the state and the plan; RunError if the change is refused."""
+        """In a preview, prints the state and the plan; RunError if the change is refused.
+
+        `joining` has the members whose memberships are created, and whether they leave first.
+        """
         if not self._probe or not pulumi.runtime.is_dry_run():
             return
 
         async def print_result(values: Sequence[Any]) -> None:
-            cluster_id, joining_members, installing_members = values
+            cluster_id, leaves_first, installing_members = values
             if cluster_id == UNKNOWN:
-                cluster_id = ""
+                cluster_id = self._cluster_id
             if result := await self.result():
                 from etcd_cluster.components.cluster.probe import print_preview  # noqa: PLC0415
 
+                joining_members = [
+                    name for name in leaves_first if leaves_first[name] or name in result.recreated
+                ]
                 print_preview(result, cluster_id, joining_members, installing_members)
             elif self._future_hosts:
                 text = _unchecked_text(self._desired, self._future_hosts, is_new=not cluster_id)
@@ -108,7 +119,7 @@ class ClusterCheck:
 
         hook = pulumi.ResourceHook(f"{name}-rollout-runs", note_rollout)
         return pulumi.ResourceOptions(
-            ignore_changes=[MARK],
+            ignore_changes=None if self._has_left_out and not self._probe else [MARK],
             transforms=[self._run_for_repair] if self._probe else [],
             hooks=pulumi.ResourceHookBinding(before_create=[hook], before_update=[hook]),
         )
@@ -124,7 +135,8 @@ class ClusterCheck:
             return None
         from etcd_cluster.components.cluster.probe import is_repair_needed  # noqa: PLC0415
 
-        if not is_repair_needed(result):
+        is_back = self._has_left_out and not result.observation.unreachable
+        if not is_back and not is_repair_needed(result):
             return None
         rollout.opts.ignore_changes = None
         return pulumi.ResourceTransformResult(props=rollout.props, opts=rollout.opts)

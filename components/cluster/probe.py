@@ -189,6 +189,10 @@ def _print_plan(expected: Preview, installation: str) -> None:
         pulumi.log.warn(_join_texts("\n", expected.state, refusal, *lines))
     elif expected.refusal:
         raise pulumi.RunError(f"{expected.state}\nrefused: {expected.refusal}")
+    elif expected.blind and expected.steps:
+        left_out = f"these hosts are unreachable, and are left out: {expected.blind}"
+        lines = plan_lines(expected.steps)
+        pulumi.log.warn(_join_texts("\n", expected.state, left_out, expected.advice, *lines))
     elif expected.blind:
         no_plan = (
             f"no plan, because not every host answers: {expected.blind}. "

@@ -8,6 +8,7 @@ import pulumi
 import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
 from etcd_cluster.components.late_spec import LateSpec
@@ -39,6 +40,7 @@ class ClusterHosts(Component):
         self,
         late: LateSpec,
         memory: Memory,
+        departures: Departures,
         *,
         sentinel: pulumi.Resource,
         opts: pulumi.ResourceOptions | None = None,
@@ -49,6 +51,7 @@ class ClusterHosts(Component):
         self._memory = memory
         self._spec = spec
         self._sentinel = sentinel
+        self.departures = departures
         self.hosts = {}
         self.lifecycles = {}
         self._guards: list[pulumi.Resource] = []  # the next machine waits for these

@@ -8,7 +8,6 @@ number from the state. So a host that has everything shows no difference.
 import asyncio
 import re
 from collections.abc import Awaitable, Callable, Mapping
-from contextlib import suppress
 from typing import Any
 
 import pulumi
@@ -18,7 +17,7 @@ from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import resolve_member
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.preflight.host_checks import login_shell_error
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits
@@ -26,7 +25,8 @@ from etcd_cluster.operations.state.inventory import Inventory, describe_missing
 from etcd_cluster.remote.host import SshTarget
 from etcd_cluster.remote.shell_input import readable_input
 
-SECONDS = 10  # that the check of a host may take
+# For a preview. `pulumi up` leaves a host out only after the configured limits.
+QUICK = DesiredLimits(connect=0, observe=10)
 TRIGGER = re.compile(r"(.*?)(?: \(repeated (\d+)\))?", re.DOTALL)
 
 Recorded = Mapping[str, Any]  # the outputs of a resource in the state
@@ -39,11 +39,19 @@ class HostInstallation:
     """
 
     def __init__(
-        self, name: str, host: SshTarget, recorded: Mapping[str, Recorded], *, probe: bool
+        self,
+        name: str,
+        host: SshTarget,
+        recorded: Mapping[str, Recorded],
+        *,
+        probe: bool,
+        limits: DesiredLimits = QUICK,
     ) -> None:
         self._host = host
         self._recorded = recorded
         self._probe = probe
+        self._limits = limits
+        self._is_unreachable = False
         self._preflight_resource = f"{name}-preflight"
         self._install_resource = f"{name}-install"
         self._inventory: asyncio.Future[Inventory | None] | None = None
@@ -89,6 +97,31 @@ class HostInstallation:
             return self.is_repeated
 
         return self._trigger(self._install_resource, is_needed)
+
+    def is_new_on_known_host(self, resource: str) -> bool:
+        """Whether the state has `install`, but not this resource. Then it has no inputs to keep."""
+        return self._probe and bool(self.recorded_input) and not self._outputs(resource)
+
+    async def is_left_out(self) -> bool:
+        """Whether `install` has run on this machine, which does not answer now."""
+        await self._inventory_after(self._install_resource)
+        return self._is_unreachable and await self._has_run(self._install_resource)
+
+    def keep_if_left_out(self, *inputs: str) -> list[pulumi.ResourceTransform]:
+        """With them, a resource keeps these recorded inputs, and so does not run.
+
+        The plan then decides what goes on without this host, and names it.
+        """
+
+        async def keep(
+            resource: pulumi.ResourceTransformArgs,
+        ) -> pulumi.ResourceTransformResult | None:
+            if not await self.is_left_out():
+                return None
+            resource.opts.ignore_changes = ["connection", *inputs]
+            return pulumi.ResourceTransformResult(props=resource.props, opts=resource.opts)
+
+        return [keep] if self._probe and self.recorded_input else []
 
     async def refuse_csh(self, _: pulumi.ResourceHookArgs) -> None:
         """The hook before `install`: the login shell can have changed since the preflight."""
@@ -154,8 +187,16 @@ class HostInstallation:
 
     async def _read_inventory_once(self) -> Inventory | None:
         if self._inventory is None:
-            self._inventory = asyncio.ensure_future(read_inventory(self._host))
+            self._inventory = asyncio.ensure_future(self._try_read_inventory())
         return await self._inventory
+
+    async def _try_read_inventory(self) -> Inventory | None:
+        """None after an error, which the check of the cluster reports."""
+        try:
+            return await read_inventory(self._host, self._limits)
+        except (OperationError, TimeoutError) as error:
+            self._is_unreachable = not isinstance(error, ScriptError)
+            return None
 
 
 def installations(
@@ -167,25 +208,27 @@ def installations(
         for urn, resource in memory.resources.items()
         if resource["type"].startswith("command:")
     }
+    configured = DesiredLimits(connect=spec.limits.connect, observe=spec.limits.observe)
+    limits = QUICK if pulumi.runtime.is_dry_run() else configured
     return {
-        name: HostInstallation(f"{spec.name}-{name}", host, recorded, probe=spec.probe)
+        name: HostInstallation(
+            f"{spec.name}-{name}", host, recorded, probe=spec.probe, limits=limits
+        )
         for name, host in hosts.items()
     }
 
 
-async def read_inventory(host: SshTarget) -> Inventory | None:
-    """What the host has; None if it does not answer, which the check of the cluster reports."""
+async def read_inventory(host: SshTarget, limits: DesiredLimits) -> Inventory | None:
+    """What the host has; None if a preview has no login for it yet."""
     from etcd_cluster.operations.ssh.connections import Connections  # noqa: PLC0415  slow to import
 
     target = await resolve_member(host)
     if target is None:
         return None
-    with suppress(OperationError, TimeoutError):
-        async with (
-            asyncio.timeout(SECONDS),
-            Connections((target,), DesiredLimits(), patience=0) as hosts,
-        ):
-            printed = await hosts.run(host.name, Script("inventory"))
-            hosts.hand_over()  # the check of the cluster follows
-            return Inventory.read(printed)
-    return None
+    async with (
+        asyncio.timeout(limits.connect + limits.observe),
+        Connections((target,), limits) as hosts,
+    ):
+        printed = await hosts.run(host.name, Script("inventory"))
+        hosts.hand_over()  # the check of the cluster follows
+        return Inventory.read(printed)

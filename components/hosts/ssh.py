@@ -39,6 +39,8 @@ class ExistingHost(Component):
         super().__init__("etcd:hosts:Existing", f"{spec.name}-{member}", opts)
         target = ssh_target(member, late, machine_identity(late, member, memory))
         desired = replace(common, members=[member_input(target)], on_leave=spec.on_leave)
+        rebuild = first_rebuild(member, spec, memory)
+        data_identity = pulumi.Output.concat(target.identity, f" {rebuild}" if rebuild else "")
         uninstall = local_command(
             f"{spec.name}-{member}{export.VACATE}",
             stdin=desired.as_stdin(),
@@ -52,7 +54,7 @@ class ExistingHost(Component):
         self.host = replace(
             target,
             identity=uninstall.urn.apply(lambda _: target.identity),
-            data_identity=uninstall.urn.apply(lambda _: target.data_identity),
+            data_identity=uninstall.urn.apply(lambda _: data_identity),
             resources=(uninstall,),
         )
         self.register_outputs({})
@@ -67,7 +69,6 @@ def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> Ssh
         places = [("members", member, key) for key in keys]
         return late.value(lambda known: read(_declared(known, member)), *places)
 
-    rebuild = f" {declared.rebuild}" if declared.rebuild else ""
     return SshTarget(
         name=member,
         address=own(lambda known: known.login_address, "address", "ssh_address"),
@@ -78,7 +79,7 @@ def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> Ssh
         private_key=ssh_private_key(late),
         jump=jump_target(late, lambda known: _declared(known, member).jump, ("members", member)),
         identity=identity,
-        data_identity=pulumi.Output.concat(identity, rebuild),
+        data_identity=identity,
         patience=int(spec.limits.boot if is_new_machine(declared) else spec.limits.connect),
     )
 
@@ -108,6 +109,22 @@ def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Outp
         return declared.machine
 
     return late.value(identity, *places)
+
+
+def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
+    """The `rebuild` with which the membership was created.
+
+    It stays in its trigger, behind the machine. So Pulumi lets no member leave for another number:
+    the plan does that.
+    """
+    triggers = memory.recorded(export.LOCAL_COMMAND, f"-{member}{export.MEMBERSHIP}").get(
+        "triggers"
+    )
+    recorded = recorded_member(member, memory)
+    if not triggers or not recorded:
+        return spec.members[member].rebuild
+    number = triggers[0].removeprefix(recorded["host_identity"]).strip()
+    return int(number) if number.isdecimal() else 0
 
 
 def recorded_member(member: str, memory: Memory) -> Mapping[str, Any]:

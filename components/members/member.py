@@ -41,7 +41,7 @@ class MemberFiles(Component):
 
     desired: MemberInput  # with this revision
     not_after: dict[str, pulumi.Output[str]]
-    resources: list[pulumi.Resource]
+    resources: list[pulumi.Input[pulumi.Resource]]
     installed: HostInstallation
 
     def __init__(
@@ -108,7 +108,9 @@ class MemberFiles(Component):
             trigger=installed.install_trigger(),
             recorded_input=installed.recorded_input,
             shown=spec.backup is not None,
-            opts=self.child(depends_on=uploads),
+            opts=self.child(
+                depends_on=uploads, transforms=installed.keep_if_left_out("create", "stdin")
+            ),
         )
         revision = _revision(spec.release.store, settings, credentials)
         self.desired = replace(member_input(host), revision=revision)

@@ -30,7 +30,7 @@ class Software(Component):
     """The upload of a release, or nothing if the host downloads it."""
 
     uploaded: str  # the file on the host; empty if the host downloads the release
-    resources: list[pulumi.Resource]  # resources that must exist before it is installed
+    resources: list[pulumi.Input[pulumi.Resource]]  # they must exist before it is installed
 
     def __init__(
         self,
@@ -46,20 +46,32 @@ class Software(Component):
         self.uploaded = ""
         self.resources = list(host.resources)
         if file := files.get(store):
-            resource = f"{name}-upload"
-            remote_path = f".etcd-cluster-{store}.archive"
-            hooks = upload_error_hooks(resource, host, file, remote_path)
-            upload = commands.upload_file(
-                resource,
-                host,
-                file,
-                remote_path,
-                trigger=installed.upload_trigger(resource, store, remote_path),
-                opts=self.child(depends_on=self.resources, hooks=hooks),
-            )
-            self.resources = [upload]
-            self.uploaded = f"~/{remote_path}"
+            self.resources = [self._upload(f"{name}-upload", host, store, file, installed)]
         self.register_outputs({})
+
+    def _upload(
+        self, resource: str, host: SshTarget, store: str, file: Path, installed: HostInstallation
+    ) -> pulumi.Input[pulumi.Resource]:
+        remote_path = f".etcd-cluster-{store}.archive"
+        self.uploaded = f"~/{remote_path}"
+
+        def register() -> pulumi.Resource:
+            options = self.child(
+                depends_on=list(host.resources),
+                hooks=upload_error_hooks(resource, host, file, remote_path),
+                transforms=installed.keep_if_left_out("source", "remotePath"),
+            )
+            trigger = installed.upload_trigger(resource, store, remote_path)
+            return commands.upload_file(
+                resource, host, file, remote_path, trigger=trigger, opts=options
+            )
+
+        async def register_unless_left_out() -> pulumi.Resource:
+            return host.resources[-1] if await installed.is_left_out() else register()
+
+        if installed.is_new_on_known_host(resource):
+            return pulumi.Output.from_input(register_unless_left_out())
+        return register()
 
 
 def warn_of_known_faults(version: Version) -> None:

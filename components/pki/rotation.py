@@ -40,6 +40,7 @@ class RolloutResult:
 
     applied: bool = True
     waiting: Sequence[str] = ()
+    left_out: Sequence[str] = ()
     refused: Sequence[str] | None = None
     accepted: Sequence[str] | None = None
 
@@ -167,9 +168,15 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
 
 
 def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Rotation:
-    """The last completed phase after this run."""
-    if not rollout.applied or rollout.waiting:
-        return last  # the rollout was left out, or has paused
+    """The last completed phase after this run; RunError if the run must not end."""
+    if rollout.left_out and now.phase == "done" and last.phase != "done":
+        # At the end of the run, Pulumi would delete the former authorities.
+        raise pulumi.RunError(
+            f"the rotation of the authorities cannot end without {', '.join(rollout.left_out)}. "
+            "Run 'pulumi up' again when every host answers, or is replaced"
+        )
+    if not rollout.applied or rollout.waiting or rollout.left_out:
+        return last  # the rollout was left out, or has not reached all members
     if now.phase == "check" and rollout.refused is None:
         return last  # the rollout has not looked for clients
     refused = tuple(rollout.refused or ())
@@ -190,6 +197,7 @@ def record_phase(memory: Memory, phases: RotationPhases, cluster: RunningCluster
     rollout = pulumi.Output.all(
         applied=cluster.applied,
         waiting=cluster.waiting,
+        left_out=cluster.left_out,
         refused=cluster.refused,
         accepted=cluster.accepted,
     )

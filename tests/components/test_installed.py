@@ -41,7 +41,7 @@ def recorded(trigger: str = SAME, *, stdin: str = STDIN, probe: bool = True) -> 
 @pytest.fixture
 def host_has(monkeypatch: pytest.MonkeyPatch):
     def change(**fields: object) -> None:
-        async def inventory(_: SshTarget) -> Inventory:
+        async def inventory(*_: object) -> Inventory:
             return COMPLETE.model_copy(update=fields)
 
         monkeypatch.setattr(installed, "read_inventory", inventory)

@@ -7,7 +7,7 @@ from etcd_cluster.operations.apply.leader import keep_snapshot
 from etcd_cluster.operations.apply.scripts import etcdctl_seconds
 from etcd_cluster.operations.errors import ChangedError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.observe.wait import wait_healthy, wait_until
+from etcd_cluster.operations.observe.wait import wait_for_reachable, wait_healthy, wait_until
 from etcd_cluster.operations.plan.maintenance_steps import (
     Compact,
     Defragment,
@@ -65,7 +65,7 @@ async def _defragment(name: str, seen: Observation, desired: Desired, hosts: Hos
     used = max(status.db_used for status in seen.statuses.values())
     variables = {**_request_variables(name, desired), "USED": str(used)}
     await hosts.run(name, Script("defrag", variables))
-    return await wait_healthy(desired, hosts, "step")
+    return await wait_for_reachable(seen, desired, hosts, "step")
 
 
 async def _wait_for_backups(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
@@ -84,7 +84,8 @@ async def _wait_for_backups(name: str, seen: Observation, desired: Desired, host
     if not await busy_issues():
         return
     await wait_until(busy_issues, hosts, desired.limits, "whole", 0)
-    others = await wait_healthy(without_members(seen, desired, frozenset({name})), hosts, "step")
+    away = frozenset({name, *seen.why_unreachable})
+    others = await wait_healthy(without_members(seen, desired, away), hosts, "step")
     if others.hosts and not any(host.is_leader for host in others.hosts):
         raise ChangedError(f"{name} has become the leader")
 

@@ -31,6 +31,7 @@ from etcd_cluster.operations.state.member_list import (
     without_members,
 )
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
+from etcd_cluster.operations.state.rebuilds import rebuild_mark
 
 
 async def apply_membership_step(
@@ -116,7 +117,7 @@ def _start_learner_script(seen: Observation, desired: Desired, name: str) -> Scr
     token = next(identity.token for identity in seen.identities.values())
     initial = render_initial([*others, learner], learner, state="existing", token=token)
     variables = {"INITIAL": initial, **desired.target(name).revision.variables}
-    return Script("start_learner", variables)
+    return Script("start_learner", {**variables, "REBUILD": rebuild_mark(desired, name)})
 
 
 def _member_of(entry: Entry) -> Member:

@@ -38,6 +38,7 @@ from etcd_cluster.operations.plan.summary import (
     pause_message,
     warnings,
 )
+from etcd_cluster.operations.plan.unreachable import left_out_warning
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
@@ -48,9 +49,10 @@ from etcd_cluster.operations.state.observed import Observation
 
 MAX_SURPRISES = 3  # how often the cluster may change unexpectedly during a run
 SURPRISE_PAUSE = 2.0  # seconds until the next observation after such a change
-# A run has at most so many steps for each member, leaving ones included, and for each host of a
-# client, and the spare ones.
-STEPS_PER_MEMBER = 4
+# A run has at most so many steps for each member, leaving ones included, and the spare ones. Each
+# member can also change the endpoints of every client.
+STEPS_PER_MEMBER = 10
+STEPS_PER_CLIENT = 4
 SPARE_STEPS = 8
 ENDLESS = (
     "the plan is not empty after more steps than a change needs. "
@@ -61,17 +63,23 @@ Planner = Callable[[Observation, Desired], Plan | Refusal]
 
 
 async def converge(
-    desired: Desired, hosts: Hosts, warn: Callable[[str], None] = print_progress
+    desired: Desired,
+    hosts: Hosts,
+    warn: Callable[[str], None] = print_progress,
+    planner: Planner = plan,
+    *,
+    is_new: bool = False,
 ) -> str:
     """Changes the cluster to the desired state, and returns its IDs as JSON.
 
-    An OperationError has the reason if the cluster cannot be changed.
+    An OperationError has the reason if the cluster cannot be changed. If the cluster `is_new`, no
+    client has used it.
     """
     done: list[Step] = []
     try:
-        seen = await follow_plan(plan, desired, hosts, done, reads_accounts=True)
+        seen = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
         if await wait_for_new_machines(seen, desired, hosts):
-            seen = await follow_plan(plan, desired, hosts, done, reads_accounts=True)
+            seen = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
     except NotHealthyError as error:
         raise await _with_fix_of_next_run(error, desired, hosts) from None
     started = await wait_for_api_servers(started_api_servers(done), desired, hosts)
@@ -81,22 +89,26 @@ async def converge(
     reminders = (
         *endpoint_reminders(done, seen, desired),
         *config_map_reminders(done, desired),
-        *watch_reminders(done),
+        *(() if is_new else watch_reminders(done)),
+        *([left_out_warning(seen, desired)] if seen.unreachable else ()),
     )
     linked = await with_links(seen, desired, hosts)
     for warning in (*warnings(linked, desired), *not_ready, *reminders):
         warn(warning)
-    pauses = [step for step in plan(seen, desired) if isinstance(step, Pause)]
+    pauses = [step for step in planner(seen, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
-    print_progress(_final_message(desired, paused))
+    print_progress(_final_message(seen, desired, paused))
     return outcome_json(seen, desired, paused)
 
 
 def outcome_json(seen: Observation, desired: Desired, paused: tuple[str, ...] = ()) -> str:
     """The IDs of the cluster and its members, and the members that wait for `pause_after`."""
     [cluster_id] = {identity.cluster_id for identity in seen.identities.values()}
-    members = {target.name: seen.identities[target.name].member_id for target in desired.members}
+    members = {name: identity.member_id for name, identity in seen.identities.items()}
+    members |= {one.name: one.id for one in seen.member_list if one.name in seen.why_unreachable}
     outcome: dict[str, object] = {"cluster_id": cluster_id, "members": members, "waiting": paused}
+    if seen.unreachable:
+        outcome["left_out"] = sorted(seen.why_unreachable)
     if delivered := delivered_hosts(seen.client_hosts, desired):
         outcome[DELIVERED] = {
             name: host.model_dump(mode="json") for name, host in delivered.items()
@@ -104,10 +116,12 @@ def outcome_json(seen: Observation, desired: Desired, paused: tuple[str, ...] = 
     return json.dumps(outcome, sort_keys=True)
 
 
-def _final_message(desired: Desired, paused: tuple[str, ...]) -> str:
+def _final_message(seen: Observation, desired: Desired, paused: tuple[str, ...]) -> str:
     if paused:
         return pause_message(desired, paused)
     size = len(desired.members)
+    if seen.unreachable:
+        return f"{desired.cluster}: {len(seen.hosts)} of {size} members match the configuration"
     if size > 1:
         return f"{desired.cluster}: all {size} members are healthy and match the configuration"
     return f"{desired.cluster}: the member is healthy and matches the configuration"
@@ -176,8 +190,11 @@ async def _do_steps(
         seen = await with_client_hosts(seen or await observe(desired, hosts), desired, hosts)
         peer_urls.update(entry.peer_url for entry in seen.member_list)
         account_steps = {step for step in done if isinstance(step, AccountStep)}
-        parts = len(peer_urls) + len(seen.client_hosts)
-        if turn - len(account_steps) >= STEPS_PER_MEMBER * parts + SPARE_STEPS:
+        most_steps = (
+            len(peer_urls) * (STEPS_PER_MEMBER + STEPS_PER_CLIENT * len(seen.client_hosts))
+            + SPARE_STEPS
+        )
+        if turn - len(account_steps) >= most_steps:
             break
 
         seen = await with_accounts(seen, desired, hosts) if reads_accounts else seen

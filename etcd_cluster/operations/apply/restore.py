@@ -36,6 +36,7 @@ from etcd_cluster.operations.state.alarms import cluster_alarms, is_alarm
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Identity, Observation, ObservedHost
+from etcd_cluster.operations.state.rebuilds import rebuild_mark
 
 AbortStep = BeginAbort | ReturnFormerData | FinishAbort
 RestoreStep = (
@@ -74,8 +75,7 @@ async def apply_restore_step(
             return await _check_and_record(names, desired, hosts)
         case FinishRestore():
             await run_on_hosts(hosts, names, lambda _: Script("commit_restore"))
-            finish = _firewall_script("finish_restore", desired, closed=False)
-            await run_on_hosts(hosts, names, lambda _: finish)
+            await run_on_hosts(hosts, names, partial(_finish_script, desired))
         case _:
             await _apply_abort_step(step, seen, desired, hosts)
     return None
@@ -102,6 +102,11 @@ def _firewall_script(name: str, desired: Desired, *, closed: bool) -> Script:
     """A script of the restore that also closes or opens the firewall for clients."""
     variables = firewall_variables(restore_firewall(desired, closed=closed))
     return Script(name, variables)
+
+
+def _finish_script(desired: Desired, name: str) -> Script:
+    firewall = firewall_variables(restore_firewall(desired, closed=False))
+    return Script("finish_restore", {**firewall, "REBUILD": rebuild_mark(desired, name)})
 
 
 def _prepare_script(step: PrepareRestore, desired: Desired, name: str) -> Script:

@@ -21,7 +21,7 @@ from etcd_cluster.operations.apply.scripts import (
 )
 from etcd_cluster.operations.errors import ChangedError, NotHealthyError
 from etcd_cluster.operations.observe.packets import find_packet_losses
-from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.observe.wait import wait_for_reachable, wait_healthy
 from etcd_cluster.operations.plan.account_steps import AccountStep
 from etcd_cluster.operations.plan.adoption_steps import GiveBack, TakeOver
 from etcd_cluster.operations.plan.client_hosts_steps import ClientStep
@@ -51,6 +51,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, way
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.packets import describe_losses, lower_mtu_action
+from etcd_cluster.operations.state.rebuilds import rebuild_mark
 
 
 async def apply_step(
@@ -154,7 +155,7 @@ async def _bootstrap(step: Bootstrap, seen: Observation, desired: Desired, hosts
     def script_for(name: str) -> Script:
         initial = render_initial(desired.voters, desired.member(name), state="new", token=token)
         variables = {"INITIAL": initial, **desired.target(name).revision.variables, **firewall}
-        return Script("bootstrap", variables)
+        return Script("bootstrap", {**variables, "REBUILD": rebuild_mark(desired, name)})
 
     await run_on_hosts(hosts, step.members, script_for)
 
@@ -177,7 +178,7 @@ async def _check_and_record(
     step: RecordMembers, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
     if seen.identities:
-        healthy = await wait_healthy(desired, hosts, "bootstrap")
+        healthy = await wait_for_reachable(seen, desired, hosts, "bootstrap")
     else:  # no client uses a new cluster yet, so the second check needs no pause
         healthy = await wait_healthy(desired, hosts, "bootstrap", stable_seconds=0, first=seen)
     return await record_members(step.members, healthy, desired, hosts)
@@ -194,4 +195,4 @@ async def _switch_members(
     await run_on_hosts(hosts, step.members, script_for)
     if restarts:
         return None
-    return await wait_healthy(desired, hosts, "step")
+    return await wait_for_reachable(seen, desired, hosts, "step")

@@ -3,8 +3,8 @@
 import asyncio
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
-from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.links import with_links
+from etcd_cluster.operations.observe.roster import observe_roster
 from etcd_cluster.operations.ssh.client_hosts import client_script
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.client_hosts import (
@@ -39,7 +39,7 @@ async def observe_with_clients(
     `seconds` replaces limits.observe for the clients. `member_seconds` limits each member further.
     """
     seen, observed = await asyncio.gather(
-        observe(desired, hosts, member_seconds),
+        observe_roster(desired, hosts, member_seconds),
         _observe_all(desired, hosts, seconds or desired.limits.observe),
     )
     return await with_links(seen.model_copy(update={"client_hosts": observed}), desired, hosts)

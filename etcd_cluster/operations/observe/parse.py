@@ -76,6 +76,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         identity=_parse_identity(values["identity"]),
         initial=_parse_initial(values["initial"]),
         data=bool(values["data"]),
+        rebuild=values["rebuild"],
         unmounted=values["unmounted"],
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),

@@ -15,6 +15,7 @@ from etcd_cluster.operations.state.health import (
     health_issues,
     repair_action,
 )
+from etcd_cluster.operations.state.member_list import without_unreachable
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation
 
@@ -57,6 +58,14 @@ async def wait_healthy(
 
     await wait_until(check, hosts, desired.limits, limit, stable_seconds)
     return observations[-1]
+
+
+async def wait_for_reachable(
+    before: Observation, desired: Desired, hosts: Hosts, limit: LimitName
+) -> Observation:
+    """Like `wait_healthy`, but hosts that were unreachable before the step are not asked."""
+    healthy = await wait_healthy(without_unreachable(before, desired), hosts, limit)
+    return healthy.model_copy(update={"unreachable": before.unreachable})
 
 
 async def wait_until(

@@ -26,6 +26,7 @@ from etcd_cluster.operations.state.adoption_stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Wait, way
 from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.member_list import without_unreachable
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -39,11 +40,12 @@ def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired
     if observed.accounts is None:
         return (*plan, CompareAccounts()) if plan else _refuse_unread(observed)
     # A cluster that needs a repair may not answer for long, and the repair needs no user.
-    is_settled = not (health_issues(seen, desired) or members_to_take_over(seen, desired))
+    reachable = without_unreachable(seen, desired)
+    is_settled = not (health_issues(seen, reachable) or members_to_take_over(seen, desired))
     if is_settled and (refused := refuse_enabling(observed, desired)):
         return refused
     opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
-    if is_settled and len(seen.identities) == len(desired.members):
+    if is_settled and len(seen.identities) == len(reachable.members):
         return (*opening, *plan, *closing)
     return (*plan, *opening, *closing)
 

@@ -8,7 +8,7 @@ from collections.abc import Collection
 
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.down_members import plan_owner_repair
+from etcd_cluster.operations.plan.down_members import plan_starts
 from etcd_cluster.operations.plan.join import refuse_renamed, refuse_weak_join
 from etcd_cluster.operations.plan.leave import plan_leave
 from etcd_cluster.operations.plan.members import is_checked, unlisted_members
@@ -17,20 +17,11 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.plan.stop import healthy_client_urls, refuse_stop
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP_WITHOUT_PREVIEW, way
 from etcd_cluster.operations.state.member_list import (
-    former_cluster_ids,
     listed_entry,
     without_members,
 )
 from etcd_cluster.operations.state.observed import Entry, Observation
-
-# A preview sees that Pulumi creates a membership, but not whether it deletes one before.
-# `leave` checks again.
-SKIP_PREVIEW = way(
-    UP_WITHOUT_PREVIEW,
-    when="the configuration of this member is unchanged, and only its last run did not finish",
-)
 
 
 def refuse_replacements(
@@ -127,17 +118,7 @@ def _refuse_first_leave(
     # A member that answers cannot leave before one that does not.
     first = min(rejoining, key=lambda name: name in seen.statuses)
     planned = plan_leave(seen, without_members(seen, desired, newcomers), first)
-    if not isinstance(planned, Refusal):
-        return None
-    if _has_unrecorded_restore(seen, desired):
-        # A restore also makes members of hosts whose join was refused. They must stay.
-        return planned.model_copy(update={"fix": (SKIP_PREVIEW, *planned.fix)})
-    return planned.model_copy(update={"fix": (*planned.fix, SKIP_PREVIEW)})
-
-
-def _has_unrecorded_restore(seen: Observation, desired: Desired) -> bool:
-    """Whether the cluster was restored after the last rollout."""
-    return desired.known_cluster in former_cluster_ids(seen)
+    return planned if isinstance(planned, Refusal) else None
 
 
 def _refuse_first_join(
@@ -147,6 +128,6 @@ def _refuse_first_join(
     newcomers = unlisted_members(seen, desired, joining)
     if not newcomers or not seen.has_quorum:
         return None
-    if plan_joins(seen, desired) or plan_owner_repair(seen, desired):
+    if plan_joins(seen, desired) or plan_starts(seen, desired):
         return None  # these steps come before the join, and may make the cluster healthy
     return refuse_weak_join(seen, desired, min(newcomers), {*recreated, *joining})

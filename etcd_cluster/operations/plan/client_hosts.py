@@ -55,14 +55,14 @@ def with_client_steps(
         return planned
     if isinstance(planned, Refusal):
         return _plan_renewals(planned, seen, desired) or planned
-    leaving = _serving_entries(planned, seen, desired)
+    change = _first_place(planned, _is_change)
+    leaving = _serving_entries(planned[:change], seen, desired)
     if leaving:
         return _with_steps_before_removal(planned, leaving, seen, desired)
     steps = _client_steps(seen, desired, _configured_endpoints(desired))
     if desired.revokes_clients or members_to_take_over(seen, desired):
         return (*planned, *steps)  # before that, members do not accept the files
     first, last = _split_steps(steps, _with_other_trust(seen, desired), desired)
-    change = _first_place(planned, _is_change)
     pause = _first_place(planned, lambda step: isinstance(step, Pause))
     return (*planned[:change], *first, *planned[change:pause], *last, *planned[pause:])
 
@@ -195,7 +195,8 @@ def _with_steps_before_removal(
     place = _first_place(
         planned, lambda one: isinstance(one, RemoveMember) and one.peer_url in urls
     )
-    endpoints = _configured_endpoints(desired)
+    # A member that is rebuilt stays in the configuration.
+    endpoints = [url for url in _configured_endpoints(desired) if url != leaving[0].client_url]
     if place == 0:  # a new member whose host is unreachable has not joined
         voting = {entry.client_url for entry in voting_entries(seen.member_list)}
         endpoints = [url for url in endpoints if url in voting]
@@ -257,7 +258,8 @@ def _plan_renewals(refusal: Refusal, seen: Observation, desired: Desired) -> Pla
     """Certificates expire also while the host of a member is away."""
     if not seen.has_quorum or desired.revokes_clients or members_to_take_over(seen, desired):
         return ()
-    if refusal != refuse_unreachable(seen, desired):
+    unreachable = refuse_unreachable(seen, desired)
+    if unreachable is None or refusal.fix != unreachable.fix:
         return ()
     steps = (
         renewal_step(target, host, desired)

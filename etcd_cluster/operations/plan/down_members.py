@@ -14,6 +14,7 @@ from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 
 
 def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
@@ -22,6 +23,14 @@ def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> boo
     if host.unit.is_started or is_outdated(host, target):
         return False
     return _has_member_data(seen, desired, target.name)
+
+
+def plan_starts(seen: Observation, desired: Desired) -> Plan:
+    """The repairs that need no new files, so that they can come before a join of a new machine."""
+    reached = reached_members(seen, desired)
+    if stopped := names_of(target for target in reached if can_start(seen, desired, target)):
+        return (Start(members=stopped, reason="not running"),)
+    return plan_frozen_restart(seen, desired) or plan_owner_repair(seen, desired)
 
 
 def down_and_outdated(seen: Observation, desired: Desired) -> list[str]:
@@ -103,7 +112,7 @@ def _has_member_data(seen: Observation, desired: Desired, name: str) -> bool:
     if not seen.has_quorum:
         return True  # the member list cannot be read
     entry = listed_entry(seen, desired, name)
-    if entry is None:
+    if entry is None or is_repaired_by_rebuild(host, desired):
         return False
     return host.identity is None or matches_entry(host, entry)
 

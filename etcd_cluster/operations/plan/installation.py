@@ -59,7 +59,7 @@ def refuse_restore_without_files(
         return refuse_missing_files(seen, lacking)
     actions: list[Action] = []
     if unconfigured := set(lacking).intersection(desired.unconfigured):
-        actions.append(add_again_action(unconfigured))
+        actions.append(add_again_action(unconfigured, desired))
     fix = (
         way(
             SET_PROBE,

@@ -5,7 +5,6 @@ from collections.abc import Collection
 from etcd_cluster.operations.plan import membership_refusals, refusals
 from etcd_cluster.operations.plan.adoption_refusals import refuse_new_host
 from etcd_cluster.operations.plan.alarms import refuse_alarms
-from etcd_cluster.operations.plan.down_members import plan_owner_repair
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import quorum_of, unconfigured_votes, voting_entries
@@ -26,7 +25,6 @@ from etcd_cluster.operations.plan.steps import (
 )
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
 from etcd_cluster.operations.state.adoption_stages import members_to_take_over
-from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import (
@@ -40,7 +38,10 @@ from etcd_cluster.operations.state.member_list import (
     with_other_members,
 )
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
+from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 from etcd_cluster.operations.state.unreachable import unreachable_fix
+
+REBUILT = "its `rebuild` has changed"
 
 
 def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
@@ -52,12 +53,7 @@ def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     """
     if not seen.identities or _is_before_takeover(seen, desired):
         return ()
-    refusal = (
-        refuse_during_restore(seen, desired)
-        or refuse_hosts(seen, desired)
-        or refuse_missing_files(seen, [name])
-    )
-    if refusal:
+    if refusal := refuse_any_change(seen, desired) or refuse_missing_files(seen, [name]):
         return refusal
     if not seen.has_quorum:
         return _plan_without_quorum(seen, desired, name)
@@ -66,7 +62,7 @@ def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
         fix = unreachable_fix(seen, desired, [name])
         return membership_refusals.unreachable_newcomer(name, reason, fix)
     entry = listed_entry(seen, desired, name)
-    if entry and _has_joined(seen[name], entry):
+    if entry and _has_joined(seen[name], entry) and not is_repaired_by_rebuild(seen[name], desired):
         return ()
     return (
         refuse_moved(seen, desired)
@@ -74,10 +70,14 @@ def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
         or _refuse_foreign_data(seen, desired, name)
         or refuse_new_host(seen, desired, name)
         or _refuse_minor_of_newcomer(seen, desired, name)
-        or plan_owner_repair(seen, desired)
         or refuse_weak_join(seen, desired, name)
         or (*_removal_steps(seen, desired), *_join_steps(seen, desired, name))
     )
+
+
+def refuse_any_change(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if no member may even start."""
+    return refuse_during_restore(seen, desired) or refuse_hosts(seen, desired)
 
 
 def _is_before_takeover(seen: Observation, desired: Desired) -> bool:
@@ -88,8 +88,6 @@ def _is_before_takeover(seen: Observation, desired: Desired) -> bool:
 def _plan_without_quorum(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     if name in seen.reached and seen[name].has_member_files:
         return ()
-    if repair := plan_owner_repair(seen, desired):
-        return repair
     issues = health_issues(seen, desired)
     return membership_refusals.joining_without_quorum(name, issues, restore_ways(seen, desired))
 
@@ -147,7 +145,7 @@ def _refuse_foreign_data(seen: Observation, desired: Desired, name: str) -> Refu
 
 def _refuse_minor_of_newcomer(seen: Observation, desired: Desired, name: str) -> Refusal | None:
     entry = listed_entry(seen, desired, name)
-    if entry and not entry.learner and not has_lost_data(seen, seen[name], entry):
+    if entry and not entry.learner and not _why_join_begins_again(seen, desired, seen[name], entry):
         return None  # this voter has joined already, and only its record is missing
     return refuse_other_minor(seen, desired, name)
 
@@ -198,9 +196,8 @@ def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
     entry = listed_entry(seen, desired, name)
     if entry is None:
         return _newcomer_steps(host)
-    if reason := _why_join_begins_again(seen, host, entry):
-        remove = RemoveMember(members=members, peer_url=entry.peer_url, reason=reason)
-        return (remove, *_newcomer_steps(host))
+    if reason := _why_join_begins_again(seen, desired, host, entry):
+        return rejoin_steps(host, entry, reason)
     has_desired_revision = host.current == desired.target(name).revision.id
     is_starting = has_desired_revision and has_started_to_join(seen, host)
     steps: list[Step] = []
@@ -215,13 +212,18 @@ def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
     return (*steps, RecordNewMember(members=members))
 
 
-def _why_join_begins_again(seen: Observation, host: ObservedHost, entry: Entry) -> str:
+def _why_join_begins_again(
+    seen: Observation, desired: Desired, host: ObservedHost, entry: Entry
+) -> str:
     if has_lost_data(seen, host, entry):
         return "its data are missing"
-    # Before its join has ended, Pulumi has no membership that a higher `rebuild` could replace.
-    if host.identity is None and damage_cause(host, seen):
-        return "its data were damaged while it joined"
-    return ""
+    return REBUILT if is_repaired_by_rebuild(host, desired) else ""
+
+
+def rejoin_steps(host: ObservedHost, entry: Entry, reason: str) -> Plan:
+    """The steps with which a member leaves, and joins again without data."""
+    remove = RemoveMember(members=(host.name,), peer_url=entry.peer_url, reason=reason)
+    return (remove, *_newcomer_steps(host))
 
 
 def _newcomer_steps(host: ObservedHost) -> Plan:

@@ -1,7 +1,6 @@
 """The steps with which a member leaves a running cluster. Pure."""
 
 from etcd_cluster.operations.plan import membership_refusals
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import (
     quorum_of,
     unconfigured_votes,
@@ -11,11 +10,9 @@ from etcd_cluster.operations.plan.members import (
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.steps import ArchiveData, Plan, Refusal, RemoveMember
-from etcd_cluster.operations.plan.unreachable import issues_blocking_quorum
 from etcd_cluster.operations.plan.upgrade import refuse_other_minor
 from etcd_cluster.operations.state.alarms import without_quota
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
 from etcd_cluster.operations.state.member_list import (
     find_entry,
@@ -38,7 +35,10 @@ def plan_leave(seen: Observation, desired: Desired, name: str) -> Plan | Refusal
     if why_nothing_to_leave(seen, desired, name):
         return ()
     if not seen.has_quorum:
-        return _refuse_without_quorum(seen, desired, name)
+        others = _other_recorded_members(seen, name)
+        return membership_refusals.leaving_without_quorum(
+            desired.target(name), others, health_issues(seen, desired), desired.stack
+        )
     archive = ArchiveData(members=(name,), reason="this member was removed")
     entry = listed_entry(seen, desired, name)
     if entry is None:
@@ -48,6 +48,19 @@ def plan_leave(seen: Observation, desired: Desired, name: str) -> Plan | Refusal
     reason = "its host is removed or replaced"
     remove = RemoveMember(members=(name,), peer_url=entry.peer_url, reason=reason)
     return (remove, archive) if name in seen.reached else (remove,)
+
+
+def is_left_to_plan(seen: Observation, desired: Desired, name: str) -> bool:
+    """Whether Pulumi can take nothing from this member. Then its successor's join removes it.
+
+    Without quorum, the stack must not forget a silent host: it can come back with its data.
+    """
+    if name in seen.reached:
+        return not seen[name].has_member_files
+    if desired.target(name).data_volume:
+        return desired.vm_deleted
+    is_kept_by_pulumi = name in desired.preflight.existing
+    return seen.has_other_host_key(name) or (is_kept_by_pulumi and seen.has_quorum)
 
 
 def why_nothing_to_leave(seen: Observation, desired: Desired, name: str) -> str:
@@ -93,25 +106,6 @@ def _refuse_unseen_cluster(seen: Observation, desired: Desired, name: str) -> Re
     return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)
 
 
-def _refuse_without_quorum(seen: Observation, desired: Desired, name: str) -> Refusal:
-    restore: Fix = ()
-    issues = health_issues(seen, desired)
-    if seen.has_other_host_key(name):
-        # `status` has only the former key, and cannot help. `desired` may lack configured members.
-        restore = restore_ways(seen, desired, adds_members=False)
-        if not _may_get_quorum(seen, desired):
-            # A run with the former key leads nowhere. Other repairs can save data for the restore.
-            issues = membership_refusals.without_plain_up(issues)
-    others = _other_recorded_members(seen, name)
-    return membership_refusals.leaving_without_quorum(name, others, issues, desired.stack, restore)
-
-
-def _may_get_quorum(seen: Observation, desired: Desired) -> bool:
-    """A host that does not answer may come back with its data. One with another key has none."""
-    may_return = any(not host.has_other_host_key for host in seen.unreachable)
-    return may_return or bool(issues_blocking_quorum(seen, desired))
-
-
 def _refuse_removal(seen: Observation, desired: Desired, name: str, entry: Entry) -> Refusal | None:
     # Without a preview, only this check stops a member from leaving
     # that could not join again with its new release.
@@ -133,35 +127,27 @@ def _refuse_weak_leave(seen: Observation, desired: Desired, name: str) -> Refusa
     others = [host for host in seen.hosts_with_quorum if host.name != name]
     healthy = [host for host in others if host.status and not host.status.learner]
     if not healthy:
-        return membership_refusals.leaving_last(name)
+        return membership_refusals.leaving_last(desired.target(name))
     size = len(voting_entries(seen.member_list))
     is_answering = name in seen.statuses
     if not is_answering and len(healthy) + unconfigured_votes(seen, desired) >= quorum_of(size - 1):
         return None
-    # `desired` may be older than some members: the stack recorded it when this member was created.
-    configured = desired.names
-    unlisted = unlisted_members(seen, desired, configured)
+    unlisted = unlisted_members(seen, desired, desired.names)
     issues = _issues_before_leave(seen, without_members(seen, desired, unlisted), name)
-    missing = unlisted if size < len(configured) else ()
+    later = unlisted.intersection((*desired.newcomers, *desired.unconfigured))
+    missing = unlisted - later if size < len(desired.names) - len(later) else ()
     if missing or issues:
-        return membership_refusals.leaving_a_weak_cluster(name, missing, issues)
+        return membership_refusals.leaving_a_weak_cluster(desired.target(name), missing, issues)
     return None
 
 
 def _issues_before_leave(seen: Observation, desired: Desired, name: str) -> list[HealthIssue]:
     """The issues of all other members, and that of this member if it may still vote."""
-    # With another host key, a new machine has the address. The member leaves its former machine.
-    may_vote = name not in seen.reached and not seen.has_other_host_key(name)
-    is_stopped = name in seen.reached and is_down(seen[name])
-    if is_stopped or seen.has_other_host_key(name):
+    may_vote = name not in seen.reached
+    if not may_vote and is_down(seen[name]):
         # Members with a full database still vote, and get a larger quota only after this repair.
         desired = without_quota(desired)
     issues = [issue for issue in health_issues(seen, desired) if issue.member != name or may_vote]
-    # Nobody has to repair a member that is removed. A run without this change removes it.
-    issues = [
-        issue.model_copy(update={"fix": ()}) if issue.member in desired.unconfigured else issue
-        for issue in issues
-    ]
     for peer_url in seen.failed:
         entry = find_entry(seen.member_list, peer_url)
         member = entry.name if entry and entry.name else peer_url

@@ -7,9 +7,10 @@ from etcd_cluster.operations.plan.members import (
     can_repairs_bring_quorum,
     members_in_firewalls,
     members_with_data,
+    names_of,
     quorum_of,
 )
-from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS, RECOVERY_PAGE, comma_list
+from etcd_cluster.operations.plan.refusals import RECOVERY_PAGE, comma_list
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
@@ -28,12 +29,11 @@ from etcd_cluster.operations.state.fixes import (
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def restore_ways(seen: Observation, desired: Desired, *, adds_members: bool = True) -> Fix:
+def restore_ways(seen: Observation, desired: Desired) -> Fix:
     """The ways that restore the cluster; none if the cluster has quorum or never existed.
 
     They always come after the way that brings a majority of the members back:
-    only that one loses nothing. With `adds_members`, the first way asks for the members of the
-    cluster that are not among the desired ones.
+    only that one loses nothing.
     """
     has_existed = desired.known_cluster or seen.has_member_files
     if seen.has_quorum or not has_existed:
@@ -44,15 +44,14 @@ def restore_ways(seen: Observation, desired: Desired, *, adds_members: bool = Tr
             words=f"create the cluster again from a backup ({RECOVERY_PAGE})",
         )
         return (
-            way(
-                FORMER_MEMBERS, UP, when="you have just removed members that still have their data"
-            ),
+            *_add_before_restore(seen, desired),
             way(create, when="all hosts are lost or reinstalled", loses_data=True),
         )
     if all(host.is_bare for host in seen.hosts):
-        return (install_before_restore(seen, when="all data of the members are lost for good"),)
+        install = install_before_restore(seen, when="all data of the members are lost for good")
+        return (*_add_before_restore(seen, desired), install)
     return (
-        *(_add_before_restore(seen, desired) if adds_members else ()),
+        *_add_before_restore(seen, desired),
         *_mount_before_restore(seen, desired),
         _restore_way(seen, desired),
         *restore_from_damaged(seen, desired),
@@ -61,11 +60,12 @@ def restore_ways(seen: Observation, desired: Desired, *, adds_members: bool = Tr
 
 def _add_before_restore(seen: Observation, desired: Desired) -> Fix:
     """Members that are only out of the configuration can have quorum, or the newest data."""
-    removed = members_in_firewalls(seen).difference(desired.names)
+    removed = members_in_firewalls(seen) or set(names_of(desired.departed))
+    removed.difference_update(desired.names)
     if not removed:
         return ()
     when = f"{' or '.join(sorted(removed))} still has its data"
-    return (way(add_again_action(removed), UP, when=when),)
+    return (way(add_again_action(removed, desired), UP, when=when),)
 
 
 def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:

@@ -8,6 +8,7 @@ from collections.abc import Collection, Sequence
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.alarms import refuse_alarms
+from etcd_cluster.operations.plan.join import refuse_any_change
 from etcd_cluster.operations.plan.links import unless_links_block
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.maintenance_steps import (
@@ -22,11 +23,16 @@ from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.rollout import plan_leader_move, restart_order
 from etcd_cluster.operations.plan.steps import DisarmAlarms, Plan, Refusal, Step
-from etcd_cluster.operations.plan.unreachable import refuse_unreachable
+from etcd_cluster.operations.plan.unreachable import (
+    can_leave_out,
+    has_spare_member,
+    refuse_unreachable,
+)
 from etcd_cluster.operations.state.alarms import cluster_alarms, ended_alarms, without_quota
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, UP, way
 from etcd_cluster.operations.state.health import health_issues, repair_action
+from etcd_cluster.operations.state.member_list import without_unreachable
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -34,6 +40,13 @@ def plan_defrag(
     seen: Observation, desired: Desired, names: Collection[str], done: Sequence[Step]
 ) -> Plan | Refusal:
     """Defragments these members. A full database is no obstacle."""
+    if unreachable := refuse_unreachable(seen, desired):
+        may_pause = desired.may_interrupt or has_spare_member(seen, desired)
+        names = seen.reached.keys() & names
+        if not (names and may_pause and can_leave_out(seen, without_quota(desired))):
+            return refuse_any_change(seen, desired) or unreachable
+        desired = without_unreachable(seen, desired)
+        seen = seen.model_copy(update={"unreachable": ()})
     if refusal := _refuse_unhealthy(seen, without_quota(desired)):
         return refusal
     return _one_at_a_time(Defragment, remaining_members(Defragment, names, done), seen)
@@ -46,7 +59,7 @@ def plan_free_space(
     defrag = plan_defrag(seen, desired, names, done)
     if isinstance(defrag, Refusal):
         return defrag
-    members = tuple(sorted(names))
+    members = tuple(sorted(seen.reached.keys() & names))
     done_kinds = set(map(type, done))
     steps: list[Step] = []
     if SaveSnapshot not in done_kinds:

@@ -40,18 +40,7 @@ def plan_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refus
     # The steps of one member may remove the reason for the refusal of another member.
     if steps or first_refusal is None:
         return tuple(steps)
-    if _has_learner_without_files(seen, desired, names):
-        return first_refusal.model_copy(update={"retryable": True})
     return first_refusal
-
-
-def _has_learner_without_files(seen: Observation, desired: Desired, names: tuple[str, ...]) -> bool:
-    """Whether another member joins first, with its own command: etcd allows only one learner."""
-    for name in seen.reached.keys() - set(names):
-        entry = listed_entry(seen, desired, name)
-        if entry and entry.learner and seen[name].missing:
-            return True
-    return False
 
 
 def _join_order(seen: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
@@ -103,8 +92,7 @@ def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
     removed = voters.difference(desired.names)
     if not removed or 2 * len(removed) < len(voters):
         return None
-    restore = restore_ways(seen, desired, adds_members=False)  # the refusal has that way
-    return membership_refusals.only_a_minority_configured(removed, restore)
+    return membership_refusals.only_a_minority_configured(removed, restore_ways(seen, desired))
 
 
 def _may_be_learner(host: ObservedHost) -> bool:

@@ -12,22 +12,30 @@ from etcd_cluster.operations.plan.refusals import (
     refusal,
 )
 from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import DesiredMember
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
     UP,
-    BringBack,
     ByHand,
     ChangeRelease,
     Command,
     Fix,
     Pulumi,
+    RemoveMembers,
     RevertKeys,
     Wait,
     Way,
-    rebuild_action,
+    set_back_action,
     way,
 )
-from etcd_cluster.operations.state.health import HealthIssue
+from etcd_cluster.operations.state.health import HealthIssue, repair_action
+
+# Machines are replaced before the plan starts, so only a run without this change repairs others.
+REPAIR_FIRST = way(
+    RevertKeys(),
+    UP,
+    note="That run repairs the cluster, or shows how to. Make the change again after it.",
+)
 
 
 def unreachable_newcomer(name: str, reason: str, fix: Fix) -> Refusal:
@@ -62,7 +70,12 @@ def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
         f"{name} cannot join: "
         f"the cluster with {name} needs more healthy members for quorum than there are now."
     )
-    return _after_repair_of_others(name, problem, issues)
+    issues = _without_journals(issues)
+    note = f"That run repairs the other members, or shows how to. Add {name} again after it."
+    postpone = way(RemoveMembers(members=(name,)), UP, note=note)
+    if any(issue.fix for issue in issues):
+        return after_repair(problem, issues)
+    return refusal(problem, postpone, issues=issues)
 
 
 def joining_with_another_minor(name: str, wanted: Version, running: Collection[Version]) -> Refusal:
@@ -103,7 +116,6 @@ def only_a_minority_configured(removed: Collection[str], restore: Fix) -> Refusa
         f"the cluster has no quorum without {comma_list(removed)}, "
         "which the configuration does not have any more. "
         "Without quorum it cannot remove a member.",
-        way(BringBack(members=tuple(sorted(removed))), FORMER_MEMBERS, UP),
         *restore,
     )
 
@@ -133,50 +145,43 @@ def leaving_unseen_cluster(
 
 
 def leaving_without_quorum(
-    name: str, members: Iterable[str], issues: Iterable[HealthIssue], stack: str, restore: Fix
+    member: DesiredMember, others: Iterable[str], issues: Iterable[HealthIssue], stack: str
 ) -> Refusal:
     """Hosts of an existing cluster answer, but the cluster has no quorum."""
-    problem = (
-        f"{name} cannot leave: the cluster of {comma_list(members)} has no quorum, "
-        "and without quorum it cannot remove a member."
+    return refusal(
+        f"{member.name} cannot leave: the cluster of {comma_list(others)} has no quorum, "
+        "and without quorum it cannot remove a member.",
+        _postpone_way(member),
+        _status_way(stack),
+        issues=_without_journals(filter(_can_bring_vote, issues)),
     )
-    issues = _without_journals(issues)
-    by_hand = without_plain_up(issues)
-    ways = restore or (_status_way(stack),)
-    if by_hand != issues:
-        ways = (_postpone_way(name), *ways)
-    return _without_quorum(problem, by_hand, *ways)
 
 
 def leaving_a_weak_cluster(
-    name: str, absent: Collection[str], issues: Iterable[HealthIssue]
+    member: DesiredMember, absent: Collection[str], issues: Iterable[HealthIssue]
 ) -> Refusal:
     """Another member is missing or unhealthy."""
     problem = (
-        f"{name} cannot leave yet: "
+        f"{member.name} cannot leave yet: "
         "other members are missing or unhealthy, and the cluster could lose its quorum."
     )
     missing = [
         HealthIssue(member=other, words="the member is not in the cluster at the moment")
         for other in sorted(absent)
     ]
-    issues = [*missing, *issues]
-    # Pulumi begins all replacements of a run at once, so this one can be first by chance.
-    may_end_in_this_run = bool(absent) or any(map(_needs_rebuild, issues))
-    return _after_repair_of_others(name, problem, issues, retryable=may_end_in_this_run)
+    # Pulumi begins all replacements of a run at once, so the absent ones may join in a moment.
+    issues = _without_journals([*missing, *issues])
+    return refusal(problem, _postpone_way(member), issues=issues, retryable=bool(absent))
 
 
-def _needs_rebuild(issue: HealthIssue) -> bool:
-    return any(rebuild_action(issue.member) in way_out.actions for way_out in issue.fix)
-
-
-def leaving_last(name: str) -> Refusal:
+def leaving_last(member: DesiredMember) -> Refusal:
     """No other voter answers."""
+    name = member.name
     snapshot = ByHand(task="take_snapshot", words="take a snapshot")
     return refusal(
         f"{name} cannot leave: no other voting member answers, "
         f"and without {name} the cluster and its data are lost.",
-        way(RevertKeys(keys=(f"members.{name}",)), UP),
+        way(set_back_action(member), UP),
         way(snapshot, DESTROY, when="you want to delete the cluster", loses_data=True),
     )
 
@@ -189,16 +194,11 @@ def stopping_needed_member(
         f"{name} cannot be stopped: {healthy} of the other members are healthy, "
         f"but a cluster of {size} needs {quorum_of(size)} for quorum."
     )
-    replace_first = way(
-        RevertKeys(),
-        UP,
-        when="a repair needs a new machine",
-        note="Replace that machine first, in a run of its own.",
-    )
     if issues := _without_journals(issues):
-        return after_repair(problem, issues, replace_first)
+        repair = way(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
+        return refusal(problem, REPAIR_FIRST, repair, issues=issues)
     wait = way(Wait(until="the other members are healthy voters"), AGAIN)
-    return refusal(problem, wait, replace_first)
+    return refusal(problem, wait, REPAIR_FIRST)
 
 
 def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: str) -> Refusal:
@@ -207,6 +207,7 @@ def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: 
         f"{name} cannot be stopped: "
         f"no reachable host reports a cluster, but a cluster may need {name}.",
         issues,
+        REPAIR_FIRST.model_copy(update={"when": "the configuration has changed"}),
         way(Pulumi(arguments=("refresh",)), AGAIN, when="VMs were deleted"),
         _status_way(stack),
     )
@@ -228,35 +229,9 @@ def _can_bring_vote(issue: HealthIssue) -> bool:
     return bool(issue.fix) and not issue.has_other_host_key
 
 
-def _after_repair_of_others(
-    name: str, problem: str, issues: Iterable[HealthIssue], *, retryable: bool = False
-) -> Refusal:
-    """A refusal that ends when the other members are healthy.
-
-    Members join and leave before the plan starts.
-    So the plan repairs others only in a run without this change.
-    """
-    issues = without_plain_up(issues)
-    if any(issue.fix for issue in issues):
-        return after_repair(problem, issues, retryable=retryable)
-    return refusal(problem, _postpone_way(name), issues=issues, retryable=retryable)
-
-
 def _without_journals(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
     """Each of the issues once, without its journal."""
     return tuple(dict.fromkeys(issue.without_journal() for issue in issues))
-
-
-def without_plain_up(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
-    """The issues without ways that are only `pulumi up`.
-
-    That run ends at this refusal, before it repairs a member.
-    """
-    reduced = []
-    for issue in issues:
-        fix = tuple(way_out for way_out in issue.fix if way_out.actions != (UP,))
-        reduced.append(issue.model_copy(update={"fix": fix}))
-    return _without_journals(reduced)
 
 
 def _status_way(stack: str) -> Way:
@@ -268,6 +243,7 @@ def _status_way(stack: str) -> Way:
     )
 
 
-def _postpone_way(name: str) -> Way:
-    note = f"That run repairs the other members, or shows how to. Change {name} again after it."
-    return way(RevertKeys(keys=(f"members.{name}",)), UP, note=note)
+def _postpone_way(member: DesiredMember) -> Way:
+    """A member leaves its machine before the plan starts, so only another run repairs others."""
+    note = f"That run repairs the cluster, or shows how to. Change {member.name} again after it."
+    return way(set_back_action(member), UP, note=note)

@@ -7,11 +7,11 @@ from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootst
 from etcd_cluster.operations.plan.client_hosts import with_client_steps, with_passwords_first
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
+from etcd_cluster.operations.plan.join import refuse_any_change
 from etcd_cluster.operations.plan.links import unless_links_block
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import is_checked, members_with_data
-from etcd_cluster.operations.plan.ownership import refuse_hosts
-from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
+from etcd_cluster.operations.plan.ownership import refuse_wrong_identity
 from etcd_cluster.operations.plan.rollout import plan_rollout
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.plan.unreachable import refuse_unreachable
@@ -25,9 +25,21 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
 
     Run only the first step, then plan again.
     """
+    return plan_reachable(seen, desired) or refuse_unreachable(seen, desired) or ()
+
+
+def plan_reachable(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The same, but it has no steps and no refusal if only unreachable hosts are left."""
     planned = unless_links_block(_plan_cluster(seen, desired), seen)
     planned = with_client_steps(planned, seen, desired)
     return with_passwords_first(with_account_steps(planned, seen, desired), seen, desired)
+
+
+def plan_until_recorded(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The steps of the members until there is a cluster, whose ID the stack can record."""
+    if seen.identities:
+        return refuse_any_change(seen, desired) or refuse_wrong_identity(seen, desired) or ()
+    return _plan_cluster(seen, desired)
 
 
 def _plan_cluster(seen: Observation, desired: Desired) -> Plan | Refusal:
@@ -41,12 +53,7 @@ def _plan_members(seen: Observation, desired: Desired) -> Plan | Refusal:
     unchecked = [name for name in names if not is_checked(seen, name)]
     if not names or unchecked:
         return refusals.nothing_to_plan_from(unchecked)
-    refusal = (
-        refuse_during_restore(seen, desired)
-        or refuse_hosts(seen, desired)
-        or refuse_missing_files(seen, seen.reached)
-    )
-    if refusal:
+    if refusal := refuse_any_change(seen, desired) or refuse_missing_files(seen, seen.reached):
         return refusal
     if seen.identities:
         return plan_rollout(seen, desired)

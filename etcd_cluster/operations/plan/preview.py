@@ -13,6 +13,7 @@ from etcd_cluster.operations.plan.client_hosts_preview import (
     describe_leaving,
     with_steps_after_leaving,
 )
+from etcd_cluster.operations.plan.departures import refuse_departed
 from etcd_cluster.operations.plan.members import with_only
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.plan_lines import with_first_files
@@ -21,7 +22,11 @@ from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore, restore_command
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
 from etcd_cluster.operations.plan.summary import describe_cluster, describe_steps, ways_to_unpause
-from etcd_cluster.operations.plan.unreachable import issues_blocking_quorum, ways_while_unreachable
+from etcd_cluster.operations.plan.unreachable import (
+    can_leave_out,
+    issues_blocking_quorum,
+    ways_while_unreachable,
+)
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.adoption_stages import members_to_take_over
 from etcd_cluster.operations.state.causes import known_cause
@@ -41,7 +46,7 @@ class Preview(Record):
     state: str
     steps: str = ""  # in their order, or "nothing to change"
     refusal: str = ""
-    blind: str = ""  # the unreachable hosts, because of which there is no plan
+    blind: str = ""  # the unreachable hosts, and then `steps` has only those that go on
     # The fix as text, if `refusal` does not have it, and `pulumi up` alone is not enough.
     advice: str = ""
     fix: Fix = ()  # what to do now; none if nothing is left to do
@@ -61,6 +66,8 @@ def preview(
     if members_to_take_over(seen, desired):
         return _preview_adoption(seen, desired)
     state = describe_cluster(seen, desired)
+    if refusal := refuse_departed(seen, desired):
+        return Preview(state=state, refusal=refusal.words, fix=refusal.fix)
     if unreachable := sorted(set(desired.names) - {*seen.reached, *recreated}):
         return _preview_unreachable(seen, desired, state, unreachable)
     if recreated and not seen.has_member_files:
@@ -118,7 +125,11 @@ def _preview_unreachable(
         fix = (bring_back_way(seen, desired, unreachable), *replace_lost_fix(desired, unreachable))
     reasons = [f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable]
     advice = problem_with_fix(_describe_fixes(issues), fix)
-    return Preview(state=state, blind="; ".join(reasons), advice=advice, fix=fix)
+    planned = plan(seen, desired)
+    steps = ""
+    if not isinstance(planned, Refusal) and can_leave_out(seen, desired):
+        steps = describe_steps(planned, len(desired.members))
+    return Preview(state=state, steps=steps, blind="; ".join(reasons), advice=advice, fix=fix)
 
 
 def _plan_with_clients(

@@ -1,6 +1,7 @@
 """Every refusal of a change: the danger or the obstacle, the members concerned, and the fix."""
 
 from collections.abc import Iterable, Mapping
+from urllib.parse import urlsplit
 
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.steps import Refusal
@@ -9,6 +10,7 @@ from etcd_cluster.operations.state.fixes import (
     UP,
     Action,
     ByHand,
+    ChangeRelease,
     Command,
     CopyFile,
     Fix,
@@ -24,7 +26,7 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
-from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
 
 DATA = "/opt/etcd/data/member"
 IDENTITY = "/opt/etcd/identity.json"
@@ -73,7 +75,8 @@ def _disable_etcd(names: Iterable[str]) -> OnHost:
     return OnHost(members=tuple(sorted(names)), command="systemctl disable --now etcd")
 
 
-def _set_aside(names: Iterable[str], *paths: str) -> tuple[Action, ...]:
+def set_aside(names: Iterable[str], *paths: str) -> tuple[Action, ...]:
+    """The actions that stop etcd on these hosts for good, and keep these files."""
     members = tuple(sorted(names))
     return _disable_etcd(members), MoveAway(members=members, paths=paths)
 
@@ -99,7 +102,6 @@ def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refu
         f"none of the configured members ({comma_list(names)}) "
         f"belongs to this stack's cluster, {known_cluster}. "
         "No new, empty cluster is bootstrapped instead.",
-        way(FORMER_MEMBERS, UP, when="a former member still has its data"),
         *restore,
         way(DESTROY, UP, when="you need a new, empty cluster", loses_data=True),
     )
@@ -199,7 +201,7 @@ def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str)
         paths.append(RESTORE)  # only the other stack could finish it or give it up
     return way(
         *save,
-        *_set_aside(theirs.reached, *paths),
+        *set_aside(theirs.reached, *paths),
         UP,
         *restore,
         note="The new cluster has other certificates: "
@@ -211,7 +213,7 @@ def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str)
 def into_new_bootstrap(holders: Iterable[str], source: ObservedHost, stack: str) -> Way:
     """The way that begins a new bootstrap, and keeps the data of `source`."""
     save, restore = _save_and_restore(source, stack)
-    return way(*save, *_set_aside(holders, DATA), UP, *restore, loses_data=True)
+    return way(*save, *set_aside(holders, DATA), UP, *restore, loses_data=True)
 
 
 def _save_and_restore(
@@ -295,14 +297,14 @@ def release_changed_during_bootstrap(holders: Iterable[str], begun: str, wanted:
         f"the bootstrap of this cluster began with etcd {begun}, "
         f"but the configuration now has {wanted}. "
         "No member was recorded as healthy yet.",
-        way(RevertKeys(keys=("release",)), UP, note=note),
+        way(ChangeRelease(minor=minor_version(begun), version=begun), UP, note=note),
         _start_over_way(holders),
     )
 
 
 def _start_over_way(holders: Iterable[str]) -> Way:
     return way(
-        *_set_aside(holders, DATA),
+        *set_aside(holders, DATA),
         AGAIN,
         when="you do not need the data",
         note="This begins a new bootstrap.",
@@ -327,7 +329,7 @@ def other_bootstrap(names: Iterable[str]) -> Refusal:
     return refusal(
         f"the data on {comma_list(names)} are from another bootstrap than the rest of the cluster.",
         way(
-            *_set_aside(names, DATA, IDENTITY),
+            *set_aside(names, DATA, IDENTITY),
             AGAIN,
             when="you do not need these data",
             note=JOINS_EMPTY,
@@ -340,7 +342,7 @@ def data_from_before_restore(names: Iterable[str]) -> Refusal:
     return refusal(
         f"the data on {comma_list(names)} are from before the restore of this cluster, "
         "so they cannot be used any more.",
-        way(*_set_aside(names, DATA, IDENTITY), AGAIN, note=JOINS_EMPTY),
+        way(*set_aside(names, DATA, IDENTITY), AGAIN, note=JOINS_EMPTY),
     )
 
 
@@ -355,11 +357,14 @@ def renamed_members(pairs: Iterable[str]) -> Refusal:
 def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
     """Members whose peer URL was edited: their address, or the peer port."""
     urls = "; ".join(f"{name} at {url}" for name, url in sorted(listed_urls.items()))
-    address_keys = [f"members.{name}.address" for name in sorted(listed_urls)]
+    values = {}
+    for name, url in sorted(listed_urls.items()):
+        values[f"members.{name}.address"] = str(urlsplit(url).hostname)
+    values["ports.peer"] = str(urlsplit(min(listed_urls.values())).port)
     return refusal(
         f"the cluster has {urls}, but the configuration has another address or ports.peer.",
         way(
-            RevertKeys(keys=(*address_keys, "ports.peer")),
+            *(SetKey(key=key, value=value) for key, value in values.items()),
             UP,
             note="To change the address of a member, "
             "remove the member from the configuration and run 'pulumi up', "

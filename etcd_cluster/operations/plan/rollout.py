@@ -25,6 +25,7 @@ from etcd_cluster.operations.plan.members import (
 from etcd_cluster.operations.plan.membership import plan_membership, refuse_minority
 from etcd_cluster.operations.plan.ownership import refuse_wrong_identity
 from etcd_cluster.operations.plan.pausing import paused_members
+from etcd_cluster.operations.plan.rebuild import plan_rebuilds, refuse_rebuild_of_only_member
 from etcd_cluster.operations.plan.steps import (
     MoveLeader,
     Pause,
@@ -37,7 +38,7 @@ from etcd_cluster.operations.plan.steps import (
     Step,
     WaitHealthy,
 )
-from etcd_cluster.operations.plan.unreachable import refuse_unreachable
+from etcd_cluster.operations.plan.unreachable import can_leave_out, refuse_unreachable
 from etcd_cluster.operations.plan.upgrade import first_of_minor, refuse_release
 from etcd_cluster.operations.state.causes import damage_cause, failure_cause
 from etcd_cluster.operations.state.desired import Desired
@@ -48,7 +49,7 @@ from etcd_cluster.operations.state.health import (
     issue_of,
 )
 from etcd_cluster.operations.state.links import unlinked_members
-from etcd_cluster.operations.state.member_list import has_new_cluster_id
+from etcd_cluster.operations.state.member_list import has_new_cluster_id, without_unreachable
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 # Log entries that a new leader may be behind the newest member. It applies them within moments.
@@ -57,11 +58,19 @@ MAX_ENTRIES_BEHIND = 1000
 
 def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The steps from the running cluster to the desired one; none if they are the same."""
+    planned = _plan_changes(seen, desired)
+    if isinstance(planned, Refusal) or seen.unreachable:
+        return planned
+    return (*planned, *plan_rebuilds(seen, desired))
+
+
+def _plan_changes(seen: Observation, desired: Desired) -> Plan | Refusal:
     refusal = (
         refuse_wrong_identity(seen, desired)
         or refuse_renamed(seen, desired)
         or refuse_moved(seen, desired)
         or refuse_release(seen, desired)
+        or refuse_rebuild_of_only_member(seen, desired)
     )
     if refusal:
         return refusal
@@ -94,9 +103,10 @@ def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
         return (*start_down, *_plan_revisions(seen, desired))
 
     # All members that can start were started. No step repairs what is refused here.
+    if unreachable := refuse_unreachable(seen, desired):
+        return _plan_without_unreachable(seen, desired, unreachable)
     return (
-        refuse_unreachable(seen, desired)
-        or refuse_minority(seen, desired)
+        refuse_minority(seen, desired)
         or refuse_alarms(seen, desired)
         or _refuse_change_without_quorum(seen, desired)
         # Another revision may read the data, for example after a downgrade that was not finished.
@@ -105,6 +115,31 @@ def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
         or _plan_revisions(seen, desired)
         or plan_disarm(seen, desired)
     )
+
+
+def _plan_without_unreachable(
+    seen: Observation, desired: Desired, refusal: Refusal
+) -> Plan | Refusal:
+    """The steps of the other members, if none of them has to stop. Otherwise the refusal."""
+    if (
+        not can_leave_out(seen, desired)
+        or plan_rebuilds(seen, desired)
+        or _plan_new_ids(seen, desired)
+    ):
+        return refusal
+    others = without_unreachable(seen, desired).model_copy(update={"pause_after": 0})
+    steps, disarm = _plan_revisions(seen, others), plan_disarm(seen, others)
+    may_restart = desired.may_interrupt and bool(disarm)
+    if all(_can_go_on(step, may_restart=may_restart) for step in steps):
+        return steps or disarm
+    problem = f"the change waits, because it restarts members and {refusal.problem}"
+    return refusal.model_copy(update={"problem": problem})
+
+
+def _can_go_on(step: Step, *, may_restart: bool) -> bool:
+    if isinstance(step, Roll):
+        return may_restart or not step.restarted
+    return isinstance(step, RecordMembers | MoveLeader)
 
 
 def _refuse_change_without_quorum(seen: Observation, desired: Desired) -> Refusal | None:

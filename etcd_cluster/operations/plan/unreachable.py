@@ -1,4 +1,4 @@
-"""Refuses changes while the host of a member is unreachable, and has the ways out. Pure."""
+"""What goes on while a host is unreachable, what is refused, and the ways out. Pure."""
 
 from collections.abc import Collection
 
@@ -7,14 +7,46 @@ from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import (
     can_repairs_bring_quorum,
     names_of,
+    quorum_of,
     repairable_voters,
 )
 from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.alarms import cluster_alarms, ended_alarms, without_quota
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Fix, way
+from etcd_cluster.operations.state.fixes import AGAIN, Command, Fix, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action
+from etcd_cluster.operations.state.member_list import (
+    leaving_urls,
+    listed_entry,
+    without_unreachable,
+)
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import unreachable_fix
+
+ALLOW_INTERRUPTION = "--allow-interruption"
+
+
+def can_leave_out(seen: Observation, desired: Desired) -> bool:
+    """Whether the unreachable members are voters, and all others are a healthy quorum."""
+    entries = [listed_entry(seen, desired, name) for name in seen.why_unreachable]
+    if not all(entry and not entry.learner for entry in entries) or leaving_urls(seen, desired):
+        return False
+    return not health_issues(seen, without_unreachable(seen, desired))
+
+
+def has_spare_member(seen: Observation, desired: Desired) -> bool:
+    """Whether the members whose hosts answer are a quorum also while one of them pauses."""
+    return len(seen.hosts) > quorum_of(len(desired.members))
+
+
+def left_out_warning(seen: Observation, desired: Desired) -> str:
+    """What a run says that has gone on without these hosts."""
+    problem = (
+        f"these hosts are unreachable, and were left out: {seen.unreachable_text}. "
+        "The next 'pulumi up' that reaches them brings them up to date."
+    )
+    return problem_with_fix(problem, unreachable_fix(seen, desired, again=False))
 
 
 def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
@@ -36,7 +68,25 @@ def ways_while_unreachable(
     ways = unreachable_fix(seen, desired, names)
     if issues:
         ways += (way(repair_action(issues), AGAIN, when="the cluster must work before that"),)
-    return ways + restore_ways(seen, desired)
+    return ways + _ways_to_accept_writes(seen, desired) + restore_ways(seen, desired)
+
+
+def _ways_to_accept_writes(seen: Observation, desired: Desired) -> Fix:
+    """The ways out of a full database that do not wait for the hosts, each with its cost."""
+    if not cluster_alarms(seen) or not can_leave_out(seen, without_quota(desired)):
+        return ()
+    if ended_alarms(seen, desired):
+        verb, pause = "converge", "restarts with the larger quota"
+    else:
+        verb, pause = "free-space", "is defragmented"
+    clients = "Its clients" if has_spare_member(seen, desired) else "All clients, also readers,"
+    return (
+        way(
+            Command(arguments=(verb, ALLOW_INTERRUPTION), stack=desired.stack),
+            when="the full database must accept writes before that",
+            note=f"One member after the other {pause}. {clients} can get no answer meanwhile.",
+        ),
+    )
 
 
 def issues_blocking_quorum(seen: Observation, desired: Desired) -> list[HealthIssue]:

@@ -38,13 +38,16 @@ def refuse_release(seen: Observation, desired: Desired) -> Refusal | None:
             running, wanted, unhealthy=unhealthy, asked=desired.downgrade, ordered=enabled_downgrade
         )
         if obstacle:
-            fix = _ways_around(obstacle, wanted)
+            fix = _ways_around(obstacle, wanted, running.values())
             return refusals.release_change(str(wanted), obstacle.words, *fix)
     return _refuse_full_disk(seen, desired, running.values())
 
 
-def _ways_around(obstacle: Obstacle, wanted: Version) -> Fix:
-    revert = RevertKeys(keys=("release",))
+def _ways_around(obstacle: Obstacle, wanted: Version, running: Collection[Version]) -> Fix:
+    former = max(set(running) - {wanted}, default=wanted)
+    revert = RevertKeys(
+        keys=("release",), values=(SetKey(key="release.version", value=str(former)),)
+    )
     afterwards = f"Change to {wanted} after that."
     if obstacle.first:
         return (

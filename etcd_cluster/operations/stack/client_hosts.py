@@ -2,8 +2,8 @@
 
 from typing import TYPE_CHECKING
 
-from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.logins import jump_access
 from etcd_cluster.operations.state.desired import (
     Desired,
@@ -23,16 +23,12 @@ def with_client_hosts_of(newest: Desired, desired: Desired) -> Desired:
     return desired.model_copy(update={key: getattr(newest, key) for key in keys})
 
 
-def with_former_client_hosts(desired: Desired) -> Desired:
+def with_former_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desired:
     """The desired state, also with hosts that only a failed or refused run has removed.
 
     `pulumi up` is refused during a restore, whose end must start their API servers.
     """
     if not desired.delivered:
-        return desired
-    try:
-        cluster = export.own_cluster(desired, export.export_stack(desired.stack))
-    except OperationError:
         return desired
     commands = sorted(export.desired_state_commands(cluster.resources), key=export.modified_at)
     records = [*map(export.recorded_desired, commands), desired]

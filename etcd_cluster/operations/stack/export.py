@@ -14,7 +14,7 @@ from etcd_cluster.operations.stack import clusters, version
 from etcd_cluster.operations.stack.clusters import RecordedCluster, Resource
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT
 from etcd_cluster.operations.state.client_hosts import DELIVERED
-from etcd_cluster.operations.state.desired import Delivered, Desired
+from etcd_cluster.operations.state.desired import Delivered, Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import UP, way
 
 COMPONENT = clusters.COMPONENT
@@ -27,6 +27,7 @@ CLIENT_CERTIFICATE = "etcd:pki:Pki$etcd:pki:Leaf$tls:index/locallySignedCert:Loc
 # The endings of the commands whose input is the whole desired state.
 ROLLOUT = clusters.ROLLOUT
 MEMBERSHIP = "-membership"
+BOOTSTRAP = "-bootstrap"  # it keeps the input of its only run
 VACATE = "-vacate"  # its input has one member, on an existing host
 
 NO_PULUMI = (
@@ -134,12 +135,25 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     return desired.model_copy(
         update={
             "known_cluster": _cluster_id(resources),
-            "delivered": parse_delivered(_rollout_output(resources).get(DELIVERED)),
+            "departed": departed_members(desired, cluster),
+            "delivered": parse_delivered(_command_output(resources, ROLLOUT).get(DELIVERED)),
             "clients": _client_expiries(desired.cluster, certificates),
             "client_copies": _copy_expiries(cluster.memory),
             "renew_clients": _renewal_window(certificates),
         }
     )
+
+
+def departed_members(desired: Desired, cluster: RecordedCluster) -> tuple[DesiredMember, ...]:
+    """The newest record of each member of the cluster that this desired state lacks."""
+    # A record with the address of a member is that member under a former name.
+    addresses = {member.address for member in desired.members}
+    departed = {}
+    for command in sorted(desired_state_commands(cluster.resources), key=modified_at):
+        for member in recorded_desired(command).members:
+            if member.name not in desired.names and member.address not in addresses:
+                departed[member.name] = member
+    return tuple(departed.values())
 
 
 def desired_state_commands(resources: Sequence[Resource]) -> list[Resource]:
@@ -219,16 +233,17 @@ def parse_delivered(printed: Mapping[str, object] | None) -> dict[str, Delivered
 
 
 def _cluster_id(resources: Sequence[Resource]) -> str:
-    """The ID that the rollout printed; empty if it printed none."""
-    return str(_rollout_output(resources).get("cluster_id", ""))
+    """The ID that the rollout has printed, or else the bootstrap; empty if there is none."""
+    output = _command_output(resources, ROLLOUT) or _command_output(resources, BOOTSTRAP)
+    return str(output.get("cluster_id", ""))
 
 
-def _rollout_output(resources: Sequence[Resource]) -> dict[str, Any]:
-    rollouts = [resource for resource in resources if _is_command(resource, ROLLOUT)]
-    if not rollouts:
+def _command_output(resources: Sequence[Resource], ending: str) -> dict[str, Any]:
+    commands = [resource for resource in resources if _is_command(resource, ending)]
+    if not commands:
         return {}
     try:
-        return dict(json.loads(_plain_text(rollouts[0]["outputs"]["stdout"])))
+        return dict(json.loads(_plain_text(commands[0]["outputs"]["stdout"])))
     except (ValueError, KeyError, TypeError):
         return {}
 

@@ -5,7 +5,7 @@ If the keys of a cluster are arguments in a program, the state has the newest va
 The schema of the configuration is slow to import, so this module does not import it at run time.
 """
 
-from collections.abc import Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from pydantic import SecretStr
@@ -58,9 +58,15 @@ def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> Desi
     return member.model_copy(update={"host": login})
 
 
-def with_configured_login(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
-    """The member with the login from the configuration."""
-    return member.model_copy(update={"host": configured_login(member, spec)})
+def with_configured_logins(
+    members: Iterable[DesiredMember], spec: "ClusterSpec", replaced: Collection[str]
+) -> list[DesiredMember]:
+    """The members with the configured logins. The `replaced` ones keep their former machines."""
+    current = []
+    for recorded in members:
+        member = recorded if recorded.name in replaced else with_configured_host_key(recorded, spec)
+        current.append(member.model_copy(update={"host": configured_login(member, spec)}))
+    return current
 
 
 def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:

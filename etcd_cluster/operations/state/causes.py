@@ -43,11 +43,6 @@ EMPTY_LOG = "member/wal is empty"  # from guard.sh, which runs as the user etcd
 DATA = f"{paths.ROOT}/data"
 KERNEL_LOG = "'journalctl --dmesg' on the host shows the errors of the disk."
 WRONG_OWNER = "etcd cannot start, because the user etcd is missing or does not own its files"
-REPAIR_OWNER = (
-    "groupadd -fr etcd; id etcd || useradd -r -g etcd -s /usr/sbin/nologin etcd; "
-    f"cd {paths.ROOT} && chgrp etcd credentials && chown etcd: data && "
-    "chown -R etcd: credentials/* data/member && systemctl restart --no-block etcd"
-)
 RESTART_FROZEN = (
     "systemctl kill --signal=KILL etcd; systemctl thaw etcd; systemctl restart --no-block etcd"
 )
@@ -71,7 +66,6 @@ def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
         mount_cause(host)
         or damage_cause(host, seen)
         or _mask_cause(host)
-        or _owner_cause_without_quorum(host, seen)
         or failure_cause(host)
         or _lost_files_cause(host)
     )
@@ -119,13 +113,6 @@ def _mask_cause(host: ObservedHost) -> Cause | None:
     unmask = OnHost(members=(host.name,), command="systemctl unmask etcd.service")
     fix = (way(unmask, UP, when="nobody needs it masked"),)
     return Cause(words="etcd.service is masked", fix=fix)
-
-
-def _owner_cause_without_quorum(host: ObservedHost, seen: Observation) -> Cause | None:
-    """With a change that waits, `pulumi up` fails at an unreachable host before any repair."""
-    if host.fails_for_its_owner and host.data and seen.unreachable and not seen.has_quorum:
-        return _cause_with_fix(WRONG_OWNER, OnHost(members=(host.name,), command=REPAIR_OWNER))
-    return None
 
 
 def failure_cause(host: ObservedHost) -> Cause | None:

@@ -104,7 +104,7 @@ def all_logins(desired: Desired) -> tuple[DesiredMember, ...]:
         DesiredMember(name=name, address="", host=target.host.login, host_identity="")
         for name, target in client_targets(desired).items()
     )
-    return (*clients, *desired.members)
+    return (*clients, *desired.departed, *desired.members)
 
 
 def without_client_hosts(desired: Desired) -> Desired:

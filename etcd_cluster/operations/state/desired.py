@@ -96,6 +96,9 @@ class DesiredMember(Record):
     host_identity: str  # changes when the machine was rebuilt
     data_volume: bool = False  # its data are on a volume of their own, which outlives the VM
     revision: Revision = UNDECIDED  # `shutdown` and `guard` get none
+    # Only on existing hosts: its `rebuild` now, and when its membership was created.
+    rebuild: int = 0
+    first_rebuild: int = 0
 
 
 class DesiredUser(Record):
@@ -196,6 +199,8 @@ class Desired(Record):
     members: tuple[DesiredMember, ...]
     downgrade: str = ""  # `release.downgrade`: the minor version to which etcd may downgrade
     pause_after: int = 0  # a change pauses after it has restarted so many members; 0: no pause
+    # --allow-interruption: to end an outage, members may pause while a host is unreachable.
+    may_interrupt: bool = False
     stamps: str = ""  # not read: another value makes Pulumi run the command again
     # Peer URLs of members that leave: tolerated until they are removed.
     leaving_urls: tuple[str, ...] = ()
@@ -210,7 +215,11 @@ class Desired(Record):
     last_machine: str = ""
     vm_deleted: bool = False  # the stack has no VM for the member of this command any more
     export_error: str = ""  # why the other members could not be read from the stack
-    # Members that the stack has recorded, and the configuration does not have.
+    # Members that have left `members`, but not the stack. They can have data and a vote.
+    departed: tuple[DesiredMember, ...] = ()
+    # Members that the recorded input of this command lacks. They may join only after it.
+    newcomers: tuple[str, ...] = ()
+    # Those of `members` that the configuration does not have any more.
     unconfigured: tuple[str, ...] = ()
     # The release with which a leaving member joins again; empty: it does not join again.
     returning: str = ""

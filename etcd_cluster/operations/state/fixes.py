@@ -11,7 +11,7 @@ from pydantic import AfterValidator, Field
 
 from etcd_cluster.operations.invocation import command_line, with_cluster_option
 from etcd_cluster.operations.sentences import join_sentences
-from etcd_cluster.operations.state.desired import Record
+from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 
 
 def _names_text(names: Iterable[str]) -> str:
@@ -221,13 +221,15 @@ class RevertKeys(Record):
 
     action: Literal["revert_keys"] = "revert_keys"
     keys: tuple[str, ...] = ()  # none: all keys
+    values: tuple[SetKey, ...] = ()  # those that are known: after two edits, "former" is not clear
 
     def __str__(self) -> str:
         """The action in words."""
         if not self.keys:
             return "restore the former configuration"
         keys = " and ".join(f"`{key}`" for key in self.keys)
-        return f"restore the former {keys} in the configuration"
+        text = f"restore the former {keys} in the configuration"
+        return f"{text} ({' and '.join(map(str, self.values))})" if self.values else text
 
 
 class RemoveMembers(Record):
@@ -362,11 +364,31 @@ def rebuild_action(member: str) -> RaiseKey:
     return RaiseKey(key=f"members.{member}.rebuild")
 
 
-def add_again_action(members: Iterable[str]) -> ByHand:
+def add_again_action(members: Iterable[str], desired: Desired) -> ByHand:
     """These members have left the configuration, but not the cluster, and are needed."""
     names = tuple(sorted(members))
     words = f"add {_names_text(names)} to the configuration again"
+    values = [_values_text(member) for member in desired.departed if member.name in names]
+    if values:
+        words += f" ({'; '.join(values)})"
     return ByHand(task="add_former_members", words=words, members=names)
+
+
+def _values_text(member: DesiredMember) -> str:
+    text = f"{member.name} with the address {member.address}"
+    if member.rebuild:
+        text += f", rebuild {member.rebuild}"
+    return text if member.data_volume else f'{text} and the host_key "{member.host.host_key}"'
+
+
+def set_back_action(member: DesiredMember) -> RevertKeys:
+    """The edit that keeps a member on this machine, which the stack has recorded."""
+    key = f"members.{member.name}"
+    if member.data_volume:
+        return RevertKeys(keys=(key, "image", "machine"))
+    address = SetKey(key=f"{key}.address", value=member.address)
+    host_key = SetKey(key=f"{key}.host_key", value=member.host.host_key)
+    return RevertKeys(keys=(key,), values=(address, host_key))
 
 
 def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = False) -> Way:

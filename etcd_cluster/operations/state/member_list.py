@@ -136,3 +136,10 @@ def unrestored_hosts(seen: Observation) -> list[str]:
     """The hosts with data from before a restore: they were lost at that time, and have returned."""
     former_ids = former_cluster_ids(seen)
     return [name for name, identity in seen.identities.items() if identity.cluster_id in former_ids]
+
+
+def without_unreachable(seen: Observation, desired: Desired) -> Desired:
+    """The desired state for steps that go on while hosts are unreachable."""
+    if not seen.unreachable:
+        return desired
+    return without_members(seen, desired, frozenset(seen.why_unreachable))

@@ -148,6 +148,7 @@ class ObservedHost(Record):
     identity: Identity | None
     initial: InitialSettings | None
     data: bool  # the host has a write-ahead log
+    rebuild: str = Field(default="", exclude_if=not_)  # the mark of state/rebuilds.py
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
     has_wrong_owner: bool = False  # the user etcd does not own the directory of its data or keys
 
@@ -283,6 +284,8 @@ class Observation(Record):
     client_hosts: tuple[ObservedClientHost, ...] = Field(default=(), exclude_if=not_)
     # Only if a plan needs them: no health check tries the links.
     broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
+    # The hosts of `Desired.departed`. No health check reads them either.
+    departed: "Observation | None" = Field(default=None, exclude_if=_is_none)
 
     @computed_field  # type: ignore[prop-decorator]
     @property

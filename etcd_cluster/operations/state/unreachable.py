@@ -51,7 +51,7 @@ def bring_back_way(
     if silent:
         actions.append(BringBack(members=silent))
     if unconfigured := set(reinstalled).intersection(desired.unconfigured):
-        actions.append(add_again_action(unconfigured))  # their keys need a place
+        actions.append(add_again_action(unconfigured, desired))  # their keys need a place
     if reinstalled:
         # Commands use the recorded keys, so a new key needs `pulumi up`.
         actions += [WriteHostKey(member=name) for name in reinstalled]

@@ -75,7 +75,7 @@ def test_no_member_joins_if_the_healthy_ones_are_no_majority_of_the_larger_clust
     for size, refused in ((3, True), (5, False)):
         seen, _ = confirmed(size)
         one = f"m{size + 1}"
-        told = preview(changed(seen, "m3", **DOWN), desired(size + 1), recreated={one}, joining={one})
+        told = preview(changed(seen, "m3", entries=None), desired(size + 1), recreated={one}, joining={one})
         assert bool(told.refusal) is refused, told
 
 

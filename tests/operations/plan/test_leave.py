@@ -6,7 +6,7 @@ from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
 from etcd_cluster.operations.commands.members.leave import leave_cluster
-from etcd_cluster.operations.plan.leave import plan_leave, why_nothing_to_leave
+from etcd_cluster.operations.plan.leave import is_left_to_plan, plan_leave, why_nothing_to_leave
 from etcd_cluster.operations.plan.steps import ArchiveData, Refusal, RemoveMember
 from etcd_cluster.operations.state.member_list import find_entry
 from etcd_cluster.operations.state.observed import OTHER_HOST_KEY, Observation, Unreachable
@@ -180,6 +180,5 @@ def test_without_quorum_the_key_of_a_reinstalled_host_is_no_repair() -> None:
     seen, wanted = confirmed()
     seen = changed(changed(seen, "m2", entries=None), "m3", **DOWN)
     seen = Observation(hosts=seen.hosts[1:], unreachable=(Unreachable(name="m1", reason=OTHER_HOST_KEY),))
-    refusal = plan_leave(seen, wanted, "m1")
-    assert "host_key" not in str(refusal)
-    assert str(refusal.fix[0]) == "Repair m3, then run the command again."
+    assert is_left_to_plan(seen, wanted, "m1")
+    assert [issue.member for issue in plan_leave(seen, wanted, "m1").issues] == ["m3"]

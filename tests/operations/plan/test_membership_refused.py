@@ -117,9 +117,6 @@ CASES: dict[str, Callable[[], object]] = {
     "rebuild-beside-an-unhealthy-one": lambda: (
         preview(changed(confirmed()[0], "m3", **DOWN), three, joining={"m2"}).refusal
     ),
-    "join-beside-a-stopped-one": lambda: (
-        preview(changed(confirmed()[0], "m3", **DOWN), desired(4), recreated={"m4"}, joining={"m4"}).refusal
-    ),
     "stop-beside-an-unhealthy-one": lambda: refuse_stop("m1", confirmed()[0], three, well("m1", "m2")),
     "data-lost-without-quorum": lambda: plan(changed(unreachable(), "m2", **DOWN, data=False), three),
     "all-data-lost": lambda: plan(wiped(), three),

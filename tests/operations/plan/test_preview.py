@@ -155,12 +155,12 @@ def test_a_name_that_goes_to_another_host_leaves_the_former_one_first() -> None:
     assert "remove" not in told.steps
 
 
-def test_no_member_joins_while_another_one_is_stopped_because_joining_comes_before_its_start() -> None:
+def test_a_stopped_member_does_not_keep_a_new_vm_from_joining() -> None:
     seen, _ = confirmed()
     stopped = changed(seen, "m3", **DOWN)
     told = preview(stopped, desired(4), recreated={"m4"}, joining={"m4"})
-    assert told.refusal.startswith("m4 cannot join: the cluster with m4 needs more healthy members for quorum")
-    assert "m3: " in told.refusal
+    assert "start m3 (not running)" in told.steps
+    assert "m4 joins when its machine is created" in told.steps
 
 
 def test_a_new_member_joins_after_other_machines_were_recreated() -> None:

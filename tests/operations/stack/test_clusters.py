@@ -12,9 +12,8 @@ from etcd_cluster.operations.commands.shared.inputs import read_input
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.stack import current_config, export
-from etcd_cluster.operations.stack.former_hosts import read_other_members
 from etcd_cluster.operations.stack.lock import lock_name, lock_name_in_json
-from etcd_cluster.operations.stack.refresh import refresh_all_members, refresh_for_leave, refresh_for_restore
+from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Command
 from tests.operations.stack.two_clusters import component, released, stack, wanted
@@ -41,18 +40,16 @@ def read(*options: str, stdin: str = "") -> Desired:
 )
 def test_the_newer_run_of_another_cluster_changes_nothing(use: Use, neighbour: list[dict[str, Any]]) -> None:
     use(stack(neighbour, component(EVENTS)))
-    leaving = refresh_for_leave(EVENTS, "m1")
+    leaving = read_roster(EVENTS, "m1")
     assert (leaving.members, leaving.known_cluster) == (EVENTS.members, "id-of-events")
-    assert refresh_all_members(EVENTS, "m1").members == EVENTS.members
-    assert refresh_for_restore(EVENTS) == (EVENTS, ())
-    assert read_other_members(EVENTS) == ()
+    assert read_roster(EVENTS) == EVENTS
     assert export.read_cluster_id(EVENTS) == "id-of-events"
 
 
 def test_a_new_cluster_has_nothing_of_a_released_one_beside_it(use: Use) -> None:
     use(stack(released(OLD)))
     assert export.read_cluster_id(EVENTS) == ""
-    assert read_other_members(EVENTS) == ()
+    assert read_roster(EVENTS).departed == ()
 
 
 def test_a_stack_cluster_is_one_cluster_while_it_moves_below_its_component(use: Use) -> None:

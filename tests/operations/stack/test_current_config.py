@@ -7,20 +7,20 @@ from typing import Any
 import asyncssh
 import pytest
 
+from etcd_cluster.operations.commands.backups import last_backup
 from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.current_config import parse_spec
 from etcd_cluster.operations.stack.logins import configured_login
-from etcd_cluster.operations.stack.refresh import (
-    refresh_for_leave,
-    refresh_for_restore,
-    refresh_logins,
+from etcd_cluster.operations.stack.roster import (
+    read_roster,
     with_configuration,
 )
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAccess
 from tests.components.stacks import RELEASE, existing, host_key
 from tests.operations.runs import run
+from tests.operations.stack.exports import exported
 from tests.operations.world import world
 
 KEY = asyncssh.generate_private_key("ssh-ed25519").export_private_key().decode()
@@ -107,18 +107,16 @@ def test_a_member_does_not_leave_if_it_cannot_join_again_with_the_new_release() 
 
 def test_the_last_backup_uses_the_logins_of_the_configuration_and_the_members_of_its_last_run(monkeypatch) -> None:
     monkeypatch.setattr(current_config, "read_spec", lambda *_: parse_spec(printed(), "c"))
-    monkeypatch.setattr(
-        export, "export_stack", None
-    )  # a run that was interrupted may have recorded members that never ran
-    now = refresh_logins(Desired(cluster="c", stack="s", members=(recorded(),)), "")
+    # A run that was interrupted may have recorded members that never ran.
+    newest = Desired(cluster="c", stack="s", members=(recorded(), recorded("m3", 3)))
+    monkeypatch.setattr(export, "export_stack", lambda _: exported(newest))
+    now = last_backup.COMMAND.action.refresh(None, Desired(cluster="c", stack="s", members=(recorded(),)))
     assert [(target.name, target.host.user) for target in now.members] == [("m2", "root")]
 
 
-@pytest.mark.parametrize(
-    ("command", "name", "keys"), [("restore", "", [1, 7, 3]), ("leave", "m1", [1, 7, 3]), ("leave", "m2", [1, 2, 3])]
-)
+@pytest.mark.parametrize(("name", "keys"), [("", [1, 7, 3]), ("m1", [1, 7, 3]), ("m2", [1, 2, 3])])
 def test_the_written_key_of_a_reinstalled_host_is_used_before_a_run_has_recorded_it(
-    monkeypatch: pytest.MonkeyPatch, command: str, name: str, keys: list[int]
+    monkeypatch: pytest.MonkeyPatch, name: str, keys: list[int]
 ) -> None:
     """Not by the member that leaves this host, and not for m3: its former host is at another address."""
     members = existing("m1", "m2", "m3")
@@ -127,5 +125,5 @@ def test_the_written_key_of_a_reinstalled_host_is_used_before_a_run_has_recorded
     monkeypatch.setattr(current_config, "read_spec", lambda *_: parse_spec(printed(members=members), "c"))
     monkeypatch.setattr(export, "export_stack", lambda _: {})
     desired = Desired(cluster="c", stack="s", members=tuple(recorded(f"m{place}", place) for place in (1, 2, 3)))
-    now = refresh_for_restore(desired)[0] if command == "restore" else refresh_for_leave(desired, name)
+    now = read_roster(desired, name)
     assert [one.host.host_key for one in now.members] == [*map(host_key, keys)]

@@ -7,7 +7,7 @@ from pydantic import SecretStr
 
 from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.clusters import COMPONENT
-from etcd_cluster.operations.stack.refresh import refresh_for_leave, refresh_for_restore, refresh_logins
+from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.stack.exports import only
 from tests.operations.stack.two_clusters import URN, component, stack, wanted
@@ -43,11 +43,11 @@ def state(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_a_removed_member_is_uninstalled_with_the_key_that_the_others_have_now() -> None:
-    [member] = refresh_logins(only(EVENTS, "m3"), "m3").members
+    member = read_roster(only(EVENTS, "m3"), "m3").target("m3")
     assert (member.host.user, member.host.private_key) == ("events", SecretStr("events 2"))
 
 
-@pytest.mark.parametrize("refresh", [lambda: refresh_for_leave(EVENTS, "m3"), lambda: refresh_for_restore(EVENTS)[0]])
+@pytest.mark.parametrize("refresh", [lambda: read_roster(EVENTS, "m3"), lambda: read_roster(EVENTS)])
 def test_a_newer_login_counts_only_for_the_same_machine(refresh) -> None:
     members = refresh().members
     assert [member.host.user for member in members] == ["new", "events", "events"]

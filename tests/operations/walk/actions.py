@@ -3,6 +3,7 @@
 `work` returns None if the action is impossible in this world: a lost host does not come back.
 """
 
+import base64
 import hashlib
 from collections.abc import Callable
 from functools import partial
@@ -106,7 +107,17 @@ def _again(line: Line, action: fixes.Again) -> Line:
 def _pulumi(world: World, arguments: Line) -> list[Work] | None:
     if arguments == ("refresh",) and world.configuration.vms:
         return [partial(refresh, world)]
+    if arguments == ("destroy",) and not world.stack.cluster_id and not world.configuration.vms:
+        has_data = any(world.machines[name].good_data for name in world.stack.members)
+        return None if has_data else [partial(_destroy, world)]
     return [("pulumi", *arguments)] if arguments[0] == "up" else None  # the data are needed
+
+
+def _destroy(world: World) -> None:
+    for name in world.stack.members:
+        if world.machines[name].power == "on":
+            world.machines[name] = Machine(key=world.machines[name].key)
+    lose_state(world)
 
 
 def _command(arguments: Line) -> list[Work] | None:
@@ -153,8 +164,6 @@ def _shell(world: World, name: str, command: str) -> Work | None:
             return machine.start
         case ["systemctl", "stop", *_]:
             return machine.stop
-        case ["groupadd", *_]:
-            return partial(_repair_owner, machine)
         case ["/opt/etcd/check/snapshot", _]:
             return _nothing if machine.opened else None  # `_copy` reads the data
         case _:
@@ -233,11 +242,6 @@ def _repair_by_hand(world: World) -> list[Work] | None:
     return [partial(_repair_host, machine) for machine in repairable if machine.has_power] or None
 
 
-def _repair_owner(machine: Machine) -> None:
-    machine.has_user, machine.wrong_owner = True, False
-    machine.start()
-
-
 def _repair_host(machine: Machine) -> None:
     machine.disk, machine.full, machine.has_user, machine.wrong_owner = "mounted", False, True, False
     machine.start()
@@ -262,8 +266,26 @@ def _with_adoption_key(now: Configuration, action: fixes.SetKey | fixes.RemoveKe
 def _edit(world: World, action: fixes.Action) -> Work | None:
     now = world.configuration
     is_of_adoption = getattr(action, "key", "") in ADOPTION_KEYS
-    edited = _with_adoption_key(now, action) if is_of_adoption else _edited(now, world.former, action)
+    edited = (
+        _with_adoption_key(now, action)
+        if is_of_adoption
+        else _with_named_value(now, action) or _edited(now, world.former, action)
+    )
     return None if edited is None or not edited.members else partial(_apply, world, now, edited)
+
+
+def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration | None:
+    """The administrator writes the value that the advice names, and not the one that he remembers."""
+    named = (getattr(action, "values", ()) or [action])[-1]
+    match isinstance(named, fixes.SetKey) and named.key.split("."):
+        case ["members", name, "rebuild"]:
+            return now.with_member(now.member(name)._replace(rebuild=int(named.value))) if now.member(name) else now
+        case ["members", name, "host_key"]:
+            key = int(base64.b64decode(named.value.split()[1]).partition(f"{name}-".encode())[2])
+            return now.with_member((now.member(name) or Declared(name))._replace(key=key))
+        case ["release", "version"]:
+            return now._replace(version=named.value, downgrade=now.downgrade * named.value.startswith(now.downgrade))
+    return None
 
 
 def _edited(now: Configuration, former: Configuration | None, action: fixes.Action) -> Configuration | None:

@@ -105,9 +105,6 @@ def _first_possible(world: World, outcome: Outcome, fix: Fix) -> list[Work] | No
 
 def _applies(world: World, way: Way) -> bool:
     """Whether the condition of the way is true, where its actions are possible without it."""
-    if way.when in {"a former member still has its data", "you have just removed members that still have their data"}:
-        former = world.former.names if world.former else ()
-        return any(world.machines[name].data for name in former if name not in world.configuration.names)
     if way.when.endswith(" still has its data"):
         return any(world.machines[name].good_data for name in way.actions[0].members)
     if way.when == "the others have quorum":

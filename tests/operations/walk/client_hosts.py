@@ -9,7 +9,7 @@ from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.script import CHANGED, Script
 from tests.operations.walk.observed import CLOCK
 from tests.operations.walk.stack import address, pem_names
-from tests.operations.walk.world import Node, World
+from tests.operations.walk.world import Cluster, Node, World
 
 READING = {"client_hosts_observe", "client_hosts_try"}
 MANIFEST = """\
@@ -138,9 +138,16 @@ class ClientShell:
         node.record, node.needs_reload = self["RECORD"], node.needs_reload or bool(self["RELOAD"])
         self._set_manifest(self["NEW_MANIFEST"] or node.manifest)
         for member in {*endpoints(self.world, node)} - {*known}:
-            cluster = self.world.cluster_of(member)
+            cluster = self.world.cluster_of(member) or self._cluster_that_lists(member)
             assert cluster, f"{self.name} has got the endpoint of {member}, which is no member"
             assert member in cluster.voters, f"{self.name} has got the endpoint of the learner {member}"
+
+    def _cluster_that_lists(self, member: str) -> Cluster | None:
+        """No run can know that an unreachable voter has lost its data."""
+        machine, declared = self.world.machines[member], self.world.configuration.member(member)
+        if machine.power == "on" and (declared is None or declared.key == machine.key):
+            return None
+        return next((one for one in self.world.clusters.values() if one.leader and member in one.entries), None)
 
     def _set_manifest(self, manifest: str) -> None:
         if manifest != self.node.manifest:

@@ -22,6 +22,7 @@ from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.accounts import Accounts
 from etcd_cluster.operations.state.health import health_issues
 from tests.operations.walk.hosts import Connections, Run
+from tests.operations.walk.preflight import run_preflight
 from tests.operations.walk.stack import Configuration, written
 
 runs: list[Run] = []  # the last one is the command that runs now
@@ -70,6 +71,10 @@ async def _at_once(function, *arguments: object) -> object:
 
 STAND_INS = {
     "etcd_cluster.components.cluster.probe:preview": _preview,
+    "etcd_cluster.operations.commands.members.departures:Connections": _connections,
+    "etcd_cluster.operations.commands.members.departures:run_preflight": lambda *arguments: run_preflight(
+        runs[-1], *arguments
+    ),
     "etcd_cluster.components.cluster.probe:Connections": _connections,
     "etcd_cluster.operations.commands.shared.on_hosts:Connections": _connections,
     "etcd_cluster.operations.commands.restore.command:Connections": _connections,

@@ -16,6 +16,7 @@ import pulumi
 
 from etcd_cluster.components.cluster import probe
 from etcd_cluster.components.pki.rotation import RolloutResult, phase_after_run
+from etcd_cluster.operations.commands.members.departures import check_departures
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError
@@ -26,7 +27,7 @@ from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
 from etcd_cluster.operations.stack.clusters import find_cluster
-from etcd_cluster.operations.stack.export import newest_desired, stack_resources
+from etcd_cluster.operations.stack.export import newest_desired, parse_desired, stack_resources
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 from etcd_cluster.operations.state.adoption import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
@@ -62,7 +63,7 @@ class Up:
     def __init__(self, run: Run) -> None:
         self.run, self.world = run, run.world
         self.configuration, self.stack = run.world.configuration, run.world.stack
-        self.is_takeover = bool(self.configuration.adopt) and not self.stack.rollout
+        self.is_takeover = bool(self.configuration.adopt) and not self.stack.cluster_id
         self.stack.root_tools |= self.configuration.authentication is not None
         self.renewal = self._phase()
         if self.is_takeover:
@@ -75,6 +76,7 @@ class Up:
         delivered = json.loads(self.stack.rollout.stdout).get(DELIVERED, {}) if self.stack.rollout else {}
         self.desired = Desired.model_validate(self.wanted | self.phase | {"delivered": delivered})
         self.known = self.desired.model_copy(update={"known_cluster": self.stack.cluster_id})
+        self.leaving: frozenset[str] = frozenset()
         self.is_checked = self.is_takeover  # whose hosts these are
         self.warning: Fix = ()  # the advice of the preview, if `status` cannot read the stack yet
 
@@ -121,6 +123,7 @@ class Up:
         return probe.ProbeResult(desired=self.desired, recreated=frozenset(), observation=seen)
 
     def preview(self) -> None:
+        self._check_departures()
         joining = [member.name for member in self.configuration.members if self._joins(member)]
         seen = self.look()
         installing = list(filter(self._has_lost_files, self.configuration.names))
@@ -136,8 +139,10 @@ class Up:
         return preview(seen, self.known).fix if seen.hosts else probe._connection_fix(seen, self.desired)
 
     def update(self) -> None:
+        self._check_departures()
         self.stack.begun = self.renewal
         self._apply_members()
+        self._bootstrap()
         self._rollout()
         gone = [name for name in self.stack.members if not self.configuration.member(name)]
         _side_by_side([self._deleted(name) for name in gone])
@@ -146,8 +151,26 @@ class Up:
         _side_by_side([self._member(member) for member in self.configuration.members])
 
     def _joins(self, member: Declared) -> bool:
-        old = self.stack.members.get(member.name)
-        return old is None or old.membership is None or old.declared != member
+        return member.name in self.leaving
+
+    def _check_departures(self) -> None:
+        """As components/hosts/departures.py does it."""
+        recorded = {name: one for name, one in sorted(self.stack.members.items()) if one.membership}
+        staying = [member for member in self.configuration.members if member.name in recorded]
+        replaced = [member.name for member in staying if recorded[member.name].declared.key != member.key]
+        if not replaced and len(staying) == len(recorded):
+            return
+        members = [parse_desired(one.membership.stdin).target(name) for name, one in recorded.items()]
+        roster = {
+            "members": [member for member in members if member.name in self.desired.names],
+            "departed": [member for member in members if member.name not in self.desired.names],
+            "known_cluster": self.stack.cluster_id,
+            "adopt": self.desired.adopt,
+            "preflight": self.desired.preflight,
+            "returning": self.configuration.version,
+        }
+        desired = Desired.model_validate(common(self.stack) | roster)
+        self.leaving = asyncio.run(check_departures(desired, replaced, list(map(self.desired.target, replaced))))
 
     def _has_lost_files(self, name: str) -> bool:
         resources, machine = self.stack.members.get(name), self.world.machines[name]
@@ -167,9 +190,7 @@ class Up:
         resources.has_shutdown = True
         yield partial(self._preflight, name)
         yield partial(self._install, name)
-        if resources.declared != member:
-            yield partial(self._leave, name)
-            resources.declared = member
+        resources.declared = member
         yield partial(self._membership, name)
 
     def _deleted(self, name: str) -> Iterator[Task]:
@@ -202,8 +223,11 @@ class Up:
         inputs = made, self.configuration.backup
         if resources.installed == inputs and not self._has_lost_files(name):
             return
+        error = Connections(self.run, self.desired.members).obstacle(name)
+        if error and resources.installed:
+            return  # it keeps its recorded inputs
         self._check_ownership()
-        if error := Connections(self.run, self.desired.members).obstacle(name):
+        if error:
             raise OperationError(str(error), *self.warning)
         self.run.change()
         machine.installed, machine.has_user = machine.installed | {*made.stores}, True
@@ -218,33 +242,49 @@ class Up:
     def _membership(self, name: str) -> None:
         resources, stdin = self.stack.members[name], json.dumps(self.wanted)
         if resources.membership is None:
-            operation("join", name, stdin=stdin)
+            operation("join", name, "--machine", "key", *(["--now"] if self.leaving else []), stdin=stdin)
+            resources.first_rebuild = self.desired.target(name).first_rebuild
         if resources.membership is None or resources.membership.stdin != stdin:
             self.run.change()
             stamp = self.world.count()
             resources.membership = Recorded(stdin, str(stamp), stamp)
 
+    def _bootstrap(self) -> None:
+        if self.configuration.clients and not self.stack.cluster_id and not self.is_takeover:
+            stdin = json.dumps(self.wanted)
+            stdout = operation("converge", "--bootstrap", stdin=stdin)
+            self.run.change()
+            self.stack.bootstrap = Recorded(stdin, stdout, self.world.count())
+
     def _rollout(self) -> None:
+        known = {"known_cluster": json.loads(self.stack.bootstrap.stdout)["cluster_id"]} if self.stack.bootstrap else {}
         stamps = " ".join(self.stack.members[name].membership.stdout for name in self.configuration.names)
-        stdin, last = json.dumps(self.wanted | self.phase | {"stamps": stamps}), self.stack.rollout
+        stdin, last = json.dumps(self.wanted | self.phase | known | {"stamps": stamps}), self.stack.rollout
         if last is None or last.stdin != stdin or self._differs():
             stdout = operation("converge", stdin=stdin, previous=last.stdout if last else "")
             self.run.change()
             self.stack.rollout = Recorded(stdin, stdout, self.world.count())
         output = json.loads(self.stack.rollout.stdout)
         result = RolloutResult(
-            waiting=output["waiting"], refused=output.get("refused"), accepted=output.get("accepted")
+            waiting=output["waiting"],
+            left_out=output.get("left_out", ()),
+            refused=output.get("refused"),
+            accepted=output.get("accepted"),
         )
         if result.waiting:
             pulumi.log.warn("the change of c is paused")
         last = self.renewal if self.is_takeover else self.stack.completed  # as `Adoption.phases` has it
-        self.stack.completed = phase_after_run(last, self.renewal, result)
+        try:
+            self.stack.completed = phase_after_run(last, self.renewal, result)
+        except pulumi.RunError as error:
+            raise OperationError(str(error)) from None
 
     def _differs(self) -> bool:
         seen = self.look()
         if not seen.observation.hosts:
             pulumi.log.warn("c was not checked")
-        return bool(seen.observation.hosts) and probe.is_repair_needed(seen)
+        is_back = "left_out" in self.stack.rollout.stdout and not seen.observation.unreachable
+        return is_back or (bool(seen.observation.hosts) and probe.is_repair_needed(seen))
 
 
 def _side_by_side(chains: list[Iterator[Task]]) -> None:

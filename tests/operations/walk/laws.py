@@ -1,5 +1,6 @@
 """The laws, checked after each command against the truth. Where the advice leads, the administrator finds out."""
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
@@ -74,7 +75,8 @@ def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") ->
         return
     match outcome.line:
         case ["pulumi", *_] if not _has_warning(outcome):  # such as a pause, or an unreachable host
-            claimed = after.configuration.names
+            left_out = re.findall("were left out: (.*)", outcome.progress)
+            claimed = [name for name in after.configuration.names if f"{name}: " not in "".join(left_out)]
         case ["status", *_]:
             claimed = list(outcome.repairs)
         case ["restore", *options] if "--abort" not in options:

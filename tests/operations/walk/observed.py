@@ -31,6 +31,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "restart": machine.running.restart if machine.running else "",
         "identity": machine.identity,
         "initial": machine.initial,
+        "rebuild": machine.rebuild,
         "prepared": restore.prepared,
         "begun": restore.begun,
         "undo": restore.undo,

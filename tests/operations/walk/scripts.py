@@ -161,7 +161,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         self.require_no_data()
         self.halt()
         self.write_firewall()
-        self.machine.initial = self["INITIAL"]
+        self.machine.initial, self.machine.rebuild = self["INITIAL"], self["REBUILD"]
         self.machine.current = self.require_revision()
         self.world.former = self.world.configuration
 
@@ -210,7 +210,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     def _start_learner(self) -> None:
         self.require_no_data()
-        self.machine.initial = self["INITIAL"]
+        self.machine.initial, self.machine.rebuild = self["INITIAL"], self["REBUILD"]
         self.machine.current, self.machine.enabled = self.require_revision(), True
         self.machine.start()
 
@@ -350,6 +350,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         restore.undo = restore.undo and "impossible"
 
     def _finish_restore(self) -> None:
+        self.machine.rebuild = self["REBUILD"]
         self.write_firewall()
         self.machine.archived += (self.machine.restore.former,) if self.machine.restore.former else ()
         self.machine.restore = Restore()

@@ -90,6 +90,7 @@ class Resources:
     checked: bool = False  # the preflight has passed
     installed: object = None  # the inputs of `install`
     membership: Recorded | None = None
+    first_rebuild: int = 0  # in the trigger of the membership
 
 
 @dataclass
@@ -98,6 +99,7 @@ class Stack:
 
     number: int = 1  # a stack that replaces a lost one has other secrets
     members: dict[str, Resources] = field(default_factory=dict)
+    bootstrap: Recorded | None = None
     rollout: Recorded | None = None
     completed: Rotation = field(default_factory=Rotation)  # the output `authorities`
     begun: Rotation = field(default_factory=Rotation)  # the phase of the last run
@@ -111,7 +113,8 @@ class Stack:
 
     @property
     def cluster_id(self) -> str:
-        return json.loads(self.rollout.stdout)["cluster_id"] if self.rollout else ""
+        command = self.rollout or self.bootstrap
+        return json.loads(command.stdout)["cluster_id"] if command else ""
 
     def exported(self) -> dict[str, Any]:
         """The output of `pulumi stack export`."""
@@ -123,7 +126,7 @@ class Stack:
                 "inputs": {"stdin": one.stdin},
                 "outputs": {"stdout": one.stdout},
             }
-            for name, one in (commands | {"rollout": self.rollout}).items()
+            for name, one in (commands | {"bootstrap": self.bootstrap, "rollout": self.rollout}).items()
             if one
         ]
         sentinel = {"urn": "pulumi:index:Stash::sentinel", "type": "pulumi:index:Stash", "outputs": {"output": "c"}}
@@ -185,11 +188,20 @@ def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dic
         **_client_hosts(configuration, stack, renewal),
         "downgrade": configuration.downgrade,
         "pause_after": configuration.pause_after,
-        "preflight": {"quota": configuration.quota * GIB},
+        "preflight": {"quota": configuration.quota * GIB, "existing": [] if configuration.vms else configuration.names},
         "members": [
-            target(member, is_vm=bool(configuration.vms)) | {"revision": made} for member in configuration.members
+            target(member, is_vm=bool(configuration.vms))
+            | {"revision": made}
+            | ({} if configuration.vms else _rebuilds(member, stack))
+            for member in configuration.members
         ],
     }
+
+
+def _rebuilds(member: Declared, stack: Stack) -> dict[str, int]:
+    resources = stack.members.get(member.name)
+    first = resources.first_rebuild if resources and resources.membership else member.rebuild
+    return {"rebuild": member.rebuild, "first_rebuild": first}
 
 
 def pems(names: Iterable[str]) -> str:

@@ -26,6 +26,7 @@ def state_of(world: World) -> int:
             *(
                 machine.power,
                 machine.disk,
+                machine.rebuild,
                 machine.full,
                 machine.has_user,
                 machine.wrong_owner,
@@ -39,7 +40,7 @@ def state_of(world: World) -> int:
         )
 
     configuration, stack = world.configuration, world.stack
-    members = tuple((one.name, one.key == world.machines[one.name].key) for one in configuration.members)
+    members = tuple((one.name, one.rebuild, one.key == world.machines[one.name].key) for one in configuration.members)
     recorded = tuple(
         (name, one.declared == configuration.member(name), one.installed, bool(one.membership))
         for name, one in sorted(stack.members.items())
@@ -49,5 +50,13 @@ def state_of(world: World) -> int:
     phase = stack.completed.generation, stack.completed.phase
     nodes = tuple((str(node), *sorted(node.files.items()), node.record) for node in world.nodes.values())
     return hash(
-        (configuration._replace(members=members), recorded, bool(stack.rollout), phase, hosts, bool(world.store), nodes)
+        (
+            configuration._replace(members=members),
+            recorded,
+            (bool(stack.rollout), bool(stack.bootstrap)),
+            phase,
+            hosts,
+            bool(world.store),
+            nodes,
+        )
     )

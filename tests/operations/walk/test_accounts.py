@@ -118,7 +118,7 @@ def test_a_restore_gives_rights_to_the_tools_of_a_member_that_a_refused_run_has_
     members = world.configuration.members
     world.configuration = world.configuration.without("m3")._replace(authentication=True)
     settle(world)
-    assert command(world, *UP, "--skip-preview").code == 1
+    assert command(world, *UP, "--skip-preview").code == 3
     world.machines["m1"].stop()
     configure(world, members=members)
     settle(world)

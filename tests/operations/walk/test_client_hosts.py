@@ -109,7 +109,7 @@ def test_a_healthy_member_that_is_rebuilt_leaves_the_clients_first_and_returns_t
     done = [step for step in steps(up(world)) if "cp1" in step or step.startswith(("remove m", "promote"))]
     assert done == [
         "update apiserver on cp1 with a restart (endpoints without m1)",
-        "remove m1 (its host is removed or replaced)",
+        "remove m1 (its `rebuild` has changed)",
         "promote m1 to a voter",
         "update apiserver on cp1 with a restart (endpoints with m1)",
     ]
@@ -187,7 +187,10 @@ def test_an_api_server_whose_file_was_deleted_is_not_restarted_before_it_gets_th
     world = with_clients()
     del world.nodes["cp2"].files["ca.crt"]
     rebuild_m1(world)
-    assert [step for step in steps(up(world)) if "cp2" in step] == ["update apiserver on cp2 with a restart (ca.crt)"]
+    assert [step for step in steps(up(world)) if "cp2" in step] == [
+        "update apiserver on cp2 with a restart (ca.crt, endpoints without m1)",
+        "update apiserver on cp2 with a restart (endpoints with m1)",
+    ]
 
 
 @pytest.mark.parametrize("options", [(), ("--skip-preview",)])
@@ -209,7 +212,7 @@ def test_clients_get_a_renewal_while_the_host_of_a_member_is_away() -> None:
     world = with_clients()
     lose_host(world, "m3")
     configure(world, leaf=2)
-    assert command(world, *UP).code == 3
+    assert command(world, *UP).code == 0
     assert {node.files["client.crt"] for node in world.nodes.values()} == {"1g1 2"}
 
 

@@ -112,7 +112,9 @@ def test_a_member_that_leaves_its_reinstalled_host_without_quorum_is_not_asked_f
         world.machines[name] = Machine(key=2)
         world.configuration = world.configuration.with_member(Declared(name, key=2))
     settle(world)
-    assert command(world, *UP, "--skip-preview").fix[0].actions[0].arguments[0] == "restore"
+    refused = command(world, *UP, "--skip-preview")
+    assert "host_key" not in refused.words
+    assert refused.fix[-1].actions[0].arguments[0] == "restore"
     assert_leads_out(world)
 
 

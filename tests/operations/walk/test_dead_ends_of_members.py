@@ -45,7 +45,8 @@ def test_a_member_that_votes_does_not_leave_while_the_database_is_full() -> None
     fill_database(world)
     rebuild_m1(world)
     settle(world)
-    assert "m1 cannot leave yet" in command(world, *UP, "--skip-preview").words
+    assert "has reached its quota" in command(world, *UP, "--skip-preview").words
+    assert world.has_quorum("m1")
 
 
 def test_a_healthy_member_waits_until_the_same_run_has_rebuilt_a_damaged_one() -> None:
@@ -92,7 +93,7 @@ def test_the_only_configured_member_is_not_restored_while_the_others_serve() -> 
     damage_data(world, "m1")
     world.configuration = world.configuration.without("m2", "m3")
     settle(world)
-    assert "If m2 or m3 still has its data, add m2, m3 to the configuration again" in command(world.copy(), *UP).words
+    assert "Add m2, m3 to the configuration again" in command(world.copy(), *UP).words
     assert_leads_out(world)
 
 
@@ -149,10 +150,7 @@ def test_a_member_that_is_removed_needs_no_rebuild() -> None:
     damage_data(world, "m1")
     configure(world, members=(Declared("m2"), Declared("m3", rebuild=1)))
     settle(world)
-    refused = command(world.copy(), *UP, "--skip-preview").words
-    assert "Restore the former `members.m3`" in refused
-    assert "rebuild" not in refused
-    assert_leads_out(world)
+    assert (command(world, *UP, "--skip-preview").code, world.serving) == (0, ["m2", "m3"])
 
 
 def test_a_lost_new_member_does_not_hide_that_the_cluster_has_no_quorum() -> None:
@@ -173,5 +171,5 @@ def test_a_member_joins_a_paused_upgrade_with_the_release_of_the_others() -> Non
     world.machines[upgraded] = Machine(key=2)
     world.configuration = world.configuration.with_member(Declared(upgraded, key=2))
     settle(world)
-    assert "Change `release` to etcd 3.5.35" in command(world.copy(), *UP).words
+    assert 'set release.version to "3.5.35"' in command(world.copy(), *UP).words
     assert_leads_out(world)

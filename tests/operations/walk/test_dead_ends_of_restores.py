@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.operations.walk.commands import UP, command
+from tests.operations.walk.commands import STATUS, UP, command
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.histories import (
     add_m4,
@@ -59,7 +59,10 @@ def test_the_only_restored_member_is_kept_although_its_join_was_refused_before()
 def test_no_second_cluster_is_restored_beside_a_member_that_has_left_only_the_configuration() -> None:
     world = cluster_with_backup(1)
     configure(world, members=(Declared("m2"),))
+    world.machines["m1"].power = "silent"  # otherwise the run is refused before it records m2
     assert command(world, *UP_WITHOUT_PREVIEW).code == 3
+    world.machines["m1"].power = "on"
+    assert "Add m1 to the configuration again" in command(world, *STATUS).words
     refused = command(world, *RESTORE)
     assert refused.code == 3
     assert "add m1 to the configuration again" in refused.words.lower()

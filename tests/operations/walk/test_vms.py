@@ -7,7 +7,7 @@ import pytest
 from etcd_cluster.operations.commands.members import guard, shutdown
 from tests.operations.walk.commands import KILLED, UP, command
 from tests.operations.walk.etcd import settle
-from tests.operations.walk.events import EVENTS, on_vms
+from tests.operations.walk.events import EVENTS, enable_by_hand, on_vms
 from tests.operations.walk.histories import (
     add_m4,
     assert_leads_out,
@@ -126,14 +126,12 @@ def test_the_next_run_finishes_a_replacement_that_was_killed_at_any_point(world:
     pytest.fail("the run does not end")
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="the advice names `members.m1`, but `image` has changed")
 def test_the_advice_leads_out_of_a_new_image_for_the_only_member() -> None:
     world = cluster(1, vms=Hardware())
     configure(world, vms=NEW_IMAGE)
     assert_leads_out(world)
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="m1 waits for m3, whose VM is created after that of m1")
 def test_the_advice_leads_out_of_a_new_image_while_a_later_vm_is_deleted(world: World) -> None:
     lose_host(world, "m3")
     configure(world, vms=NEW_IMAGE)
@@ -144,3 +142,10 @@ def test_the_advice_leads_out_of_a_new_image_while_a_later_vm_is_deleted(world: 
 @pytest.mark.parametrize("seed", range(7, 15))  # other seeds meet the expected failures above
 def test_no_command_breaks_a_law_in_walks_on_vms(seed: int) -> None:
     walk(seed, set(), on_vms(EVENTS), vms=Hardware())
+
+
+@pytest.mark.xfail(strict=True, raises=AssertionError, reason="the certificate for root is installed after `leave`")
+def test_the_advice_leads_out_of_a_rebuild_while_the_tools_are_locked_out(world: World) -> None:
+    enable_by_hand(world, "m1")
+    rebuild_m1(world)
+    assert_leads_out(world)

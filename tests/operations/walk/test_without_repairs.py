@@ -36,7 +36,7 @@ CASES = {
     "a restore does not use the keys of reinstalled hosts": Case(
         events.most_hosts_are_reinstalled,
         0,
-        {"stack.refresh._with_configured_host_keys": lambda desired, *_: desired},
+        {"stack.logins.with_configured_host_key": lambda member, _: member},
         "law 4: the advice leads in a circle",
     ),
     "the data of a lost stack are moved away without a snapshot": Case(

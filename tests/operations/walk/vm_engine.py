@@ -73,7 +73,9 @@ class UpOnVms(Up):
 
     def _joins(self, member: Declared) -> bool:
         resources = self.stack.members.get(member.name)
-        return not (resources and resources.membership) or self.stack.vms[member.name].joined_root != self._root(member)
+        if not (resources and resources.membership):
+            return self._gets_domain(member)
+        return self.stack.vms[member.name].joined_root != self._root(member)
 
     def _has_lost_files(self, name: str) -> bool:
         return not self._gets_domain(self.configuration.member(name)) and super()._has_lost_files(name)

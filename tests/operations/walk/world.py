@@ -70,6 +70,7 @@ class Machine:
     archived: tuple[Data, ...] = ()
     identity: str = ""
     initial: str = ""
+    rebuild: str = ""
     files: str = ""  # the texts of the firewall
     closed: bool = False  # the firewall keeps clients out
     current: Revision | None = None

@@ -1,35 +1,60 @@
 """`converge`: changes the cluster until it matches the desired state."""
 
 import asyncio
+import json
+from argparse import SUPPRESS, ArgumentParser
+from dataclasses import dataclass
 
-from etcd_cluster.operations.apply.reconcile import converge
+from etcd_cluster.operations.apply.reconcile import converge, follow_plan
 from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
-    CommandOptions,
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.diagnostics import warn
+from etcd_cluster.operations.commands.shared.interruption import InterruptionOptions
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.rejections import warn_of_rejections
 from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.plan.planner import plan, plan_reachable, plan_until_recorded
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.former_hosts import former_members
 from etcd_cluster.operations.stack.lock import lock_name
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster
+from etcd_cluster.operations.stack.previous_output import previous_value
+from etcd_cluster.operations.stack.roster import read_roster
+from etcd_cluster.operations.state.client_hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Command, way
 
 
-async def converge_cluster(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
+@dataclass(frozen=True, kw_only=True)
+class ConvergeOptions(InterruptionOptions):
+    """The options of `converge`."""
+
+    bootstrap: bool = False
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Also declares an option that only `pulumi up` uses."""
+        super().add_arguments(parser)
+        parser.add_argument("--bootstrap", action="store_true", help=SUPPRESS)
+
+
+async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Does all steps, and returns the result as JSON."""
     forget_no_cluster(lock_name(desired))
+    if options.bootstrap:
+        seen = await follow_plan(plan_until_recorded, without_client_hosts(desired), hosts)
+        return Answer(json.dumps({"cluster_id": seen.cluster_ids[0]}))
     if options.stack:
         await _check_unchanged(options.stack, desired, hosts)
     await warn_of_rejections(desired, hosts)
-    result = await converge(desired, hosts, warn)
+    # To a script, a typed `converge` reports an unreachable host with its exit code.
+    planner = plan if options.stack and not options.allow_interruption else plan_reachable
+    is_new = not (options.stack or desired.adopt or previous_value("cluster_id"))
+    result = await converge(options.with_consent(desired), hosts, warn, planner, is_new=is_new)
     if options.stack:  # only `pulumi up` can go on to the next phase of a rotation
         return Answer(result)
     return Answer(await with_former_clients(result, desired, hosts))
@@ -37,11 +62,27 @@ async def converge_cluster(options: CommandOptions, desired: Desired, hosts: Hos
 
 async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
     await hosts.lock(desired.names)
-    if await asyncio.to_thread(export.read_desired, stack, desired.cluster) != desired:
+    recorded = await asyncio.to_thread(export.read_desired, stack, desired.cluster)
+    if recorded.model_copy(update={"departed": desired.departed}) != desired:
         raise RefusalError(
             f"another run changed the desired state of {stack} after this command had read it.",
             way(Command(arguments=("status",), stack=stack), AGAIN),
         )
+
+
+def with_departed(desired: Desired) -> Desired:
+    """The desired state with the hosts on which etcd stops before their members are removed.
+
+    Reads the stack only if a member may have left since the last run.
+    """
+    previous_names = previous_value("members")
+    has_all = previous_names is not None and set(previous_names).issubset(desired.names)
+    if has_all or not desired.known_cluster:
+        return desired
+    roster = read_roster(desired)
+    everyone = (*roster.members, *roster.departed)
+    departed = tuple(member for member in everyone if member.name not in desired.names)
+    return desired.model_copy(update={"departed": departed})
 
 
 COMMAND = Subcommand(
@@ -51,13 +92,13 @@ COMMAND = Subcommand(
         "change the cluster until it matches the configuration that the last `pulumi up` recorded"
     ),
     example="--stack production",
-    options=CommandOptions,
+    options=ConvergeOptions,
     action=OnHosts(
         converge_cluster,
         locks_stack=True,
         waits_for_boot=True,
         with_clients=True,
-        other_hosts=former_members,
+        refresh=lambda _, desired: with_departed(desired),
     ),
     changes_cluster=True,
     detaches=True,

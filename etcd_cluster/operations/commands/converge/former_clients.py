@@ -63,7 +63,7 @@ async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> st
     """The result of `converge`; in the phase `check` with the lists `refused` and `accepted`."""
     outcome = json.loads(result)
     rotation = desired.renewal
-    if rotation is None or rotation.phase != "check" or outcome["waiting"]:
+    if rotation is None or rotation.phase != "check" or outcome["waiting"] or "left_out" in outcome:
         return result
     seen = await observe_with_clients(desired, hosts)
     if waiting := hosts_without_files(seen, desired):

@@ -30,7 +30,8 @@ async def defragment_members(
     if result.has_alarm:
         free_space = command_line("free-space", desired.stack)
         return Answer(f"{result}\n\netcd still reports the alarm NOSPACE. Run: {free_space}")
-    return Answer(f"{result}\n\n{desired.cluster}: all members are healthy")
+    members = "all reachable members" if result.seen.unreachable else "all members"
+    return Answer(f"{result}\n\n{desired.cluster}: {members} are healthy")
 
 
 COMMAND = Subcommand(

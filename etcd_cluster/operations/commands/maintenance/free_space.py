@@ -1,6 +1,7 @@
 """`free-space`: repairs a full database, and shows which keys fill it."""
 
 import json
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
@@ -8,6 +9,7 @@ from etcd_cluster.operations.commands.maintenance.options import MaintenanceOpti
 from etcd_cluster.operations.commands.maintenance.space import SpaceResult, shrink_databases
 from etcd_cluster.operations.commands.plan import show_steps
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
+from etcd_cluster.operations.commands.shared.interruption import InterruptionOptions
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.errors import RefusalError, ScriptError, UnreachableError
@@ -28,8 +30,14 @@ MORE_ROOM = (
 )
 
 
-async def free_space(options: MaintenanceOptions, desired: Desired, hosts: Hosts) -> Answer:
+@dataclass(frozen=True, kw_only=True)
+class FreeSpaceOptions(InterruptionOptions, MaintenanceOptions):
+    """The options of `free-space`."""
+
+
+async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) -> Answer:
     """The sizes and the keys. It is a refusal if the cluster still accepts no writes."""
+    desired = options.with_consent(desired)
     done: list[Step] = []
     planner = partial(plan_free_space, names=desired.names, done=done)
     if options.dry_run:
@@ -105,7 +113,7 @@ COMMAND = Subcommand(
         "shows what fills it"
     ),
     example="--stack production",
-    options=MaintenanceOptions,
+    options=FreeSpaceOptions,
     action=OnHosts(free_space, locks_stack=True),
     changes_cluster=True,
     detaches=True,

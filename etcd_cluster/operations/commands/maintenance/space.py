@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from etcd_cluster.operations.apply.reconcile import Planner, follow_plan
+from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.steps import Step
@@ -66,4 +67,10 @@ async def shrink_databases(
         )
     sizes = database_sizes(await observe(desired, hosts))
     seen = await follow_plan(planner, desired, hosts, done)
-    return SpaceResult(desired, {name: sizes.get(name) for name in names}, seen)
+    if seen.unreachable:
+        warn(
+            f"these hosts are unreachable, and were left out: {seen.unreachable_text}. "
+            "Their databases keep their size. Run the command again when they are back"
+        )
+    before = {name: sizes.get(name) for name in names if name in seen.reached}
+    return SpaceResult(desired, before, seen)

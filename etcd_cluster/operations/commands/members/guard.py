@@ -19,7 +19,7 @@ from etcd_cluster.operations.observe.cluster import observe, received_mebibytes
 from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.stack.refresh import refresh_all_members
+from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.health import HealthIssue, is_down, unreachable_issue
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
@@ -46,6 +46,8 @@ async def wait_for_member(name: str, desired: Desired, hosts: Hosts) -> str:
         # that repairs or removes a failed member.
         return result
     require_all_members(desired)
+    if set(desired.names) <= set(desired.preflight.existing):
+        return result  # no machine waits for this one, and the rollout lets the member join
     awaited = bool(desired.known_cluster)
     before = await _read_health_before(name, desired, hosts) if awaited else HealthBefore()
     own_host = with_only_members(desired, name)
@@ -154,6 +156,13 @@ async def _guard_member(options: MemberOptions, desired: Desired, hosts: Hosts) 
     return Answer(await wait_for_member(options.member, desired, hosts))
 
 
+def _refresh(options: MemberOptions, desired: Desired) -> Desired:
+    """Its own login is of this run, and so newer than the one in the state."""
+    roster = read_roster(desired, options.member)
+    others = [member for member in roster.members if member.name != options.member]
+    return roster.model_copy(update={"members": (desired.target(options.member), *others)})
+
+
 COMMAND = Subcommand(
     name="guard",
     group=CommandGroup.PULUMI,
@@ -163,8 +172,6 @@ COMMAND = Subcommand(
     action=OnHosts(
         _guard_member,
         waits_for_boot=True,
-        refresh=lambda options, desired: refresh_all_members(
-            desired, options.member, keep_own_login=True
-        ),
+        refresh=_refresh,
     ),
 )

@@ -3,7 +3,9 @@
 `pulumi up` runs it for every member. Mostly the result is known, and then nothing slow is imported.
 """
 
-from argparse import ArgumentParser
+import json
+from argparse import SUPPRESS, ArgumentParser
+from contextlib import suppress
 from dataclasses import dataclass
 
 from etcd_cluster.operations.commands.shared.declaration import (
@@ -23,18 +25,20 @@ class JoinOptions(MemberOptions):
     """The options of `join`."""
 
     machine: str
+    now: bool
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the member and --machine."""
+        """Declares the member, and the options that only `pulumi up` uses."""
         super().add_arguments(parser)
         parser.add_argument("--machine", default="", help="identity of the member's machine")
+        parser.add_argument("--now", action="store_true", help=SUPPRESS)
 
 
 def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
     """Connects to the hosts only if the member may have a cluster to join."""
     has_joined = options.machine and previous_text("machine") == options.machine
-    if has_joined:
+    if has_joined or _is_left_to_rollout(options, stdin):
         return Answer(join_output(options.machine))
     if has_no_cluster_note(stdin):
         print_progress(f"no host has a member yet, so {options.member} has no cluster to join")
@@ -43,6 +47,17 @@ def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
             from etcd_cluster.operations.commands.members import joining  # noqa: PLC0415
         joining.ACTION(options, stdin)
     return Answer(join_output(options.machine))
+
+
+def _is_left_to_rollout(options: JoinOptions, stdin: str) -> bool:
+    """Whether no resource waits for the join. VMs and machines of other providers do, in turn."""
+    if options.now or not options.machine:
+        return False
+    with suppress(ValueError, KeyError, TypeError):
+        desired = json.loads(stdin)
+        names = {member["name"] for member in desired["members"]}
+        return names.issubset(desired["preflight"]["existing"])
+    return False
 
 
 COMMAND = Subcommand(

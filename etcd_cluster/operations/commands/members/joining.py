@@ -6,7 +6,9 @@ from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
 from etcd_cluster.operations.plan import membership_refusals
+from etcd_cluster.operations.plan.down_members import plan_starts
 from etcd_cluster.operations.plan.firewall import with_firewall_step
+from etcd_cluster.operations.plan.join import refuse_any_change
 from etcd_cluster.operations.plan.membership import plan_joins
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
@@ -26,6 +28,8 @@ async def join_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
 
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
         steps = plan_joins(seen, desired, name)
+        if isinstance(steps, Refusal) and not refuse_any_change(seen, desired):
+            return plan_starts(seen, desired) or steps
         return with_firewall_step(steps, seen, desired) if steps else steps
 
     done: list[Step] = []

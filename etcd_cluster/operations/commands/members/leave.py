@@ -3,17 +3,20 @@
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.members.machine import not_stopped_text
 from etcd_cluster.operations.commands.shared.declaration import (
+    NO_RESULT,
+    Answer,
     CommandGroup,
     MemberOptions,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.client_hosts import with_endpoint_steps
-from etcd_cluster.operations.plan.leave import plan_leave, why_nothing_to_leave
+from etcd_cluster.operations.plan.leave import is_left_to_plan, plan_leave, why_nothing_to_leave
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.stack.refresh import refresh_for_leave
+from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.client_hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
@@ -34,6 +37,14 @@ async def leave_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
         print_progress(not_stopped_text(name, seen))
 
 
+async def _leave(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
+    name = options.member
+    is_typed = bool(options.stack)  # then no plan follows
+    if is_typed or not is_left_to_plan(await observe(desired, hosts), desired, name):
+        await leave_cluster(name, desired, hosts)
+    return NO_RESULT
+
+
 COMMAND = Subcommand(
     name="leave",
     group=CommandGroup.PULUMI,
@@ -41,11 +52,11 @@ COMMAND = Subcommand(
     example="m4 --stack production",
     options=MemberOptions,
     action=OnHosts(
-        for_member(leave_cluster),
+        _leave,
         locks_stack=True,
         with_clients=True,
         runs_on_delete=True,
-        refresh=lambda options, desired: refresh_for_leave(desired, options.member),
+        refresh=lambda options, desired: read_roster(desired, options.member),
     ),
     changes_cluster=True,
     detaches=True,

@@ -25,7 +25,7 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.stack.refresh import refresh_all_members
+from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import is_down
 from etcd_cluster.operations.state.links import unlinked_members
@@ -138,7 +138,7 @@ COMMAND = Subcommand(
         locks_stack=True,
         waits_for_boot=True,
         runs_on_delete=True,
-        refresh=lambda options, desired: refresh_all_members(desired, options.member),
+        refresh=lambda options, desired: read_roster(desired, options.member),
     ),
     changes_cluster=True,
     detaches=True,

@@ -18,7 +18,7 @@ from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.auth import OTHER_HOST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.stack.refresh import refresh_logins
+from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Action, ByHand, OnHost, way
 from etcd_cluster.operations.state.subject import is_in_program
@@ -116,7 +116,7 @@ COMMAND = Subcommand(
         for_member(uninstall_etcd),
         waits_for_boot=True,
         runs_on_delete=True,
-        refresh=lambda options, desired: refresh_logins(desired, options.member),
+        refresh=lambda options, desired: read_roster(desired, options.member),
     ),
     changes_cluster=True,
 )

@@ -62,6 +62,7 @@ async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) ->
         parts[f"Journal of {name}"] = journal
     text = "\n\n".join(f"## {title}\n{part.strip()}" for title, part in parts.items())
     names = {desired.cluster, stack, *desired.names, *_ssh_users(desired)}
+    names.update(member.name for member in desired.departed)
     return anonymize_text(text, {*names, *_declared_names(configuration)})
 
 

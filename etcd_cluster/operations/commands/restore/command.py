@@ -39,9 +39,10 @@ from etcd_cluster.operations.commands.shared.inputs import read_input
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.observe.client_hosts import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.roster import observe_roster
+from etcd_cluster.operations.plan.departures import refuse_departed, with_departed_hosts
 from etcd_cluster.operations.plan.restore.participants import (
     participants,
-    refuse_former_with_data,
     reinstalled_members,
 )
 from etcd_cluster.operations.plan.restore.unfinished import begun_restore, members_still_restoring
@@ -50,9 +51,9 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
-from etcd_cluster.operations.stack.refresh import refresh_for_restore
+from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.client_hosts import all_logins
-from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.observed import Observation
@@ -63,21 +64,15 @@ Result = TypeVar("Result")
 def restore_under_lock(options: RestoreOptions, stdin: str) -> Answer:
     """Keeps the lock of the stack also while a person reads the question."""
     options, recorded = read_input(options, stdin)
-    desired, former = refresh_for_restore(recorded)
-    restore = partial(restore_cluster, options, desired, former)
+    restore = partial(restore_cluster, options, read_roster(recorded))
     return change_under_lock(lock_name(recorded), options.command, 0, restore)
 
 
-def restore_cluster(
-    options: RestoreOptions, desired: Desired, former: tuple[DesiredMember, ...] = ()
-) -> Answer:
-    """The result; OperationError if nothing was restored.
-
-    The `former` members have left the configuration.
-    """
+def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
+    """The result; OperationError if nothing was restored."""
     print_progress(f"checking the hosts of {desired.cluster}")
-    first_part = partial(_restore_until_question, options, desired, former)
-    prepared = _run_connected(desired.with_members(former), first_part)
+    first_part = partial(_restore_until_question, options, desired)
+    prepared = _run_connected(desired, first_part)
     if isinstance(prepared, Answer):
         return prepared
     try:
@@ -101,16 +96,16 @@ def _run_connected(desired: Desired, work: Callable[[Hosts], Awaitable[Result]])
 
 
 async def _restore_until_question(
-    options: RestoreOptions, desired: Desired, former: tuple[DesiredMember, ...], hosts: Hosts
+    options: RestoreOptions, desired: Desired, hosts: Hosts
 ) -> PreparedRestore | Answer:
     """The restore that a person has to agree to, or the result if there is no question."""
-    if former:
-        seen = await observe(desired.with_members(former), hosts)
-        desired = desired.with_members(members_still_restoring(seen, former))
-        is_new = not options.abort and not begun_restore(seen)
-        left_out = refuse_former_with_data(seen, desired)
-        if is_new and left_out:
+    if desired.departed:
+        seen = await observe_roster(desired, hosts)
+        everyone = with_departed_hosts(seen)
+        is_new = not options.abort and not begun_restore(everyone)
+        if is_new and (left_out := refuse_departed(seen, desired, then=AGAIN)):
             raise left_out.error()
+        desired = desired.with_members(members_still_restoring(everyone, desired.departed))
     seen = await with_client_hosts(await observe(desired, hosts), desired, hosts)
     options = replace(options, lost=_lost_members(options.lost, seen, desired))
     if options.abort:

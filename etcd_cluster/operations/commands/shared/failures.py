@@ -39,7 +39,7 @@ def resource_urn(options: CommandOptions, stdin: str) -> str:
     from etcd_cluster.operations.stack import export  # noqa: PLC0415  slow to import
 
     if options.command == "converge":
-        suffix = export.ROLLOUT
+        suffix = export.BOOTSTRAP if getattr(options, "bootstrap", False) else export.ROLLOUT
     elif options.command in {"join", "leave"} and isinstance(options, MemberOptions):
         suffix = f"-{options.member}{export.MEMBERSHIP}"
     else:

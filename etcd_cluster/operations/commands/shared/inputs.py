@@ -32,12 +32,13 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
 
 
 def _parse_stdin(stdin: str) -> Desired:
+    desired = export.parse_desired(stdin)
     previous_output = {
-        "known_cluster": previous_text("cluster_id"),
+        "known_cluster": previous_text("cluster_id") or desired.known_cluster,
         "delivered": export.parse_delivered(previous_value(DELIVERED)),
         "last_machine": previous_text("host_identity"),
     }
-    return export.parse_desired(stdin).model_copy(update=previous_output)
+    return desired.model_copy(update=previous_output)
 
 
 def _check_cluster(desired: Desired, typed: str) -> None:

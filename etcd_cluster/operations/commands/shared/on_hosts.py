@@ -18,7 +18,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
 from etcd_cluster.operations.stack.renamed import with_current_stack
 from etcd_cluster.operations.state.client_hosts import all_logins, without_client_hosts
-from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.desired import Desired
 
 
 @dataclass(frozen=True)
@@ -33,8 +33,6 @@ class OnHosts(Generic[Options]):
     runs_on_delete: bool = False
     # Updates a desired state that Pulumi recorded long ago.
     refresh: Callable[[Options, Desired], Desired] | None = None
-    # Finds hosts that the work needs besides those of the desired members.
-    other_hosts: Callable[[Desired], tuple[DesiredMember, ...]] | None = None
 
     def __call__(self, options: Options, stdin: str) -> Answer:
         """The answer of the work; OperationError if it fails."""
@@ -55,11 +53,8 @@ class OnHosts(Generic[Options]):
             desired = await asyncio.to_thread(self.refresh, options, desired)
         if not self.with_clients:
             desired = without_client_hosts(desired)
-        targets = all_logins(desired)
-        if self.other_hosts:
-            targets += await asyncio.to_thread(self.other_hosts, desired)
         connections = Connections(
-            targets,
+            all_logins(desired),
             desired.limits,
             patience=None if self.waits_for_boot else 0,
             run=run_signature(options.command, desired.stack),

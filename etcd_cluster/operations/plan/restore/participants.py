@@ -28,7 +28,6 @@ from etcd_cluster.operations.state.fixes import (
     Fix,
     MoveAway,
     SwitchOff,
-    add_again_action,
     way,
 )
 from etcd_cluster.operations.state.member_list import without_members
@@ -87,28 +86,6 @@ def _participants_of_begun(
     if not has_restored_majority(seen, begun):
         return _refuse_too_few(seen, desired, without_part)
     return without_members(seen, with_only(desired, original), without_part)
-
-
-def refuse_former_with_data(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a restore would leave out a host that answers and has data of this stack.
-
-    `seen` also has the hosts of members that have left the configuration, but not the stack.
-    """
-    members = set(desired.names)
-    if any(host.name in members for host in seen.hosts_with_quorum):
-        return None  # the cluster itself knows whether they are still members
-    foreign = seen.foreign_hosts(desired.token_prefix, desired.known_cluster)
-    holders = {host.name for host in seen.hosts if host.data and host.identity}
-    former = tuple(sorted(holders.difference(members, foreign)))
-    if not former:
-        return None
-    return refusal(
-        "these members are not in the configuration any more, "
-        f"but their hosts still have data of the cluster: {comma_list(former)}. "
-        "These data can be the newest ones, and can become a second cluster that accepts writes.",
-        way(add_again_action(former), AGAIN),
-        way(SwitchOff(members=former), AGAIN, when="nobody needs these data", loses_data=True),
-    )
 
 
 def reinstalled_members(seen: Observation) -> tuple[str, ...]:

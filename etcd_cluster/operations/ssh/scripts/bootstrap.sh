@@ -6,6 +6,7 @@ source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/locks.sh"
+source "$LIBRARY/rebuild.sh"
 source "$LIBRARY/revisions.sh"
 source "$LIBRARY/service.sh"
 
@@ -17,5 +18,6 @@ if is_loaded; then
 fi
 archive_data
 update_firewall
+mark_rebuild
 put_file "$ROOT/initial.yml" <<<"$INITIAL"
 activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"

@@ -3,8 +3,10 @@
 # needs.
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/locks.sh"
+source "$LIBRARY/rebuild.sh"
 source "$LIBRARY/restores.sh"
 
 lock
+mark_rebuild
 update_firewall
 delete_restore

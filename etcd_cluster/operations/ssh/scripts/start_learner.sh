@@ -4,6 +4,7 @@
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
+source "$LIBRARY/rebuild.sh"
 source "$LIBRARY/revisions.sh"
 source "$LIBRARY/service.sh"
 source "$LIBRARY/units.sh"
@@ -16,6 +17,7 @@ if [[ -e "$ROOT/data/member" ]]; then
   require_no_data
   archive_data
 fi
+mark_rebuild
 put_file "$ROOT/initial.yml" <<<"$INITIAL"
 activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
 enable_unit etcd.service

@@ -39,6 +39,7 @@ remove_files() {
     rm -rf "$ROOT/textfile"
   fi
   rm -f "$ROOT"/{endpoints,firewall.nft,firewall.loaded,installed,installed.new,initial.yml,identity.json}
+  rm -f "$ROOT"/rebuild{,.new}
   rm -f "$ROOT"/restore/{etcd.db,prepared.json,begun.json}{,.part,.new}
   [[ ! -e "$ROOT/restore/undo/unit" ]] || rm -rf "$ROOT/restore/undo"
   rmdir "$ROOT/restore" 2>/dev/null || true

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from etcd_cluster.operations.commands.converge.command import with_departed
 from etcd_cluster.operations.stack import current_config, export
-from etcd_cluster.operations.stack.former_hosts import former_members
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 from tests.operations.stack.exports import exported, only, through
 from tests.operations.targets import desired
@@ -17,14 +17,14 @@ def test_a_member_that_left_the_configuration_is_read_from_the_stack(monkeypatch
     monkeypatch.setattr(export, "export_stack", lambda _: exported(through(desired(4), "recorded")))
     monkeypatch.setattr(current_config, "read_spec", lambda *_: None)
     monkeypatch.setenv(PREVIOUS, json.dumps({"members": {"m1": "1", "m2": "2", "m3": "3", "m4": "4"}}))
-    assert [(target.name, target.host.user) for target in former_members(NOW)] == [("m4", "recorded")]
+    assert [(target.name, target.host.user) for target in with_departed(NOW).departed] == [("m4", "recorded")]
     monkeypatch.delenv(PREVIOUS)
-    assert [target.name for target in former_members(NOW)] == ["m4"], "the command was started by hand"
+    assert [target.name for target in with_departed(NOW).departed] == ["m4"], "the command was started by hand"
 
 
 def test_the_stack_is_not_read_if_no_member_has_left(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(export, "export_stack", lambda _: pytest.fail("the stack was read"))
     monkeypatch.setenv(PREVIOUS, json.dumps({"members": {"m1": "1", "m2": "2"}}))
-    assert former_members(NOW) == ()
+    assert with_departed(NOW).departed == ()
     monkeypatch.delenv(PREVIOUS)
-    assert former_members(NOW.model_copy(update={"known_cluster": ""})) == (), "there is no cluster yet"
+    assert with_departed(NOW.model_copy(update={"known_cluster": ""})).departed == (), "there is no cluster yet"

@@ -1,0 +1,113 @@
+"""Checks the hosts that a run gives up, before any resource changes, also without a preview."""
+
+import json
+from dataclasses import replace
+
+import pulumi
+
+from etcd_cluster.components import stack_state
+from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
+from etcd_cluster.components.late_spec import AWAITED_ALONE, LateSpec
+from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.neighbours import own_advice
+from etcd_cluster.components.operation_input import common_input, preflight_input, resolve_member
+from etcd_cluster.config.late import is_new_machine
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.logins import (
+    with_configured_logins,
+)
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+
+
+class Departures:
+    """A run that removes no member and replaces no existing host connects to no host for this."""
+
+    def __init__(self, late: LateSpec, memory: Memory) -> None:
+        self._late = late
+        self._memory = memory
+        self._inputs = _membership_inputs(memory)
+        # Members that get another existing host. Only those whose former one still has their files
+        # leave before the rollout. Both are known before the first resource is registered.
+        self.replaced: frozenset[str] = frozenset()
+        self.leaving: frozenset[str] = frozenset()
+
+    def leaves_first(self, name: str) -> bool:
+        """Whether this member leaves the cluster before Pulumi creates its membership."""
+        return name in self._inputs and name not in self.replaced - self.leaving
+
+    async def check(self) -> None:
+        """RunError if the stack may not give up one of these hosts."""
+        spec = self._late.spec
+        if pulumi.runtime.is_dry_run() and not (spec.probe and await self._are_logins_known()):
+            return
+        self.replaced = frozenset([name for name in self._inputs if await self._is_replaced(name)])
+        if not self.replaced and self._inputs.keys() <= spec.members.keys():
+            return
+        # Slow to import.
+        from etcd_cluster.operations.commands.members import departures  # noqa: PLC0415
+
+        roster = self._roster(await self._late.checked())
+        successors = [await self._successor(name) for name in sorted(self.replaced)]
+        try:
+            with own_advice(roster):
+                self.leaving = await departures.check_departures(
+                    roster, self.replaced, list(filter(None, successors))
+                )
+        except OperationError as error:
+            raise pulumi.RunError(f"refused: {error}") from None
+
+    async def _are_logins_known(self) -> bool:
+        outputs = [one for place, one in self._late.outputs.items() if place[-1] != AWAITED_ALONE]
+        return all([await output.is_known() for output in outputs])
+
+    async def _is_replaced(self, name: str) -> bool:
+        """CRITICAL: it waits for no ID of a machine. That machine can wait for another member."""
+        declared = self._late.spec.members.get(name)
+        recorded = recorded_member(name, self._memory)
+        if declared is None or declared.kind != "ssh" or not recorded:
+            return False
+        if self._late.is_late(("members", name, AWAITED_ALONE)):
+            return False
+        identity = await machine_identity(self._late, name, self._memory).future()
+        return bool(identity != recorded["host_identity"])
+
+    async def _successor(self, name: str) -> DesiredMember | None:
+        """The member on its new host; None if that host need not exist yet."""
+        if pulumi.runtime.is_dry_run() and is_new_machine(self._late.spec.members[name]):
+            return None
+        return await resolve_member(ssh_target(name, self._late, pulumi.Output.from_input("")))
+
+    def _roster(self, spec: ClusterSpec) -> Desired:
+        """The members on the machines of the last run, with the logins of this one."""
+        recorded = {name: export.parse_desired(stdin) for name, stdin in self._inputs.items()}
+        machines = [recorded[name].target(name) for name in sorted(recorded)]
+        members = with_configured_logins(machines, spec, self.replaced)
+        common = replace(
+            common_input(self._late.spec),
+            founder=next(iter(recorded.values())).token_prefix,
+            known_cluster=self._memory.cluster_id,
+            adopt=self._late.spec.adopt,
+            preflight=preflight_input(self._late.spec),
+        )
+        if any(is_new_machine(self._late.spec.members[name]) for name in self.replaced):
+            common = replace(common, limits=replace(common.limits, connect=spec.limits.boot))
+        roster = {
+            "members": [member for member in members if member.name in spec.members],
+            "departed": [member for member in members if member.name not in spec.members],
+            "returning": str(spec.version),
+        }
+        return Desired.model_validate(common.as_dict() | roster)
+
+
+def _membership_inputs(memory: Memory) -> dict[str, str]:
+    """The recorded input of each membership, by member. Without one, a member has never run."""
+    inputs = {}
+    for urn, resource in memory.resources.items():
+        stdin = resource["outputs"].get("stdin")
+        is_membership = export.COMMAND in urn and urn.endswith(export.MEMBERSHIP)
+        if is_membership and stdin and json.loads(stdin)["cluster"] == memory.cluster:
+            name = stack_state.resource_name(urn).removeprefix(f"{memory.cluster}-")
+            inputs[name.removesuffix(export.MEMBERSHIP)] = stdin
+    return inputs

@@ -1,0 +1,64 @@
+"""Checks the hosts that a run gives up, and their successors. It changes nothing."""
+
+import asyncio
+from collections.abc import Collection, Sequence
+
+from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.observe.roster import observe_roster
+from etcd_cluster.operations.plan.departures import refuse_departed, refuse_replaced
+from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.preflight.run import run_preflight
+from etcd_cluster.operations.ssh.connections import Connections
+from etcd_cluster.operations.state.client_hosts import all_logins
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.fixes import UP, SetKey, set_back_action, way
+from etcd_cluster.operations.state.observed import Observation
+
+
+async def check_departures(
+    roster: Desired, replaced: Collection[str], successors: Sequence[DesiredMember]
+) -> frozenset[str]:
+    """Those of the `replaced` members that leave before the rollout; RefusalError otherwise.
+
+    `roster` has the machines of the last run, and `successors` the new ones that can exist yet.
+    """
+    seen = await _observe_now(roster)
+    leaving = frozenset(
+        host.name for host in seen.hosts if host.name in replaced and host.has_member_files
+    )
+    for successor in successors:
+        if successor.name in leaving:
+            await _check_successor(successor, roster)
+    if refusal := refuse_departed(seen, roster) or refuse_replaced(seen, roster, replaced):
+        raise refusal.error()
+    return leaving
+
+
+async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
+    name = successor.name
+    former = roster.target(name)
+    alone = roster.model_copy(update={"members": (successor,), "departed": ()})
+    seen = await _observe_now(alone)
+    is_same_place = (
+        successor.host.model_copy(update={"host_key": former.host.host_key}) == former.host
+    )
+    if is_same_place and seen.has_other_host_key(name):
+        raise RefusalError(
+            f"members.{name}.host_key is not a key of this host, "
+            "which still answers with the key of the last run. Nothing was changed.",
+            way(SetKey(key=f"members.{name}.host_key", value=former.host.host_key), UP),
+        )
+    if foreign := refuse_foreign(seen, alone):
+        raise foreign.error()
+    others = [member for member in roster.members if member.name != name]
+    try:
+        await asyncio.to_thread(run_preflight, alone.with_members(others), name)
+    except RefusalError as error:
+        stay = way(set_back_action(former), UP, when=f"{name} should stay on its host")
+        problem = f"the new host of {name} is not ready: {error.problem}"
+        raise RefusalError(problem, error.fix[0], stay) from None
+
+
+async def _observe_now(desired: Desired) -> Observation:
+    async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
+        return await observe_roster(desired, hosts)

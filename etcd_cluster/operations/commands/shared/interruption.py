@@ -1,0 +1,26 @@
+"""The option with which a person accepts that clients wait, so that a full database works again."""
+
+from argparse import ArgumentParser
+from dataclasses import dataclass
+
+from etcd_cluster.operations.commands.shared.declaration import CommandOptions
+from etcd_cluster.operations.plan.unreachable import ALLOW_INTERRUPTION
+from etcd_cluster.operations.state.desired import Desired
+
+
+@dataclass(frozen=True, kw_only=True)
+class InterruptionOptions(CommandOptions):
+    """The options of a command that can end this outage."""
+
+    allow_interruption: bool = False
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares the option."""
+        super().add_arguments(parser)
+        text = "repair a full database while a host is unreachable, although all clients may wait"
+        parser.add_argument(ALLOW_INTERRUPTION, action="store_true", help=text)
+
+    def with_consent(self, desired: Desired) -> Desired:
+        """The desired state for the planner."""
+        return desired.model_copy(update={"may_interrupt": self.allow_interruption})

@@ -1,0 +1,21 @@
+"""Observes the members, and those that have left the configuration but not the stack."""
+
+import asyncio
+
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+
+async def observe_roster(
+    desired: Desired, hosts: Hosts, seconds: float | None = None
+) -> Observation:
+    """The observation with its part `departed`."""
+    if not desired.departed:
+        return await observe(desired, hosts, seconds)
+    others = desired.model_copy(update={"members": desired.departed})
+    seen, departed = await asyncio.gather(
+        observe(desired, hosts, seconds), observe(others, hosts, seconds)
+    )
+    return seen.model_copy(update={"departed": departed})

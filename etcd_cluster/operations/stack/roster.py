@@ -1,0 +1,123 @@
+"""The roster: every member that the stack has, with its current login.
+
+Pulumi runs a command with the values from when it recorded them. Since then, members may have
+joined or left, logins may have changed, and a machine may have been deleted.
+"""
+
+from typing import TYPE_CHECKING, Any
+
+from pydantic import SecretStr
+
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.client_hosts import (
+    with_client_hosts_of,
+    with_configured_clients,
+    with_former_client_hosts,
+)
+from etcd_cluster.operations.stack.clusters import RecordedCluster
+from etcd_cluster.operations.stack.logins import (
+    read_current_spec,
+    with_configured_logins,
+    with_recorded_login,
+)
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.subject import is_in_program
+
+if TYPE_CHECKING:
+    from etcd_cluster.config.spec import ClusterSpec
+
+
+def read_roster(desired: Desired, own: str = "") -> Desired:
+    """The desired state with what the state and the configuration have now.
+
+    The `own` member of a command stays on its recorded machine: the command must not change the
+    machine that replaces it.
+    """
+    try:
+        desired = with_newest_state(desired, own, export.export_stack(desired.stack))
+    except OperationError as error:
+        # For example, the passphrase was typed and is not in the environment.
+        desired = desired.model_copy(update={"export_error": str(error)})
+    spec = read_current_spec(desired)
+    return desired if spec is None else with_configuration(desired, own, spec)
+
+
+def with_newest_state(desired: Desired, own: str, exported: dict[str, Any]) -> Desired:
+    """The desired state, updated from the output of `pulumi stack export --show-secrets`."""
+    cluster = export.own_cluster(desired, exported)
+    if own:
+        vm_deleted = _is_vm_deleted(desired.target(own), exported)
+        desired = desired.model_copy(update={"vm_deleted": vm_deleted})
+        if newest := export.newest_desired(cluster):
+            desired = _with_members_of(newest, with_client_hosts_of(newest, desired), own)
+    else:
+        desired = with_former_client_hosts(desired, cluster)
+    members = _with_program_logins(desired, desired.members, cluster)
+    departed = _with_program_logins(desired, export.departed_members(desired, cluster), cluster)
+    return desired.model_copy(update={"members": members, "departed": departed})
+
+
+def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desired:
+    """The desired state with the configured logins, and the release for the next join of `own`.
+
+    A refused run may have recorded fewer members. Those that are configured again are members.
+    """
+    everyone = with_configured_logins((*desired.members, *desired.departed), spec, replaced=[own])
+    names = {*desired.names, *spec.members}
+    current = {
+        "members": tuple(member for member in everyone if member.name in names),
+        "departed": tuple(member for member in everyone if member.name not in names),
+        "unconfigured": tuple(one.name for one in everyone if one.name not in spec.members),
+        "returning": str(spec.version) if own in spec.members else "",
+        "store_login": SecretStr(spec.backup.login_file if spec.backup else ""),
+    }
+    return with_configured_clients(desired.model_copy(update=current), spec, drops_hosts=bool(own))
+
+
+def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
+    members = {member.name: member for member in (*desired.members, *newest.members)}
+    recorded, newer = desired.target(own), members[own]
+    is_same_host = (newer.address, newer.host.host_key) == (
+        recorded.address,
+        recorded.host.host_key,
+    )
+    members[own] = recorded.model_copy(update={"host": newer.host}) if is_same_host else recorded
+    # `guard` and `shutdown` get no preflight.
+    preflight = desired.preflight if desired.preflight.quota else newest.preflight
+    return desired.model_copy(
+        update={
+            "members": tuple(members.values()),
+            "newcomers": tuple(name for name in members if name not in desired.names),
+            "known_cluster": newest.known_cluster,
+            "preflight": preflight,
+        }
+    )
+
+
+def _is_vm_deleted(member: DesiredMember, exported: dict[str, Any]) -> bool:
+    if not member.data_volume or not member.host_identity:
+        return False
+    ids = export.resource_ids(exported)
+    return bool(ids) and member.host_identity not in ids
+
+
+def _with_program_logins(
+    desired: Desired, members: tuple[DesiredMember, ...], cluster: RecordedCluster
+) -> tuple[DesiredMember, ...]:
+    """The members with the newest logins in the state, if a program describes their cluster."""
+    if not is_in_program(desired):
+        return members
+    records = _members_on_existing_hosts(cluster)
+    return tuple(with_recorded_login(member, records) for member in members)
+
+
+def _members_on_existing_hosts(cluster: RecordedCluster) -> list[DesiredMember]:
+    """Each with its login, the newest record last. A run records these before all else."""
+    commands = [
+        resource
+        for resource in cluster.resources
+        if export.EXISTING_HOST in resource["urn"] and resource["urn"].endswith(export.VACATE)
+    ]
+    commands.sort(key=export.modified_at)
+    return [export.recorded_desired(command).members[0] for command in commands]

@@ -1,0 +1,43 @@
+"""Commands for one member get the current values from the stack."""
+
+from etcd_cluster.operations.stack.roster import with_newest_state
+from tests.operations.stack.exports import exported, only, through
+from tests.operations.targets import desired
+
+
+def test_a_leaving_member_gets_the_current_logins_of_the_other_members() -> None:
+    now = with_newest_state(desired(3), "m3", exported(through(only(desired(4), "m1", "m2", "m4"), "new")))
+    assert [(target.name, target.host.user) for target in now.members] == [
+        ("m1", "new"),
+        ("m2", "new"),
+        ("m3", "root"),
+        ("m4", "new"),
+    ]
+    assert (now.known_cluster, now.newcomers) == ("c1", ("m4",))
+
+
+def test_commands_with_only_their_own_member_get_the_other_members() -> None:
+    now = with_newest_state(only(desired(3), "m2"), "m2", exported(through(desired(4), "new")))
+    assert sorted((target.name, target.host.user) for target in now.members) == [(f"m{n}", "new") for n in (1, 2, 3, 4)]
+    alone = only(desired(3), "m2")
+    assert with_newest_state(alone, "m2", exported(None)) == alone
+
+
+def test_a_deleted_machine_does_not_get_the_login_of_a_new_machine_at_its_address() -> None:
+    newest = through(desired(3), "new")
+    reinstalled = newest.members[1].host.model_copy(update={"host_key": "ssh-ed25519 BBBB"})
+    members = (newest.members[0], newest.members[1].model_copy(update={"host": reinstalled}), newest.members[2])
+    told = exported(newest.model_copy(update={"members": members}))
+    assert with_newest_state(desired(3), "m2", told).target("m2") == desired(3).target("m2")
+    assert with_newest_state(desired(3), "m1", told).target("m2").host == reinstalled
+
+
+def test_a_vm_that_is_not_in_the_state_any_more_is_gone() -> None:
+    own = desired(1).members[0].model_copy(update={"host_identity": "uuid", "data_volume": True})
+    alone = desired(1).model_copy(update={"members": (own,)})
+    assert not with_newest_state(alone, "m1", exported(None, "uuid")).vm_deleted
+    assert with_newest_state(alone, "m1", exported(None, "another")).vm_deleted
+    assert not with_newest_state(alone, "m1", exported(None)).vm_deleted, "the state has no resources with IDs"
+    assert not with_newest_state(desired(1), "m1", exported(None, "another")).vm_deleted, (
+        "existing hosts are not resources of the stack"
+    )
