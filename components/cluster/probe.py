@@ -16,6 +16,7 @@ from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.steps import Pause, Refusal
 from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, describe_cluster, warnings
+from etcd_cluster.operations.plan.unreachable import left_out_text
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
@@ -146,9 +147,7 @@ def is_repair_needed(result: ProbeResult) -> bool:
 
 def _warn_of_unreachable_hosts(seen: Observation, desired: Desired) -> None:
     pulumi.log.warn(
-        f"{describe_cluster(seen, desired)}\n"
-        f"These hosts are unreachable: {seen.unreachable_text}. Their members were not checked.\n"
-        f"{preview(seen, desired).advice}"
+        f"{describe_cluster(seen, desired)}\n{left_out_text(seen)}\n{preview(seen, desired).advice}"
     )
 
 

@@ -42,7 +42,7 @@ class Departures:
         spec = self._late.spec
         if pulumi.runtime.is_dry_run() and not (spec.probe and await self._are_logins_known()):
             return
-        self.replaced = frozenset([name for name in self._inputs if await self._is_replaced(name)])
+        self.replaced = frozenset([name for name in spec.members if await self._is_replaced(name)])
         if not self.replaced and self._inputs.keys() <= spec.members.keys():
             return
         # Slow to import.
@@ -64,9 +64,8 @@ class Departures:
 
     async def _is_replaced(self, name: str) -> bool:
         """CRITICAL: it waits for no ID of a machine. That machine can wait for another member."""
-        declared = self._late.spec.members.get(name)
         recorded = recorded_member(name, self._memory)
-        if declared is None or declared.kind != "ssh" or not recorded:
+        if self._late.spec.members[name].kind != "ssh" or not recorded:
             return False
         if self._late.is_late(("members", name, AWAITED_ALONE)):
             return False
@@ -82,6 +81,10 @@ class Departures:
     def _roster(self, spec: ClusterSpec) -> Desired:
         """The members on the machines of the last run, with the logins of this one."""
         recorded = {name: export.parse_desired(stdin) for name, stdin in self._inputs.items()}
+        newcomers = sorted(self.replaced - recorded.keys())
+        for name in newcomers:
+            own_input = self._memory.recorded_input(f"-{name}{export.VACATE}")
+            recorded[name] = Desired.model_validate(own_input)
         machines = [recorded[name].target(name) for name in sorted(recorded)]
         members = with_configured_logins(machines, spec, self.replaced)
         common = replace(
@@ -96,13 +99,14 @@ class Departures:
         roster = {
             "members": [member for member in members if member.name in spec.members],
             "departed": [member for member in members if member.name not in spec.members],
+            "newcomers": newcomers,
             "returning": str(spec.version),
         }
         return Desired.model_validate(common.as_dict() | roster)
 
 
 def _membership_inputs(memory: Memory) -> dict[str, str]:
-    """The recorded input of each membership, by member. Without one, a member has never run."""
+    """The recorded input of each membership, by member. No bootstrap begins without it."""
     inputs = {}
     for urn, resource in memory.resources.items():
         stdin = resource["outputs"].get("stdin")

@@ -107,8 +107,8 @@ class HostInstallation:
         await self._inventory_after(self._install_resource)
         return self._is_unreachable and await self._has_run(self._install_resource)
 
-    def keep_if_left_out(self, *inputs: str) -> list[pulumi.ResourceTransform]:
-        """With them, a resource keeps these recorded inputs, and so does not run.
+    def keep_if_left_out(self) -> list[pulumi.ResourceTransform]:
+        """With them, a resource keeps its recorded inputs, and so does not run.
 
         The plan then decides what goes on without this host, and names it.
         """
@@ -118,7 +118,7 @@ class HostInstallation:
         ) -> pulumi.ResourceTransformResult | None:
             if not await self.is_left_out():
                 return None
-            resource.opts.ignore_changes = ["connection", *inputs]
+            resource.opts.ignore_changes = list(resource.props)
             return pulumi.ResourceTransformResult(props=resource.props, opts=resource.opts)
 
         return [keep] if self._probe and self.recorded_input else []

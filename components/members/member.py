@@ -108,9 +108,7 @@ class MemberFiles(Component):
             trigger=installed.install_trigger(),
             recorded_input=installed.recorded_input,
             shown=spec.backup is not None,
-            opts=self.child(
-                depends_on=uploads, transforms=installed.keep_if_left_out("create", "stdin")
-            ),
+            opts=self.child(depends_on=uploads, transforms=installed.keep_if_left_out()),
         )
         revision = _revision(spec.release.store, settings, credentials)
         self.desired = replace(member_input(host), revision=revision)

@@ -59,7 +59,7 @@ class Software(Component):
             options = self.child(
                 depends_on=list(host.resources),
                 hooks=upload_error_hooks(resource, host, file, remote_path),
-                transforms=installed.keep_if_left_out("source", "remotePath"),
+                transforms=installed.keep_if_left_out(),
             )
             trigger = installed.upload_trigger(resource, store, remote_path)
             return commands.upload_file(

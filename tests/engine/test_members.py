@@ -144,7 +144,7 @@ def replace_the_member_on_a_reinstalled_host(cluster: Stack, machines: Machines)
     [remove, *plan] = planned_steps(cluster)
     assert remove == "remove m2 (its data are missing)"
     output = up_during_writes(cluster, "m2 is reinstalled")
-    assert finished_steps(output)[1:] == plan
+    assert finished_steps(output) == [remove, *plan]
     assert "systemctl disable" not in output, "this advice would stop the new member"
     assert voters(machines) == ["m1", "m2", "m4"]
     assert processes(machines, "m1", "m4") == before
@@ -155,8 +155,9 @@ def rebuild_two_members_one_at_a_time(cluster: Stack, machines: Machines) -> Non
     before = processes(machines, "m4")
     members = example("rebuild")
     set_members(cluster, fresh(machines), members | {"m2": members["m2"] | {"rebuild": 1}})
-    assert planned_steps(cluster) == [f"{name} leaves, and joins again without data" for name in ("m1", "m2")]
-    up_during_writes(cluster, "m1 and m2 are rebuilt")
+    plan = planned_steps(cluster)
+    assert plan[::5] == [f"remove {name} (its `rebuild` has changed)" for name in ("m1", "m2")]
+    assert finished_steps(up_during_writes(cluster, "m1 and m2 are rebuilt")) == plan
     assert voters(machines) == ["m1", "m2", "m4"]
     assert stopped_first(machines, "m1", "m2")
     assert processes(machines, "m4") == before

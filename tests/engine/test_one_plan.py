@@ -8,7 +8,6 @@ from tests.engine.access import BACKUP
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, listed, named, plan, processes, serials, set_members, voters
 from tests.engine.stack import Stack
-from tests.engine.writes import writing
 
 NAMES = ("m1", "m2", "m3")
 BOTH = (("preview",), ("up", "--yes", "--skip-preview"))
@@ -106,8 +105,9 @@ def test_healthy_members_move_only_to_hosts_that_pass_the_preflight(three: Stack
     assert processes(machines, *NAMES) == before
     machines.run("m5", "mv /root/nft /usr/sbin")
     assert plan(three.pulumi("preview")).startswith("m2 leaves its former host, then m3 leaves its former host")
-    with writing(three):
-        three.up()
+    etcdctl(machines, "m1", "put kept always")
+    three.up()
+    assert machines.run("m5", "etcdctl get kept --print-value-only") == "always\n"
     assert voters(machines, "m5") == list(NAMES)
     assert f"https://{hosts['m4']['address']}:2380" in str(listed(machines))
     three.pulumi("preview", "--expect-no-changes")
@@ -122,6 +122,10 @@ def test_backups_begin_and_the_quota_grows_while_a_host_is_off(three: Stack, mac
     assert "were left out: m3" in three.pulumi("up", "--yes")
     etcdctl(machines, "m1", "put kept always")
     three.operation("backup")
+    lab("release", "3.7.5")
+    three.configure({"release": {"version": "3.7.5", "directory": ".cache/release/3.7.5"}})
+    assert "all members must be healthy before an upgrade" in three.failed_up()
+    three.configure({"release": machines.config("test")["release"]})
     assert "space exceeded" in machines.run("m1", FILL.format(key="key$n"))
     three.set_key("settings.quota", "64MiB")
     assert "converge --allow-interruption" in three.failed_up()

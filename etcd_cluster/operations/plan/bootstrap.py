@@ -15,7 +15,7 @@ from etcd_cluster.operations.plan.steps import (
     SwitchRevision,
 )
 from etcd_cluster.operations.plan.upgrade import refuse_minor_during_bootstrap
-from etcd_cluster.operations.state.causes import has_lost_first_data
+from etcd_cluster.operations.state.causes import damage_cause, has_lost_first_data
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import health_issues
@@ -101,7 +101,10 @@ def _refuse_broken_bootstrap(seen: Observation, desired: Desired) -> Refusal | N
     )
     if others:
         return refusals.bootstrap_interrupted(holders, others, _ways_to_keep_data(seen, desired))
-    if lost := names_of(host for host in seen.hosts if has_lost_first_data(host)):
+    lost = names_of(
+        host for host in seen.hosts if has_lost_first_data(host) or damage_cause(host, seen)
+    )
+    if lost:
         keep_data = _ways_to_keep_data(seen, desired)
         return refusals.data_lost_during_bootstrap(_begun_members(seen), lost, keep_data)
     configured = initial_cluster(desired.voters)

@@ -45,7 +45,7 @@ def refuse_replaced(seen: Observation, desired: Desired, names: Collection[str])
     set_back = [set_back_action(desired.target(name)) for name in holders]
     if holders and (loss := _refuse_loss(holders, (*set_back, UP), seen)):
         return loss
-    for name in sorted(names):
+    for name in sorted(set(names).difference(desired.newcomers)):  # these have no `leave`
         leave = () if is_left_to_plan(seen, desired, name) else plan_leave(seen, desired, name)
         if isinstance(leave, Refusal):
             return leave

@@ -40,13 +40,17 @@ def has_spare_member(seen: Observation, desired: Desired) -> bool:
     return len(seen.hosts) > quorum_of(len(desired.members))
 
 
-def left_out_warning(seen: Observation, desired: Desired) -> str:
+def left_out_text(seen: Observation) -> str:
     """What a run says that has gone on without these hosts."""
-    problem = (
+    return (
         f"these hosts are unreachable, and were left out: {seen.unreachable_text}. "
         "The next 'pulumi up' that reaches them brings them up to date."
     )
-    return problem_with_fix(problem, unreachable_fix(seen, desired, again=False))
+
+
+def left_out_warning(seen: Observation, desired: Desired) -> str:
+    """The same with the fix."""
+    return problem_with_fix(left_out_text(seen), unreachable_fix(seen, desired, again=False))
 
 
 def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:

@@ -151,22 +151,27 @@ class Up:
         _side_by_side([self._member(member) for member in self.configuration.members])
 
     def _joins(self, member: Declared) -> bool:
-        return member.name in self.leaving
+        return member.name in self.leaving and bool(self.stack.members[member.name].membership)
 
     def _check_departures(self) -> None:
         """As components/hosts/departures.py does it."""
-        recorded = {name: one for name, one in sorted(self.stack.members.items()) if one.membership}
-        staying = [member for member in self.configuration.members if member.name in recorded]
-        replaced = [member.name for member in staying if recorded[member.name].declared.key != member.key]
-        if not replaced and len(staying) == len(recorded):
+        known = self.stack.members
+        staying = [member for member in self.configuration.members if member.name in known]
+        replaced = [member.name for member in staying if known[member.name].declared.key != member.key]
+        recorded = {name: one for name, one in sorted(known.items()) if one.membership or name in replaced}
+        if not replaced and recorded.keys() <= {*self.desired.names}:
             return
-        members = [parse_desired(one.membership.stdin).target(name) for name, one in recorded.items()]
+        members = [
+            parse_desired(one.membership.stdin if one.membership else one.own).target(name)
+            for name, one in recorded.items()
+        ]
         roster = {
             "members": [member for member in members if member.name in self.desired.names],
             "departed": [member for member in members if member.name not in self.desired.names],
             "known_cluster": self.stack.cluster_id,
             "adopt": self.desired.adopt,
             "preflight": self.desired.preflight,
+            "newcomers": [name for name in replaced if not recorded[name].membership],
             "returning": self.configuration.version,
         }
         desired = Desired.model_validate(common(self.stack) | roster)

@@ -9,6 +9,7 @@ from tests.operations.walk.histories import (
     add_m4,
     assert_leads_out,
     configure,
+    damage_data,
     delete_data,
     delete_user,
     fill_database,
@@ -68,7 +69,7 @@ def test_a_member_that_is_recorded_while_its_settings_change_can_be_rolled_back(
     assert_leads_out(killed_when(lambda later: len(later.serving) < 3, world))
 
 
-@pytest.mark.parametrize("fault", [delete_user, delete_data])
+@pytest.mark.parametrize("fault", [delete_user, delete_data, damage_data])
 def test_a_member_that_breaks_before_it_is_recorded_costs_no_writes(fault: Callable[[World], None]) -> None:
     world = unrecorded_cluster()
     fault(world)

@@ -27,7 +27,7 @@ async def check_departures(
         host.name for host in seen.hosts if host.name in replaced and host.has_member_files
     )
     for successor in successors:
-        if successor.name in leaving:
+        if successor.name in seen.reached:
             await _check_successor(successor, roster)
     if refusal := refuse_departed(seen, roster) or refuse_replaced(seen, roster, replaced):
         raise refusal.error()
