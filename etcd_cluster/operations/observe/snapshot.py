@@ -62,6 +62,7 @@ class SnapshotContents:
     accounts: Accounts | None = None  # None: authentication is off
     auth_switch: int = 0  # the offset of the byte that is 1 if authentication is on; otherwise 0
     corrupt: bool = False  # the cluster had the alarm CORRUPT
+    size: int = 0  # bytes of the database with its free pages, which etcd compares with the quota
 
 
 class _StoredValue(NamedTuple):
@@ -103,13 +104,15 @@ class _Database:
         alarms = [_parse_message(alarm) for alarm in await self._read_bucket(b"alarm")]
         corrupt = any(alarm.numbers[ALARM_TYPE] == CORRUPT for alarm in alarms)
         data_minor = minor_version(version.data.decode()) if version else ""
+        size = meta.page_count * meta.page_size
         if switch is None or switch.data != b"\x01":
-            return SnapshotContents(minor=data_minor, corrupt=corrupt)
+            return SnapshotContents(minor=data_minor, corrupt=corrupt, size=size)
         return SnapshotContents(
             minor=data_minor,
             accounts=await self._read_accounts(),
             auth_switch=switch.offset,
             corrupt=corrupt,
+            size=size,
         )
 
     async def _read_accounts(self) -> Accounts:

@@ -250,7 +250,7 @@ def test_the_alarm_corrupt_in_a_snapshot_is_named(monkeypatch: pytest.MonkeyPatc
     ("error", "advice"),
     [
         ("etcdserver: permission denied", "run 'etcdctl --user root auth disable'"),
-        ("etcdserver: mvcc: database space exceeded", "free-space --stack s"),
+        ("etcdserver: mvcc: database space exceeded", "settings.quota to .*free-space --stack s"),
         ("context deadline exceeded", "status --stack s"),
     ],
 )

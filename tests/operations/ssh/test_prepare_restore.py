@@ -86,7 +86,8 @@ def test_every_release_restores_data_of_its_own_and_of_earlier_minor_versions(
 @pytest.mark.engine
 @pytest.mark.parametrize("version", RELEASES)
 def test_a_snapshot_shows_the_minor_version_that_it_needs(snapshots: Snapshots, version: str) -> None:
-    assert contents(snapshots[version]) == SnapshotContents(minor=version[:3] if version >= "3.6" else "")
+    size = len(snapshots[version]) - 32  # without its checksum
+    assert contents(snapshots[version]) == SnapshotContents(minor=version[:3] if version >= "3.6" else "", size=size)
 
 
 @pytest.mark.engine

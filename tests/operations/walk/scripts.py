@@ -135,7 +135,9 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
             return ""
         member = etcd(self.name)
         tools = _certificate("root" if "-root" in self.machine.last_good.credentials else f"{self.name}-tools")
-        files = {"configuration": f"{member.peer_url} {member.client_url}".encode(), "certificates": tools}
+        quota = int(self.machine.last_good.settings.rpartition("-")[2]) << 30
+        configuration = f"{member.peer_url} {member.client_url}\nquota-backend-bytes: {quota}\n"
+        files = {"configuration": configuration.encode(), "certificates": tools}
         values = self.machine.last_good.model_dump() | {key: base64.b64encode(files[key]).decode() for key in files}
         return "".join(f"{key} {value}\n" for key, value in values.items())
 

@@ -16,6 +16,7 @@ from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.client_hosts_restore import with_api_server_steps
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.planner import plan_restore
+from etcd_cluster.operations.plan.restore.quota import larger_quota_actions
 from etcd_cluster.operations.plan.restore.revisions import not_as_configured
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
@@ -40,6 +41,7 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.space import database_sizes
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -92,7 +94,7 @@ async def confirm_earlier_restore(
     )
     try:
         # The run that restored it may have been killed before this test.
-        await _test_as_client(desired, hosts)
+        await _test_as_client(seen, desired, hosts)
     except OperationError as error:
         raise OperationError(f"{text}.\n{error.problem}", *error.fix) from None
     return _result_answer(options, restore_result(seen, desired), text)
@@ -127,7 +129,7 @@ async def _finish_restore(
         if begun_restore(seen) is None:
             raise
         raise _unfinished_error(error, seen, desired, restored) from None
-    await _test_as_client(desired, hosts)
+    await _test_as_client(seen, desired, hosts)
     result = restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
     clients = await finish_clients(done, with_only_endpoints(desired), hosts, is_restored=True)
     return replace(result, clients=clients)
@@ -180,7 +182,7 @@ def _other_revision_ways(
         )
 
 
-async def _test_as_client(desired: Desired, hosts: Hosts) -> None:
+async def _test_as_client(seen: Observation, desired: Desired, hosts: Hosts) -> None:
     """Writes and reads at the address of each member: a healthy member can still refuse this."""
 
     def test_script(name: str) -> Script:
@@ -190,17 +192,22 @@ async def _test_as_client(desired: Desired, hosts: Hosts) -> None:
     try:
         await run_on_hosts(hosts, desired.names, test_script)
     except ScriptError as error:
-        raise _client_test_error(error, desired) from None
+        raise _client_test_error(error, seen, desired) from None
 
 
-def _client_test_error(error: ScriptError, desired: Desired) -> OperationError:
+def _client_test_error(error: ScriptError, seen: Observation, desired: Desired) -> OperationError:
     problem = (
         f"{desired.cluster} has the data of the snapshot, "
         f"but a write and a read at {error.name} failed: {error.stderr}\n"
     )
     if "space exceeded" in error.stderr:
         free_space = Command(arguments=("free-space",), stack=desired.stack)
-        return OperationError(f"{problem}The database is full.", way(free_space))
+        size = max(database_sizes(seen).values(), default=0)
+        return OperationError(
+            f"{problem}The database is full.",
+            way(*larger_quota_actions(size, desired)),
+            way(free_space, when="the snapshot has many old revisions or deleted keys"),
+        )
     if "permission denied" in error.stderr:
         has_plan = desired.authentication is not None
         problem += f"The cause: {describe_denial([tools_user(error.name)], has_plan=has_plan)}"

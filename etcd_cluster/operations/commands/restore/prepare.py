@@ -29,11 +29,20 @@ from etcd_cluster.operations.observe.last_good import read_last_good
 from etcd_cluster.operations.observe.snapshot import SnapshotContents, read_on_host
 from etcd_cluster.operations.plan.installation import refuse_restore_without_files
 from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.restore.obstacles import (
+    refuse_expired_certificates,
+    refuse_masked_units,
+)
 from etcd_cluster.operations.plan.restore.participants import reinstalled_members
 from etcd_cluster.operations.plan.restore.planner import (
     is_restored,
     plan_preparation,
     skipped_revisions,
+)
+from etcd_cluster.operations.plan.restore.quota import (
+    quota_warning,
+    refuse_full_database,
+    starting_quota,
 )
 from etcd_cluster.operations.plan.restore.revisions import not_as_configured, with_healthy_revisions
 from etcd_cluster.operations.plan.restore.snapshot import (
@@ -78,6 +87,7 @@ async def prepare_restore(
         restored = await choose_revisions(options, desired, seen, contents.minor, hosts)
         accounts = None if _starts_without_authentication(options, desired) else contents.accounts
         _check_snapshot(contents.minor, accounts, seen, desired, restored)
+        quota = await _check_revisions(contents.size, seen, restored, hosts)
         snapshot = describe_snapshot(options, desired, seen, source, contents)
         ready = await follow_plan(
             lambda seen, desired: plan_preparation(seen, desired, snapshot),
@@ -116,6 +126,7 @@ async def prepare_restore(
         auth_limits=auth_limits,
         sets_users=bool(desired.authentication),
         keeps_other_users=bool(desired.adopt),
+        quota_warning=quota_warning(contents.size, quota, desired),
         corrupt=contents.corrupt,
         blamed=_blamed_member(source, seen),
         releases=_changed_releases(seen, restored),
@@ -173,8 +184,10 @@ def _starts_without_authentication(options: RestoreOptions, desired: Desired) ->
 
 def _check_hosts(seen: Observation, desired: Desired) -> None:
     without_user = [name for name in desired.names if MISSING_USER in seen[name].missing]
-    refusal = refuse_foreign(seen, desired) or refuse_restore_without_files(
-        seen, desired, without_user
+    refusal = (
+        refuse_foreign(seen, desired)
+        or refuse_restore_without_files(seen, desired, without_user)
+        or refuse_masked_units(seen, desired)
     )
     if refusal:
         raise refusal.error()
@@ -193,6 +206,16 @@ def _check_snapshot(
     )
     if refusal:
         raise refusal.error()
+
+
+async def _check_revisions(size: int, seen: Observation, restored: Desired, hosts: Hosts) -> int:
+    """The quota that the members start with; RefusalError if clients cannot write to them."""
+    last_good = await read_last_good(restored.names, hosts)
+    quota = starting_quota(restored, last_good)
+    expired = refuse_expired_certificates(seen, restored, last_good)
+    if refusal := expired or refuse_full_database(size, quota, seen, restored):
+        raise refusal.error()
+    return quota
 
 
 def _former_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]:

@@ -38,6 +38,7 @@ class Proposal:
     auth_limits: tuple[str, ...] | None = None  # what clients may do; None: authentication is off
     sets_users: bool = False  # the configuration has `authentication: true`
     keeps_other_users: bool = False
+    quota_warning: str = ""
     corrupt: bool = False  # the snapshot has the alarm CORRUPT
     blamed: str = ""  # the member that saved the snapshot, if the alarm names it
     # The version of etcd now and after the restore, where they differ.
@@ -132,6 +133,8 @@ class Proposal:
 
     def _content_lines(self) -> Iterator[str]:
         """What else comes back with the snapshot."""
+        if self.quota_warning:
+            yield self.quota_warning
         if self.corrupt:
             yield (
                 "Warning: the cluster had the alarm CORRUPT when this snapshot was saved, so its "

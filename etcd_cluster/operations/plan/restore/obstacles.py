@@ -1,0 +1,44 @@
+"""Refuses a restore after which a member cannot become healthy. Pure.
+
+A restore stops all members, and lets clients in again only when every member is healthy.
+"""
+
+from collections.abc import Mapping
+
+from etcd_cluster.operations.plan.installation import upload_way
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, OnHost, way
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import LastGood
+
+
+def refuse_masked_units(seen: Observation, desired: Desired) -> Refusal | None:
+    """A masked etcd can still run, but does not start again."""
+    names = tuple(name for name in desired.names if seen[name].unit.load == "masked")
+    if not names:
+        return None
+    return refusal(
+        f"etcd.service is masked on {comma_list(names)}, so the restore cannot start etcd there.",
+        way(OnHost(members=names, command="systemctl unmask etcd.service"), AGAIN),
+    )
+
+
+def refuse_expired_certificates(
+    seen: Observation, restored: Desired, last_good: Mapping[str, LastGood]
+) -> Refusal | None:
+    """The configured revision has the expired certificates too, until `pulumi up` renews them."""
+    names = [
+        name
+        for name, former in last_good.items()
+        if former.revision.credentials == restored.target(name).revision.credentials
+        and former.expires <= seen[name].clock
+    ]
+    if not names:
+        return None
+    return refusal(
+        f"the certificates of {comma_list(names)} have expired, "
+        "so no client can connect after the restore.",
+        upload_way(),
+    )

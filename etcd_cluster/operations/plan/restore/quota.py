@@ -1,0 +1,81 @@
+"""Compares the database of a snapshot with the quota that the members start with. Pure."""
+
+import math
+import re
+from collections.abc import Mapping
+
+from etcd_cluster.etcd.quantities import SIZES, format_size
+from etcd_cluster.operations.plan.refusals import refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.alarms import cluster_alarms
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, RemoveKey, SetKey, way
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import LastGood
+from etcd_cluster.operations.state.space import NEAR_QUOTA
+from etcd_cluster.operations.state.units import KIB, size_text
+
+QUOTA_LINE = re.compile(r"^quota-backend-bytes: (\d+)$", re.MULTILINE)
+GROWTH = 256 * KIB  # the restore and the first start write to the database too
+
+
+def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
+    """The lowest quota of all members, because the alarm of one stops all writes; 0 if unknown."""
+    quotas = []
+    for member in restored.members:
+        former = last_good.get(member.name)
+        kept = former.configuration if former and former.revision == member.revision else ""
+        line = QUOTA_LINE.search(kept)
+        quotas.append(int(line[1]) if line else restored.preflight.quota)
+    return min(quotas)
+
+
+def refuse_full_database(
+    size: int, quota: int, seen: Observation, desired: Desired
+) -> Refusal | None:
+    """The refusal if the cluster accepts writes now, and accepts none after the restore.
+
+    Any other cluster gets only the warning: without quorum, no run can change its quota.
+    """
+    if not _is_full(size, quota) or not seen.has_quorum or cluster_alarms(seen):
+        return None
+    problem = f"{_comparison(size, quota)} Nothing was changed."
+    return refusal(problem, way(*larger_quota_actions(size, desired), AGAIN))
+
+
+def quota_warning(size: int, quota: int, desired: Desired) -> str:
+    """The text before the question; empty if the database has enough room."""
+    if not quota or size < NEAR_QUOTA * quota:
+        return ""
+    note = "Do this after the restore."
+    later = way(*larger_quota_actions(size, desired), when="you continue", note=note)
+    return problem_with_fix(f"Warning: {_comparison(size, quota)}", (later,))
+
+
+def larger_quota_actions(size: int, desired: Desired) -> list[Action]:
+    """What gives all members room for a database of this size."""
+    actions: list[Action] = []
+    if size >= NEAR_QUOTA * desired.preflight.quota:  # otherwise its change is not finished
+        actions.append(SetKey(key="settings.quota", value=format_size(_roomy_quota(size))))
+    if desired.pause_after:
+        actions.append(RemoveKey(key="pause_after"))
+    return [*actions, UP]
+
+
+def _roomy_quota(size: int) -> int:
+    """A round quota, of which `status` does not warn: a power of two, or whole GiB."""
+    least = int(size / NEAR_QUOTA) + 1
+    return min(1 << least.bit_length(), math.ceil(least / SIZES["GiB"]) * SIZES["GiB"])
+
+
+def _is_full(size: int, quota: int) -> bool:
+    return 0 < quota <= size + GROWTH
+
+
+def _comparison(size: int, quota: int) -> str:
+    effect = "accepts no writes" if _is_full(size, quota) else "is nearly full"
+    return (
+        f"the database of the snapshot has {size_text(size)}, and members start with a quota of "
+        f"{size_text(quota)}. With this quota, the restored database {effect}."
+    )
