@@ -8,6 +8,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components import outputs
+from etcd_cluster.components.applied import applied_output
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.late_spec import LateSpec
@@ -64,6 +65,7 @@ class ClusterParts:
             "cluster_id": self.running.cluster_id,
             "ca_certificate": self.pki.issuers.client.trusted,
             **origin,
+            **applied_output(spec, memory, self.running.applied),
             **memory.outputs,
         }
 

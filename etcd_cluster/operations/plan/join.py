@@ -6,7 +6,7 @@ from etcd_cluster.operations.plan import membership_refusals, refusals
 from etcd_cluster.operations.plan.adoption_refusals import refuse_new_host
 from etcd_cluster.operations.plan.alarms import refuse_alarms
 from etcd_cluster.operations.plan.installation import refuse_missing_files
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import refuse_replacing_only_voter, restore_ways
 from etcd_cluster.operations.plan.members import quorum_of, unconfigured_votes, voting_entries
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
@@ -67,6 +67,7 @@ def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
     return (
         refuse_moved(seen, desired)
         or refuse_renamed(seen, desired)
+        or refuse_replacing_only_voter(seen, desired, name)
         or _refuse_foreign_data(seen, desired, name)
         or refuse_new_host(seen, desired, name)
         or _refuse_minor_of_newcomer(seen, desired, name)

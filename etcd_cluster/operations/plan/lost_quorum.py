@@ -9,8 +9,10 @@ from etcd_cluster.operations.plan.members import (
     members_with_data,
     names_of,
     quorum_of,
+    voting_entries,
 )
 from etcd_cluster.operations.plan.refusals import RECOVERY_PAGE, comma_list
+from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
@@ -26,6 +28,7 @@ from etcd_cluster.operations.state.fixes import (
     add_again_action,
     way,
 )
+from etcd_cluster.operations.state.member_list import listed_entry
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
@@ -123,6 +126,26 @@ def restore_from_damaged(seen: Observation, desired: Desired) -> Fix:
         loses_data=True,
     )
     return (restore,)
+
+
+def refuse_replacing_only_voter(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+    """The refusal if its data were deleted while etcd runs. No other member can send them."""
+    entry = listed_entry(seen, desired, name)
+    is_alone = entry is not None and list(voting_entries(seen.member_list)) == [entry]
+    if not is_alone or seen[name].data:
+        return None
+
+    def restore(source: str) -> Command:
+        return Command(
+            arguments=("restore", "--from", source, *_lost_option(seen)), stack=desired.stack
+        )
+
+    return refusals.refusal(
+        f"the data of {name} are missing on its disk, and {name} is the only voting member. "
+        "Do not stop etcd: only its process still has the data.",
+        way(restore(name), note="This saves the data of the process, and writes them to the disk."),
+        way(restore("latest" if seen.backups else "FILE"), when="that fails", loses_data=True),
+    )
 
 
 def install_before_restore(seen: Observation, when: str = "") -> Way:

@@ -63,6 +63,8 @@ def parse_spec(printed: str, cluster: str) -> ClusterSpec | None:
     texts = {}
     secrets = []
     for full_key, entry in json.loads(printed).items():
+        if not full_key.startswith(PREFIX):
+            continue
         key = full_key.removeprefix(PREFIX)
         texts[key] = entry.get("value", "")
         if entry.get("secret"):

@@ -228,3 +228,24 @@ def test_the_error_for_a_stack_without_a_cluster_has_a_fix() -> None:
         newest({"deployment": {}})
     with pytest.raises(OperationError, match="has no cluster yet"):
         newest(exported(("c-m1-guard", "2026-01-02T00:00:00Z", "new")))
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_member_that_runs_without_its_data_is_unhealthy_in_the_first_line_and_in_the_table(size: int) -> None:
+    seen, wanted = confirmed(size)
+    status = build_status(changed(seen, "m1", data=False), {}, wanted)
+    assert status.state.startswith(f"{size - 1} of {size} members healthy")
+    assert [member.name for member in status.members if not member.is_healthy] == ["m1"]
+
+
+def test_the_only_member_is_not_removed_but_restored_from_its_process() -> None:
+    seen, wanted = confirmed(1)
+    preview = build_status(changed(seen, "m1", data=False), {}, wanted).preview
+    assert not preview.steps
+    assert [way.actions[0].arguments[-1] for way in preview.fix] == ["m1", "FILE"]
+
+
+def test_the_first_line_names_a_row_that_it_does_not_count() -> None:
+    seen, _ = confirmed()
+    bare = seen["m3"].model_copy(update={"name": "m4", **BARE})
+    assert build_status(Observation(hosts=(*seen.hosts, bare)), {}, desired(4)).state.endswith("not in the cluster: m4")

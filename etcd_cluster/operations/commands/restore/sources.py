@@ -212,7 +212,7 @@ async def _from_member(
     name: str, desired: Desired, seen: Observation, hosts: Hosts
 ) -> SnapshotSource:
     host = seen.reached.get(name)
-    if not host or not host.data:
+    if not host or not (host.data or host.status):  # a running etcd keeps a deleted database open
         reason = seen.why_unreachable.get(name, "its host has no data")
         problem = f"{name} cannot save a snapshot: {reason}."
         raise RefusalError(problem, *_ways_without_member(name, seen))

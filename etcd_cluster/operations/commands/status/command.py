@@ -1,5 +1,6 @@
 """`status`: the health of every member, and what does not match the configuration."""
 
+import asyncio
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
@@ -10,6 +11,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.commands.status.edits import read_edits
 from etcd_cluster.operations.commands.status.model import read_status
 from etcd_cluster.operations.commands.status.page import write_page
 from etcd_cluster.operations.commands.status.table import status_table, wide_table
@@ -44,7 +46,10 @@ async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) ->
     """The status, as a table or as JSON."""
     if options.watch:
         return await watch_status(options, desired, wide=options.wide)
-    status = await read_status(desired, hosts)
+    status, edits = await asyncio.gather(
+        read_status(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
+    )
+    status = status.model_copy(update={"edits": edits})
     if options.html:
         write_page(options.html, status)
     code = 0 if status.as_desired else NOT_AS_DESIRED

@@ -33,11 +33,12 @@ from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.fixes import UP, Action, Fix, MoveAway, OnHost, Repair, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_outdated
 from etcd_cluster.operations.state.links import link_warnings
-from etcd_cluster.operations.state.member_list import without_members
+from etcd_cluster.operations.state.member_list import has_lost_data, listed_entry, without_members
 from etcd_cluster.operations.state.observed import BrokenLink, Observation, ObservedHost
 
 UNITS = "/etc/systemd/"
 HEALTHY = "healthy"
+RUNS_WITHOUT_DATA = "etcd still runs, but its data are missing on the disk"
 
 
 class MemberStatus(Record):
@@ -82,6 +83,8 @@ class ClusterStatus(Record):
     cluster: str
     state: str  # one line
     preview: Preview = Field(serialization_alias="verdict")
+    # Keys whose edits wait for `pulumi up`. All other fields compare the hosts with the last run.
+    edits: tuple[str, ...] = Field(default=(), exclude_if=not_)
     members: tuple[MemberStatus, ...]
     broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
     # When the certificate of each client expires.
@@ -138,7 +141,7 @@ def build_status(
     client_hosts = client_host_statuses(seen, desired)
     return ClusterStatus(
         cluster=desired.cluster,
-        state=health_summary(seen, desired),
+        state=_first_line(seen, desired),
         preview=_with_findings(preview(seen, desired), members, is_locked_out=is_locked_out),
         members=members,
         clients=desired.clients,
@@ -153,12 +156,26 @@ def build_status(
     )
 
 
+def _first_line(seen: Observation, desired: Desired) -> str:
+    """The summary counts the members of the cluster. The table also has those that must join."""
+    summary = health_summary(seen, desired)
+    absent = [name for name in desired.names if not listed_entry(seen, desired, name)]
+    if seen.member_list and absent:
+        return f"{summary}; not in the cluster: {', '.join(absent)}"
+    return summary
+
+
 def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIssue]:
     """Checks the voters apart: while a member joins, the member list is not the desired one."""
     voters = only_voters(seen, desired)
     others = without_members(seen, desired, frozenset(voters.names))
     issues = [*health_issues(seen, voters), *health_issues(seen, others)]
-    return {issue.member: issue for issue in issues}
+    by_member = {issue.member: issue for issue in issues}
+    for name in seen.reached.keys() & others.names:
+        entry = listed_entry(seen, desired, name)
+        if entry and has_lost_data(seen, seen[name], entry):
+            by_member.setdefault(name, HealthIssue(member=name, words=RUNS_WITHOUT_DATA))
+    return by_member
 
 
 def _with_findings(

@@ -9,6 +9,7 @@ from etcd_cluster.operations.commands.status.accounts import authentication_note
 from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
 from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.plan.preview import Preview
+from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.accounts import describe_denial
 from etcd_cluster.operations.state.names import group_by_text
@@ -93,7 +94,7 @@ def status_notes(status: ClusterStatus) -> list[str]:
         *_client_notes(status),
         *_rotation_notes(status),
         *_backup_notes(status),
-        *_plan_notes(status.preview),
+        *_plan_and_edit_notes(status),
     ]
 
 
@@ -160,6 +161,16 @@ def _backup_notes(status: ClusterStatus) -> Iterator[str]:
         yield str(status.backups)
         for warning in status.backups.warnings:
             yield f"backups: {warning}"
+
+
+def _plan_and_edit_notes(status: ClusterStatus) -> Iterator[str]:
+    if status.edits and status.preview.steps == NOTHING_TO_CHANGE:
+        yield from status.preview.advice.splitlines()
+    else:
+        yield from _plan_notes(status.preview)
+    if status.edits:
+        yield f"edits of the configuration wait: {', '.join(status.edits)}"
+        yield "'pulumi preview' shows their plan, and 'pulumi up' applies them."
 
 
 def _plan_notes(preview: Preview) -> Iterator[str]:

@@ -10,6 +10,7 @@ from datetime import datetime
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
 from etcd_cluster.operations.commands.shared.rejections import rejected_clients
 from etcd_cluster.operations.commands.status.accounts import read_authentication
+from etcd_cluster.operations.commands.status.edits import read_edits
 from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import WIDTH, status_table, wide_table
@@ -62,6 +63,7 @@ class StatusView:
         self._wide = wide
         self._inspections: dict[str, Inspection] = {}
         self._rejected: tuple[str, ...] = ()
+        self._edits: tuple[str, ...] = ()
         self._authentication: ObservedAccounts | None = None
 
     async def refresh_until_other_hosts(self, hosts: Hosts) -> None:
@@ -70,8 +72,10 @@ class StatusView:
         logins = _logins(self.desired)
         while _logins(self.desired) == logins:
             if inspect_at <= hosts.clock():
-                self._inspections, self._rejected = await asyncio.gather(
-                    inspect_hosts(self.desired, hosts), rejected_clients(self.desired, hosts)
+                self._inspections, self._rejected, self._edits = await asyncio.gather(
+                    inspect_hosts(self.desired, hosts),
+                    rejected_clients(self.desired, hosts),
+                    asyncio.to_thread(read_edits, self._stack, self.desired),
                 )
                 inspect_at = hosts.clock() + RARELY
                 await self._show_table(hosts, reads_accounts=True)
@@ -89,7 +93,7 @@ class StatusView:
         seen = seen.model_copy(update={"authentication": self._authentication})
         status = build_status(seen, self._inspections, self.desired)
         columns, lines = shutil.get_terminal_size()
-        status = status.model_copy(update={"rejected": self._rejected})
+        status = status.model_copy(update={"rejected": self._rejected, "edits": self._edits})
         self.table = wide_table(status) if self._wide else status_table(status, min(columns, WIDTH))
         _write_now(frame(self.table, columns, lines))
 
