@@ -45,6 +45,17 @@ def test_in_a_paused_change_the_quota_of_the_members_that_wait_counts(monkeypatc
     assert command(world, *RESTORE, "--as-configured").code == 0
 
 
+def test_while_a_host_is_lost_the_restore_itself_brings_the_larger_quota(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, line = cluster(), (*RESTORE, "--lost", "m3")
+    snapshots_have(3 * GIB, monkeypatch)
+    lose_host(world, "m3")
+    settle(world)
+    configure(world, quota=4)
+    command(world, *UP)
+    [again] = command(world, *line).fix[-1].actions
+    assert command(world, *line, *again.add).code == 0
+
+
 @pytest.mark.parametrize("is_full", [True, False], ids=["full", "without quorum"])
 def test_a_cluster_that_takes_no_writes_is_only_warned(monkeypatch: pytest.MonkeyPatch, *, is_full: bool) -> None:
     world = cluster(2)

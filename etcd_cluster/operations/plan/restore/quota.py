@@ -10,7 +10,7 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import cluster_alarms
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, RemoveKey, SetKey, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, RemoveKey, SetKey, way
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import LastGood
 from etcd_cluster.operations.state.space import NEAR_QUOTA
@@ -41,7 +41,11 @@ def refuse_full_database(
     if not _is_full(size, quota) or not seen.has_quorum or cluster_alarms(seen):
         return None
     problem = f"{_comparison(size, quota)} Nothing was changed."
-    return refusal(problem, way(*larger_quota_actions(size, desired), AGAIN))
+    ways = [way(*larger_quota_actions(size, desired), AGAIN)]
+    if not _is_full(size, desired.preflight.quota):
+        as_configured = Again(add=("--as-configured",))
+        ways.append(way(as_configured, when="'pulumi up' cannot restart the members now"))
+    return refusal(problem, *ways)
 
 
 def quota_warning(size: int, quota: int, desired: Desired) -> str:
