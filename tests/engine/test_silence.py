@@ -112,15 +112,25 @@ def test_up_restarts_a_frozen_leader_and_no_other_member(cluster, machines):
 def test_up_brings_the_quorum_back_if_two_members_are_frozen(cluster, machines):
     etcdctl(machines, "m1", "put before freeze")
     machines.run("m2", FREEZE)
-    machines.run("m3", "systemctl freeze etcd")
+    machines.run("m3", FREEZE)
     assert "restart m2, m3 (etcd is frozen)" in cluster.up()
     assert etcdctl(machines, "m3", "get before")["count"] == 1
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("freeze", [FREEZE, "systemctl freeze etcd"])
-def test_the_printed_command_restarts_a_frozen_member(cluster, machines, freeze):
-    machines.run("m2", freeze)
+def test_a_member_whose_start_lasts_is_not_restarted(cluster, machines):
+    for name in NAMES:
+        machines.run(name, "systemctl stop etcd")
+    machines.run("m1", "systemctl start --no-block etcd")  # it is not ready before it has quorum
+    assert "frozen" not in cluster.attempt_operation("status").stdout
+    before = processes(machines, "m1")
+    assert "cannot connect" not in cluster.operation("converge").stderr
+    assert processes(machines, "m1") == before
+
+
+@pytest.mark.soak
+def test_the_printed_command_restarts_a_frozen_member(cluster, machines):
+    machines.run("m2", FREEZE)
     [way] = json.loads(cluster.attempt_operation("status", "--json").stdout)["members"][1]["fix"]
     machines.run("m2", way["actions"][0]["command"])
     assert "frozen" not in cluster.operation("converge").stderr

@@ -84,7 +84,7 @@ def refuse_interruption(
     if not others or any(unlinked_members(seen, other) <= ignored for other in others):
         return None
     return _refusal(
-        f"{name} is not interrupted, because each other leader would cut a member off", seen
+        f"{name} is not interrupted, because any other leader would cut a member off", seen
     )
 
 

@@ -43,9 +43,7 @@ EMPTY_LOG = "member/wal is empty"  # from guard.sh, which runs as the user etcd
 DATA = f"{paths.ROOT}/data"
 KERNEL_LOG = "'journalctl --dmesg' on the host shows the errors of the disk."
 WRONG_OWNER = "etcd cannot start, because the user etcd is missing or does not own its files"
-RESTART_FROZEN = (
-    "systemctl kill --signal=KILL etcd; systemctl thaw etcd; systemctl restart --no-block etcd"
-)
+RESTART_FROZEN = "systemctl kill --signal=KILL etcd; systemctl restart --no-block etcd"
 
 
 class Cause(Record):
@@ -76,7 +74,7 @@ def frozen_cause(host: ObservedHost) -> Cause | None:
     if not host.frozen:
         return None
     restart = OnHost(members=(host.name,), command=RESTART_FROZEN)
-    return Cause(words="etcd is frozen by SIGSTOP or 'systemctl freeze'", fix=(way(restart),))
+    return Cause(words="etcd is frozen by SIGSTOP", fix=(way(restart),))
 
 
 def mount_cause(host: ObservedHost) -> Cause | None:

@@ -119,8 +119,7 @@ has_other_etcd() {
   [[ "$(exec readlink "/proc/${BASH_REMATCH[1]}/exe")" != "$REAL/releases/"* ]]
 }
 
-unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts \
-  -p MainPID -p FreezerState)
+unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
   unit=${unit/ActiveState=activating/ActiveState=failed}
