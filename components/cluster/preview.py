@@ -89,10 +89,7 @@ class ClusterCheck:
             if result := await self.result():
                 from etcd_cluster.components.cluster.probe import print_preview  # noqa: PLC0415
 
-                joining_members = [
-                    name for name in leaves_first if leaves_first[name] or name in result.recreated
-                ]
-                print_preview(result, cluster_id, joining_members, installing_members)
+                print_preview(result, cluster_id, result.joining(leaves_first), installing_members)
             elif self._future_hosts:
                 text = _unchecked_text(self._desired, self._future_hosts, is_new=not cluster_id)
                 pulumi.log.info(text)

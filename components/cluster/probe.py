@@ -1,7 +1,7 @@
 """Checks the running cluster from within the Pulumi program."""
 
 import asyncio
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 import pulumi
@@ -38,6 +38,15 @@ class ProbeResult:
     desired: Desired  # without `known_cluster`, which `print_preview` adds
     recreated: frozenset[str]  # members whose machines this run creates
     observation: Observation
+
+    def joining(self, leaves_first: Mapping[str, bool]) -> list[str]:
+        """Of the members whose memberships are created, those that the plan alone does not show."""
+        joined = self.observation.identities.keys() - self.recreated
+        return [
+            name
+            for name, leaves in leaves_first.items()
+            if leaves or (self.recreated and name not in joined)
+        ]
 
 
 async def probe_hosts(

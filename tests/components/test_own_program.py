@@ -67,7 +67,10 @@ def test_keys_of_the_configuration_that_arguments_hide_are_named(tmp_path: Path)
 def test_inside_apply_only_a_run_that_would_delete_the_authorities_is_refused(tmp_path: Path) -> None:
     program = own_program(tmp_path, "pulumi.Stash('vm', input=1).input.apply(lambda _: EtcdCluster())")
     state = {
-        "urn::c-rollout": {"type": "command:local:Command", "outputs": {"stdin": "{}"}},
+        "urn::c-rollout": {
+            "type": "command:local:Command",
+            "outputs": {"stdin": "{}", "stdout": '{"cluster_id": "c1"}'},
+        },
         "urn::c-client-authority-g1": {"type": "etcd:pki:Authority", "outputs": {}},
     }
     recorded = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": state}}

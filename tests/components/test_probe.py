@@ -7,9 +7,10 @@ import pytest
 
 from etcd_cluster.components.cluster import probe
 from etcd_cluster.components.cluster.preview import ClusterCheck
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import DesiredInput, LimitsInput, MemberInput
 from etcd_cluster.operations.errors import ScriptError
-from etcd_cluster.operations.observe import client_hosts
+from etcd_cluster.operations.observe import roster
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.state.backups import BackupAttempt, HostBackups
 from etcd_cluster.operations.state.desired import Desired
@@ -43,7 +44,7 @@ def test_a_failed_check_is_a_warning_and_the_preview_continues(
     async def fails(*_: object) -> Observation:
         raise ScriptError("m1", "health", 66, "no space left")
 
-    monkeypatch.setattr(client_hosts, "observe", fails)
+    monkeypatch.setattr(roster, "observe", fails)
     assert look() is None
     output = capsys.readouterr().err
     assert "was not checked: m1: health failed on the host (exit code 66): no space left" in output
@@ -56,7 +57,7 @@ def test_hosts_that_refuse_the_login_are_not_reported_as_a_missing_cluster(
         refused = (Unreachable(name=f"m{n}", reason="the host rejects the SSH key", refused=True) for n in (1, 2, 3))
         return Observation(hosts=(), unreachable=tuple(refused))
 
-    monkeypatch.setattr(client_hosts, "observe", refuses)
+    monkeypatch.setattr(roster, "observe", refuses)
     assert look() is None
     output = capsys.readouterr().err
     assert "c was not checked: m1: the host rejects the SSH key; m2: the host rejects the SSH key; m3" in output
@@ -72,10 +73,12 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     async def observed(*_: object) -> Observation:
         return changed(seen, "m2", backups=HostBackups(every=60, backup=failed))
 
-    monkeypatch.setattr(client_hosts, "observe", observed)
+    monkeypatch.setattr(roster, "observe", observed)
 
     async def up(*, rolled_out: bool) -> str:
-        check = ClusterCheck(as_input(wanted), {}, {}, probe=True)
+        check = ClusterCheck(
+            as_input(wanted), {}, Memory(cluster="c", is_stack_cluster=True, last={}, resources={}), probe=True
+        )
         looked = await check.result()
         assert looked
         assert not differs(looked.observation, wanted)
@@ -92,7 +95,7 @@ def test_hosts_without_a_route_are_not_blamed_on_the_login(monkeypatch, capsys) 
     async def no_route(*_: object) -> Observation:
         return Observation(hosts=(), unreachable=(Unreachable(name="m1", reason="Network is unreachable"),))
 
-    monkeypatch.setattr(client_hosts, "observe", no_route)
+    monkeypatch.setattr(roster, "observe", no_route)
     assert look() is None
     output = capsys.readouterr().err
     assert "`ssh_address`" in output
@@ -153,7 +156,7 @@ def test_a_preview_ends_with_the_plan_in_one_step_a_line(capsys: pytest.CaptureF
 def test_an_unreachable_host_is_only_a_warning(capsys: pytest.CaptureFixture[str]) -> None:
     seen, wanted = confirmed()
     assert not differs(unreachable(seen, "m3"), wanted)
-    assert "These hosts are unreachable: m3: no route to host" in capsys.readouterr().err
+    assert "these hosts are unreachable, and were left out: m3: no route to host" in capsys.readouterr().err
 
 
 def test_a_stopped_member_is_started_even_if_another_host_is_unreachable() -> None:
@@ -168,7 +171,7 @@ def test_a_host_that_hangs_is_an_issue_of_the_other_stack(monkeypatch: pytest.Mo
         await asyncio.sleep(0.1)  # until the limit of this host
         return unreachable(seen, "m2")
 
-    monkeypatch.setattr(client_hosts, "observe", hangs)
+    monkeypatch.setattr(roster, "observe", hangs)
     monkeypatch.setattr(probe, "SECONDS", 0.01)
     monkeypatch.setattr(probe.export, "read_desired", lambda *_: wanted)
     [issue], unread = asyncio.run(probe.issues_of_stack("staging", "c"))

@@ -138,8 +138,8 @@ def test_a_change_that_the_other_stack_has_run_passes_with_its_outputs_in_a_file
 
 @pytest.mark.parametrize(
     ("rollout", "number"),
-    [({}, 2), ({"waiting": ["m2"]}, 1), ({"applied": False}, 1)],
-    ids=["done", "paused", "left out by --target"],
+    [({}, 2), ({"waiting": ["m2"]}, 1), ({"applied": False}, 1), ({"left_out": ["m3"]}, 1)],
+    ids=["done", "paused", "left out by --target", "a host is off"],
 )
 def test_a_value_counts_only_after_a_complete_rollout(rollout: dict[str, Any], number: int) -> None:
     exported = recorded({"healthy_since": HISTORY}, rollout)
@@ -161,7 +161,7 @@ def recorded(last: dict[str, Any], rollout: dict[str, Any] | None = None, **chan
     own = memory(last=last)
 
     async def run() -> dict[str, Any]:
-        known = {"cluster_id": "c1", "waiting": [], "applied": True} | (rollout or {})
+        known = {"cluster_id": "c1", "waiting": [], "left_out": [], "applied": True} | (rollout or {})
         cluster = SimpleNamespace(**{name: pulumi.Output.from_input(value) for name, value in known.items()})
         promotion.record_history(parse(base() | change, files=FakeFiles()), own, cluster)
         return {name: await output.future() for name, output in own.outputs.items()}

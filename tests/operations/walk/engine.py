@@ -124,8 +124,12 @@ class Up:
 
     def preview(self) -> None:
         self._check_departures()
-        joining = [member.name for member in self.configuration.members if self._joins(member)]
         seen = self.look()
+        recorded = {name for name, resources in self.stack.members.items() if resources.membership}
+        created = [
+            one.name for one in self.configuration.members if one.name not in recorded or self._leaves_first(one)
+        ]
+        joining = seen.joining({name: name in recorded for name in created})
         installing = list(filter(self._has_lost_files, self.configuration.names))
         try:
             with redirect_stderr(io.StringIO()), redirect_stdout(io.StringIO()):
@@ -150,8 +154,8 @@ class Up:
     def _apply_members(self) -> None:
         _side_by_side([self._member(member) for member in self.configuration.members])
 
-    def _joins(self, member: Declared) -> bool:
-        return member.name in self.leaving and bool(self.stack.members[member.name].membership)
+    def _leaves_first(self, member: Declared) -> bool:
+        return member.name in self.leaving
 
     def _check_departures(self) -> None:
         """As components/hosts/departures.py does it."""

@@ -71,10 +71,7 @@ class UpOnVms(Up):
         vm = self.stack.vms.get(member.name, RecordedVm())
         return not vm.domain or (vm.root, vm.memory) != (self._root(member), self.configuration.vms.memory)
 
-    def _joins(self, member: Declared) -> bool:
-        resources = self.stack.members.get(member.name)
-        if not (resources and resources.membership):
-            return self._gets_domain(member)
+    def _leaves_first(self, member: Declared) -> bool:
         return self.stack.vms[member.name].joined_root != self._root(member)
 
     def _has_lost_files(self, name: str) -> bool:
