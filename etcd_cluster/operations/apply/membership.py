@@ -80,10 +80,12 @@ def _best_voter(seen: Observation, desired: Desired, *, besides: str) -> Observe
         raise ChangedError(
             f"{besides} cannot be added, promoted or removed: no other member is healthy"
         )
+    entry = find_entry(seen.member_list, besides)  # a member that is not configured has only a URL
+    away = entry.name if entry else besides
 
     def rank(name: str) -> tuple[bool, bool, bool, int, str]:
         unlinked = unlinked_members(seen, name)  # it leads next, if the leader is removed
-        return unlinked <= {besides}, not unlinked, name not in unhealthy, applied[name], name
+        return unlinked <= {away}, not unlinked, name not in unhealthy, applied[name], name
 
     return seen[max(applied, key=rank)]
 

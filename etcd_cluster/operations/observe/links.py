@@ -18,7 +18,9 @@ Route = tuple[str, str]  # from the first member to the second
 
 async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
     """The observation with the links that have failed twice, while their members ran."""
-    failed = await _failed_routes(_expected_routes(seen, desired), desired, hosts, handshake=True)
+    everyone, desired = await _with_departed_voters(seen, desired, hosts)
+    routes = _expected_routes(everyone, desired)
+    failed = await _failed_routes(routes, desired, hosts, handshake=True)
     if failed:  # a member may have stopped or restarted since the observation
         ends = tuple(map(desired.target, sorted(set(chain(*failed)))))
         now = await observe(desired.model_copy(update={"members": ends}), hosts)
@@ -29,6 +31,21 @@ async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Obser
         for source, target in sorted(failed)
     )
     return seen.model_copy(update={"broken_links": links})
+
+
+async def _with_departed_voters(
+    seen: Observation, desired: Desired, hosts: Hosts
+) -> tuple[Observation, Desired]:
+    """Both states with the members that have left the configuration, but still vote."""
+    names = {entry.name for entry in seen.member_list if entry.peer_url not in seen.failed}
+    names.difference_update(desired.names)
+    voters = tuple(member for member in desired.departed if member.name in names)
+    if not voters:
+        return seen, desired
+    others = desired.model_copy(update={"members": voters})
+    departed = seen.departed or await observe(others, hosts, desired.limits.observe)
+    more = [host for host in departed.hosts if host.name in names]
+    return seen.model_copy(update={"hosts": (*seen.hosts, *more)}), desired.with_members(voters)
 
 
 def _expected_routes(seen: Observation, desired: Desired) -> set[Route]:

@@ -62,7 +62,14 @@ def unless_links_block(planned: Plan | Refusal, seen: Observation) -> Plan | Ref
             returns = name in joining or not isinstance(step, RemoveMember)
             if blocked := refuse_interruption(name, seen, leader, returns=returns):
                 return blocked
+            if not returns:
+                seen = _without_links_of(name, seen)
     return planned
+
+
+def _without_links_of(name: str, seen: Observation) -> Observation:
+    links = tuple(link for link in seen.broken_links if name not in {link.source, link.target})
+    return seen.model_copy(update={"broken_links": links})
 
 
 def refuse_interruption(

@@ -92,3 +92,22 @@ def test_a_link_that_fails_once_is_not_broken(monkeypatch):
 def test_a_health_check_tries_no_link():
     place = maintained(cut_routes={("m3", "m2")})
     assert not asyncio.run(wait_healthy(place.wanted, place, "step")).broken_links
+
+
+def shrink(place, size):
+    members = place.wanted.members
+    place.wanted = place.wanted.model_copy(update={"members": members[:size], "departed": members[size:]})
+    run(place)
+
+
+def test_the_links_of_a_member_that_has_left_the_configuration_count_while_it_votes():
+    place = maintained(cut_routes={("m3", "m1")}, moved_to="m2")
+    with pytest.raises(RefusalError, match="m3 cannot connect to m1"):
+        shrink(place, 1)
+    assert len(place.voters()) == 3
+
+
+def test_the_links_of_a_removed_member_do_not_block_the_next_removal():
+    place = maintained(5, cut_routes={("m4", "m1")})
+    shrink(place, 3)
+    assert place.voters() == ["m1", "m2", "m3"]
