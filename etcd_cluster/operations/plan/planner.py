@@ -13,7 +13,7 @@ from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import is_checked, members_with_data
 from etcd_cluster.operations.plan.ownership import refuse_wrong_identity
 from etcd_cluster.operations.plan.rollout import plan_rollout
-from etcd_cluster.operations.plan.steps import Plan, Refusal
+from etcd_cluster.operations.plan.steps import Plan, RecordNewMember, Refusal
 from etcd_cluster.operations.plan.unreachable import refuse_unreachable
 from etcd_cluster.operations.state.adoption_stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
@@ -58,9 +58,16 @@ def _plan_members(seen: Observation, desired: Desired) -> Plan | Refusal:
     if seen.identities:
         return plan_rollout(seen, desired)
     if desired.known_cluster:
-        if refusal := refuse_unreachable(seen, desired):
-            return refusal
-        return refusals.cluster_lost(desired.known_cluster, names, restore_ways(seen, desired))
+        return _plan_without_identities(seen, desired)
     if members_with_data(seen):
         return finish_bootstrap(seen, desired)
     return plan_bootstrap(seen, desired)
+
+
+def _plan_without_identities(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The stack knows its cluster from the first recorded member on, and that one can be lost."""
+    for host in seen.hosts_with_quorum:
+        if host.token and host.status and host.status.cluster_id == desired.known_cluster:
+            return (RecordNewMember(members=(host.name,)),)
+    lost = refusals.cluster_lost(desired.known_cluster, desired.names, restore_ways(seen, desired))
+    return refuse_unreachable(seen, desired) or lost

@@ -133,3 +133,13 @@ def test_a_healthy_member_is_not_rebuilt_while_a_host_is_unreachable() -> None:
     rebuild_m1(world)
     settle(world)
     assert (command(world, *UP).code, world.serving) == (3, ["m1", "m2"])
+
+
+def test_a_cluster_is_not_called_lost_with_its_only_recorded_member() -> None:
+    world = World(Configuration(tuple(map(Declared, NAMES[:3])), clients=CLIENT_HOSTS))
+    world = killed_when(lambda later: later.machines["m1"].identity, world)
+    world = killed_when(lambda later: later.stack.cluster_id, world)
+    assert not world.machines["m2"].identity
+    world.machines["m1"] = Machine()
+    settle(world)
+    assert (command(world, *UP).code, len(world.serving)) == (0, 3)
