@@ -2,6 +2,8 @@
 
 import json
 import re
+import time
+from collections.abc import Callable
 from dataclasses import replace
 from itertools import groupby
 from typing import Any
@@ -61,6 +63,12 @@ def listed(machines: Machines, machine: str = "m1") -> list[dict[str, Any]]:
     return members
 
 
+def ids(machines: Machines) -> dict[str, int]:
+    """The ID of each member in the member list, found by the address in its peer URL."""
+    names = {machine["address"]: machine["name"] for machine in machines.machines}
+    return {names[one["peerURLs"][0][8:].rpartition(":")[0]]: one["ID"] for one in listed(machines)}
+
+
 def voters(machines: Machines, machine: str = "m1") -> list[str]:
     """The names of all members that this member reports. Each of them must be a healthy voter."""
     members = listed(machines, machine)
@@ -86,6 +94,14 @@ def serials(machines: Machines, *names: str) -> dict[str, list[int]]:
     read = "cat /opt/etcd/ssl/server.crt /opt/etcd/ssl/peer.crt /opt/etcd/ssl/tools.crt"
     texts = {name: machines.run(name, read).encode() for name in names}
     return {name: [one.serial_number for one in x509.load_pem_x509_certificates(text)] for name, text in texts.items()}
+
+
+def wait_until(what: str, holds: Callable[[], bool], seconds: float = 120) -> None:
+    """Waits until the condition holds. `what` names the condition."""
+    end = time.monotonic() + seconds
+    while not holds():
+        assert time.monotonic() < end, f"{what}: not within {seconds:.0f} s"
+        time.sleep(0.3)
 
 
 def plan(output: str) -> str:

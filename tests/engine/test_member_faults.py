@@ -1,12 +1,11 @@
 """Faults while members join or leave: the cluster stays healthy, and the next run finishes the change."""
 
-import time
 from collections.abc import Callable, Iterator
 
 import pytest
 
 from tests.engine.conftest import Machines, made
-from tests.engine.members import ETCDCTL, listed, named, set_members, voters
+from tests.engine.members import ETCDCTL, ids, listed, named, set_members, voters, wait_until
 from tests.engine.stack import Stack
 from tests.engine.writes import writing
 
@@ -37,14 +36,6 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     stack.forget()
 
 
-def wait_until(what: str, holds: Callable[[], bool], seconds: float = 120) -> None:
-    """Waits until the condition holds. `what` names the condition."""
-    end = time.monotonic() + seconds
-    while not holds():
-        assert time.monotonic() < end, f"{what}: not within {seconds:.0f} s"
-        time.sleep(0.3)
-
-
 def change_member_list(machines: Machines, change: str, holds: Callable[[], bool]) -> None:
     """Changes the member list with etcdctl. Tries again while etcd refuses: its peers may have only just connected."""
 
@@ -53,12 +44,6 @@ def change_member_list(machines: Machines, change: str, holds: Callable[[], bool
         return holds()
 
     wait_until(change, request)
-
-
-def ids(machines: Machines) -> dict[str, int]:
-    """The ID of each member in the member list, found by the address in its peer URL."""
-    names = {machine["address"]: machine["name"] for machine in machines.machines}
-    return {names[one["peerURLs"][0][8:].rpartition(":")[0]]: one["ID"] for one in listed(machines)}
 
 
 def join_a_member_that_cannot_reach_its_peers_at_first(cluster: Stack, machines: Machines) -> None:

@@ -7,10 +7,13 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.version import VERSION
+from tests.engine.access import BACKUP, NAMES, files_of, rights_of, urls
 from tests.engine.conftest import Machines, lab, made
-from tests.engine.members import named, processes, set_members, voters
+from tests.engine.members import etcdctl, ids, named, processes, set_members, voters, wait_until
 from tests.engine.stack import PROJECT, Stack, kill_up_at
-from tests.released import SECOND, checkout
+from tests.released import SECOND, THIRD, checkout
+from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
 
@@ -21,7 +24,7 @@ def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return checkout(tmp_path_factory.mktemp("released"))
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
     """Four machines for a cluster of three members."""
     with made("released", 4) as those:
@@ -71,8 +74,7 @@ def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
     machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     lab("restic")
-    backup = {"store": "/srv/shared/etcd", "restic": {"archive": ".cache/restic/restic.deb"}}
-    stack = Stack("released-2", tmp_path, machines.config("test", backup=backup, limits={"quiet": "10s"}))
+    stack = Stack("released-2", tmp_path, machines.config("test", backup=BACKUP, limits={"quiet": "10s"}))
     stack.secret("ssh.private_key", machines.key)
     set_members(stack, machines, named("m1", "m2", "m3"))
     stack.program = checkout(tmp_path_factory.mktemp("second"), SECOND)
@@ -99,3 +101,80 @@ def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
     list_drill_and_restore()
     assert voters(machines) == ["m1", "m2", "m3"]
     stack.forget()
+
+
+@pytest.fixture
+def third(machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
+    """An empty stack that runs the program of the third release."""
+    stack = Stack("released-3", tmp_path, machines.config("test"))
+    stack.secret("ssh.private_key", machines.key)
+    stack.program = checkout(tmp_path_factory.mktemp("third"), THIRD)
+    yield stack
+    stack.forget()
+
+
+def set_rebuild_of_m2(stack: Stack, machines: Machines, number: int) -> None:
+    set_members(stack, machines, named(*NAMES) | {"m2": {"rebuild": number}})
+
+
+def archives(machines: Machines) -> list[int]:
+    """How often the data of each member were archived."""
+    return [machines.run(name, "ls /opt/etcd/data").count("left-") for name in NAMES]
+
+
+def test_a_stack_of_the_third_release_keeps_its_members_until_rebuild_is_raised(
+    third: Stack, machines: Machines
+) -> None:
+    lab("restic")
+    login = {key: machines.config("test")["members"]["m4"][key] for key in ("address", "host_key")}
+    app = {"access": {"write": ["/calico/"]}, "hosts": {"m4": login}, "directory": "/etc/app"}
+    app["reload"] = "echo reloaded >>/root/reloads"
+    state_of_app = "cat /root/reloads; sha256sum /etc/app/*"
+    third.configure({"authentication": True, "clients": {"apiserver": {"access": "all"}, "app": app}, "backup": BACKUP})
+    set_rebuild_of_m2(third, machines, 1)
+    third.up()
+    assert third.output("etcd_cluster_version") == "0.3.0"
+    machines.run("m1", "etcdctl put written before-the-upgrade")
+    stored = json.loads(third.operation("backup", "--json").stdout)["id"]
+    running, members, client = processes(machines, *NAMES), ids(machines), machines.run("m4", state_of_app)
+
+    third.program = PROJECT
+    third.operation("status")
+    assert not re.search("(restart|remove) m|to (replace|delete)", third.pulumi("preview"))
+    third.up()
+    assert third.output("etcd_cluster_version") == VERSION
+    third.pulumi("preview", "--expect-no-changes")
+    assert (processes(machines, *NAMES), ids(machines), archives(machines)) == (running, members, [0, 0, 0])
+    assert machines.run("m4", state_of_app) == client
+    assert stored in [one["id"] for one in json.loads(third.operation("backups", "--json").stdout)]
+
+    set_rebuild_of_m2(third, machines, 2)
+    third.up()
+    third.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
+    assert [name for name, number in ids(machines).items() if number != members[name]] == ["m2"]
+    assert (voters(machines), archives(machines)) == ([*NAMES], [0, 1, 0])
+    assert processes(machines, "m1", "m3").items() <= running.items()
+    assert etcdctl(machines, "m2", "get written")["count"] == 1
+    assert rights_of(files_of(third, "app"), urls(machines)["m2"]) == "-w-"
+
+
+@pytest.mark.soak
+def test_a_rebuild_that_has_failed_with_the_third_release_is_finished(third: Stack, machines: Machines) -> None:
+    set_members(third, machines, named(*NAMES))
+    third.up()
+    machines.run("m1", "etcdctl put written before-the-damage")
+    running = processes(machines, "m1", "m3")
+    machines.run("m2", f"systemctl stop etcd; {DAMAGE['log']}; systemctl start --no-block etcd")
+    wait_until("etcd has failed again", lambda: machines.run("m2", "systemctl show etcd -P NRestarts") != "0\n")
+    assert "`members.m2.rebuild`" in third.attempt_operation("status").stdout
+    set_rebuild_of_m2(third, machines, 1)
+    failed = third.failed_up()
+    assert "report this bug" in " ".join(failed.split()), failed
+
+    third.program = PROJECT
+    third.up()
+    third.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
+    third.operation("status")
+    assert (voters(machines), archives(machines)) == ([*NAMES], [0, 1, 0])
+    assert processes(machines, "m1", "m3") == running
+    assert etcdctl(machines, "m2", "get written")["count"] == 1
