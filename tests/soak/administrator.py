@@ -17,7 +17,8 @@ from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.fixes import Action, Fix, Way
 from tests.soak.events import VERSIONS, release
 from tests.soak.findings import FindingError
-from tests.soak.printed import TASKS, ways_in
+from tests.soak.hosts import BALLAST
+from tests.soak.printed import ADD_AGAIN, TASKS, ways_in
 from tests.soak.site import UP, Outcome, Site
 
 SAME_ADVICE = 2  # times for the same problem: more is a circle
@@ -106,16 +107,16 @@ class Administrator:
                 return not {*names} & self.hosts.off
             case fixes.Repair(members=names):
                 return bool(self._repairs(names))
-            case fixes.RevertKeys(keys=keys):
-                return self._reverted(keys) != self.site.config
+            case fixes.RevertKeys():
+                return self._with_former_values(action) != self.site.config
             case fixes.Pulumi(arguments=arguments):
                 return arguments[0] != "destroy"
         return self._is_practised(action)
 
     def _is_practised(self, action: Action) -> bool:
         if isinstance(action, fixes.ByHand):
-            return action.task in TASKS.values()
-        return not isinstance(action, fixes.Mount | fixes.FreeSpace)
+            return action.task in {*TASKS.values(), ADD_AGAIN}
+        return not isinstance(action, fixes.Mount)
 
     def _gone(self) -> set[str]:
         """The members whose hosts do not come back. The stack may still have a host that he has replaced."""
@@ -139,6 +140,8 @@ class Administrator:
                 return self._command(tuple(self._copies.get(word, word) for word in arguments))
             case fixes.CopyFile() | fixes.ByHand():
                 self._on_this_machine(action)
+            case fixes.FreeSpace(member=name, path=path):
+                self.hosts.run(name, f"rm {path}/{BALLAST}")
             case fixes.Wait():
                 time.sleep(WAIT)
             case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAway():
@@ -169,6 +172,8 @@ class Administrator:
         match action:
             case fixes.CopyFile():
                 self._copy(action)
+            case fixes.ByHand(task="add_former_members"):
+                self._add_again(action.members)
             case fixes.ByHand(task="stop_clients"):
                 self.site.client.pause()
             case fixes.ByHand(task="set_backup_password"):
@@ -199,14 +204,14 @@ class Administrator:
         site = self.site
         match action:
             case fixes.SetKey(key=key, value=value):
-                _set(site.config, key, yaml.safe_load(value) if value in {"true", "false"} else value)
+                _set(site.config, key, _typed(key, value))
                 site.is_moving &= key != "adopt"  # the data stay where they are
             case fixes.RaiseKey(key=key):
-                _set(site.config, key, (_get(site.config, key) or 0) + 1)
+                _set(site.config, key, _raised(_get(site.config, key) or 0))
             case fixes.RemoveKey(key=key):
                 _set(site.config, key, None)
-            case fixes.RevertKeys(keys=keys):
-                site.config = self._reverted(keys)
+            case fixes.RevertKeys():
+                site.config = self._with_former_values(action)
             case fixes.RemoveMembers(members=names):
                 site.config["members"] = {name: one for name, one in site.members.items() if name not in names}
             case fixes.ReplaceHosts(members=names):
@@ -219,6 +224,21 @@ class Administrator:
                 site.config["release"] = release(next(one for one in VERSIONS if one.startswith(version or minor)))
             case _:
                 raise NotImplementedError(f"the administrator cannot {action}")
+
+    def _with_former_values(self, action: fixes.RevertKeys) -> dict[str, Any]:
+        """The values that the advice names count, and not those that he remembers."""
+        config = self._reverted(action.keys)
+        for named in action.values:
+            if named.key == "release.version":
+                config["release"] |= release(named.value)
+            else:
+                _set(config, named.key, named.value)
+        return config
+
+    def _add_again(self, names: Iterable[str]) -> None:
+        site = self.site
+        for name in names:
+            site.members[name] = deepcopy(site.known_members[name])
 
     def _reverted(self, keys: Iterable[str]) -> dict[str, Any]:
         """The configuration before the last change of these keys. Hosts that were replaced stay replaced."""
@@ -241,6 +261,17 @@ def _problem(done: Outcome) -> str:
 
 def _advice(status: Outcome) -> str:
     return yaml.safe_dump(status.json["verdict"]) if "verdict" in status.json else status.text
+
+
+def _typed(key: str, value: str) -> Any:
+    """An ID stays a text, also if it has only digits."""
+    is_number = key.endswith(".rebuild") or key.startswith("ports.")
+    return yaml.safe_load(value) if is_number or value in {"true", "false"} else value
+
+
+def _raised(value: int | str) -> int | str:
+    """The next number, or twice the size."""
+    return value + 1 if isinstance(value, int) else re.sub(r"\d+", lambda size: str(2 * int(size[0])), value)
 
 
 def _get(config: Any, key: str) -> Any:

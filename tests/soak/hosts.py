@@ -21,6 +21,7 @@ cat >etcd.service.d/soak.conf <<END
 ExecStartPre=+/bin/sh -c "! grep -qx heartbeat-interval:.{REJECTED} /opt/etcd/current/cfg/etcd.yml"
 END
 """
+BALLAST = "ballast"  # the file that fills a disk
 WATCHED = ("opt/etcd", "etc/systemd/system", "etc/hosts")
 VOLATILE = ("/data/member/", "/backup/cache", "/restic.log", "/locks/")
 LARGE = 1 << 20  # bytes. Of larger files, only the size is compared

@@ -17,6 +17,7 @@ TASKS = {  # those that the administrator of a walk can do
     "stop the API servers": "stop_clients",
     "set backup.password to the password on the recovery page of that stack": "set_backup_password",
 }
+ADD_AGAIN = "add_former_members"  # also this one, whose words have names and values
 TEXTS = {
     "again": r"run the command again",
     "pulumi": r"run 'pulumi (?P<arguments>[^']+)'",
@@ -29,13 +30,15 @@ TEXTS = {
     "set_key": r'set `?(?P<key>[\w.]+)`? to "(?P<value>[^"]*)"',
     "raise_key": r"raise `(?P<key>[\w.]+)`",
     "remove_key": r"remove `(?P<key>[\w.]+)`",
-    "revert_keys": r"restore the former (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration",
+    "revert_keys": (
+        r"restore the former (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration(?: \((?P<values>[^)]+)\))?"
+    ),
     "change_release": r"change `release` to etcd (?P<version>(?P<minor>\d+\.\d+)\.\d+)",
     "remove_members": rf"remove {MEMBERS} from the configuration",
     "replace_hosts": rf"write `address` and `host_key` of another host for (?:each of )?{MEMBERS}",
     "write_host_key": r"write the new host key into members\.(?P<member>m\d)\.host_key",
     "copy_file": r"copy (?P<path>\S+) from (?P<member>m\d) to (?P<to>\S+) on this machine",
-    "by_hand": f"(?P<words>{'|'.join(TASKS)})",
+    "by_hand": rf"(?P<words>{'|'.join(TASKS)}|add {MEMBERS} to the configuration again(?: \([^)]+\))?)",
     "wait": r"wait until (?P<until>[^,]+)",
 }
 LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
@@ -63,11 +66,13 @@ def _actions(sentence: str) -> list[dict[str, Any]]:
         if found is None:
             return []
         values = {key: _value(key, text) for key, text in found.groupdict("").items()}
-        task = {"task": TASKS[found["words"]]} if kind == "by_hand" else {}
+        task = {"task": TASKS.get(found["words"], ADD_AGAIN)} if kind == "by_hand" else {}
         actions.append({"action": kind} | values | task)
         rest = rest[found.end() :]
     return actions
 
 
-def _value(key: str, text: str) -> str | list[str]:
+def _value(key: str, text: str) -> str | list[Any]:
+    if key == "values":
+        return [found.groupdict() for found in re.finditer(TEXTS["set_key"], text)]
     return re.findall(LISTS[key], text) if key in LISTS else text

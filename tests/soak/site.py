@@ -67,6 +67,7 @@ class Site:
         self.hosts, self.folder, self.config, self.say = hosts, folder, config, say
         self.applied = deepcopy(config)  # of the last `pulumi up` that succeeded
         self.settled = deepcopy(config)  # when the cluster was last healthy
+        self.known_members: dict[str, Any] = {}  # also removed ones, each as the last `pulumi up` with it had it
         self.is_applied = False  # whether the last `pulumi up` succeeded
         self.holders: set[str] = set()  # members whose data no event has touched since the cluster was healthy
         self.backups: list[str] = []
@@ -102,9 +103,9 @@ class Site:
         self.stack.secret("backup.password", password)
         self.config["backup"] = yaml.safe_load(self.stack.file.read_text())["config"]["etcd-cluster:backup"]
 
-    def disturbed(self) -> None:
-        """Call this after a change of a host that no command has made."""
-        self._serves = None
+    def disturbed(self, *, serves: bool | None = None) -> None:
+        """Call this after a change of a host that no command has made. A known outage saves the wait for a write."""
+        self._serves = serves
 
     def run(self, *command: str, kill_at: Callable[[str], bool] = lambda _: False) -> Outcome:
         """Runs `pulumi`, or else a command of the program. Kills it when `kill_at` is true for its output so far."""
@@ -129,6 +130,7 @@ class Site:
 
     def _remember(self, done: Outcome) -> None:
         if done.command == UP:
+            self.known_members |= deepcopy(self.members)
             self.is_applied = done.claims_health
             self.applied = deepcopy(self.config) if self.is_applied else self.applied
         if done.command[0] == "restore":

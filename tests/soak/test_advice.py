@@ -7,10 +7,12 @@ import pytest
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, Way, way
+from tests.operations.world import world
 from tests.soak.administrator import with_options
 from tests.soak.printed import TEXTS, ways_in
 
 BOTH = ("m1", "m2")
+DESIRED = world(3).wanted
 ACTIONS = (
     AGAIN,
     fixes.Pulumi(arguments=("up", "--skip-preview")),
@@ -25,6 +27,8 @@ ACTIONS = (
     fixes.RemoveKey(key="pause_after"),
     fixes.RevertKeys(),
     fixes.RevertKeys(keys=("release", "ports.peer")),
+    fixes.set_back_action(DESIRED.members[0]),
+    fixes.add_again_action(BOTH, DESIRED.model_copy(update={"departed": DESIRED.members})),
     fixes.ChangeRelease(minor="3.6", version="3.6.16"),
     fixes.RemoveMembers(members=BOTH),
     fixes.ReplaceHosts(members=BOTH),

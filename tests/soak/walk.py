@@ -27,16 +27,22 @@ WITH_AUTHENTICATION = 0.4
 JOURNAL = "journalctl --unit etcd --lines 25 --output cat | cut -c1-400; ls -l /opt/etcd /opt/etcd/data"
 
 
-def first_configuration(hosts: Hosts, random: Random) -> dict[str, Any]:
+def plain_configuration(hosts: Hosts, version: str) -> dict[str, Any]:
     return {
         "name": "soak",
-        "release": release(random.choice(VERSIONS)),
+        "release": release(version),
         "members": {name: hosts.member(name) for name in hosts.names[:MEMBERS]},
         "settings": {"heartbeat_interval": "500ms", "election_timeout": "2500ms"},
         "limits": {"step": "90s", "bootstrap": "180s", "quiet": "5s"},
         "preflight": {"skip": ["fdatasync", "name"]},
         "allow": ["even_size"],
         "defrag": False,
+    }
+
+
+def first_configuration(hosts: Hosts, random: Random) -> dict[str, Any]:
+    return {
+        **plain_configuration(hosts, random.choice(VERSIONS)),
         **({"backup": dict(BACKUP)} if random.random() < WITH_BACKUP else {}),
         **({"authentication": True, "clients": deepcopy(CLIENTS)} if random.random() < WITH_AUTHENTICATION else {}),
     }
