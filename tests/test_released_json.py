@@ -60,7 +60,8 @@ def printed_keys(program: Path, models: dict[str, str]) -> set[str]:
 
 def keys(place: str, schema: dict[str, Any], definitions: dict[str, Any]) -> Iterator[str]:
     if "$ref" in schema:
-        schema = definitions[schema["$ref"].rpartition("/")[2]]
+        model = schema["$ref"].rpartition("/")[2]
+        schema, definitions = definitions[model], definitions | {model: {}}  # a model can contain itself
     if "type" in schema:
         yield f"{place}: {schema['type']}"
     for alternative in schema.get("anyOf", ()):

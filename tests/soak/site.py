@@ -23,7 +23,7 @@ SECONDS = 600  # for a command
 ELECTION = 12  # seconds after a fault in which a cluster with quorum serves again
 PATIENCE = 45  # seconds until the client must write
 CHANGED_RESOURCES = re.compile(r"^ +[-+~]+ ?\d+ (created|updated|deleted|replaced)", re.MULTILINE)
-NOT_CHECKED = re.compile("was not checked|were not checked")  # `pulumi up` then succeeds with this warning
+NOT_CHECKED = re.compile("was not checked|were not checked|were left out")  # warnings of a `pulumi up` that succeeds
 
 
 @dataclass(frozen=True)
