@@ -52,7 +52,7 @@ def cluster_with(world: World, token: str, names: frozenset[str], version: int) 
 def settle(world: World) -> None:
     """Lets everything happen that needs nobody."""
     for name, machine in world.machines.items():
-        if machine.started:
+        if machine.started and not machine.frozen:
             _live(world, name, machine)
     for cluster in world.clusters.values():
         _elect(world, cluster)
@@ -80,8 +80,9 @@ def awaits_restore(world: World, name: str) -> bool:
 
 def _live(world: World, name: str, machine: Machine) -> None:
     machine.error = _crash(world, name, machine) or ("" if machine.running else _failed_start(world, name, machine))
+    machine.last_error = machine.error
     if machine.error:
-        machine.running, machine.opened = None, False
+        machine.running, machine.opened, machine.restarts = None, False, 1
     else:
         machine.running = machine.running or machine.current
 
@@ -151,6 +152,7 @@ def _trusts(one: Machine, other: Machine) -> bool:
 def _elect(world: World, cluster: Cluster) -> None:
     machines = world.machines
     running = [name for name in cluster.entries if machines[name].running and world.cluster_of(name) is cluster]
+    running = [name for name in running if not machines[name].frozen]
     voters = cluster.voters
     candidates = sorted(
         (name for name in running if name in voters),

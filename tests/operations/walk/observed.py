@@ -21,7 +21,8 @@ def observed(world: World, name: str, stores: list[str]) -> str:
     values = {
         "clock": str(CLOCK),
         "unit": _unit(machine),
-        "journal": machine.error and f"Starting etcd.service - etcd...\n{machine.error}",
+        "journal": _journal(machine),
+        "frozen": "yes" if machine.frozen else "",
         "wrong_owner": "UNKNOWN" if machine.wrong_owner else "",
         "installed": "" if machine.installed else "no",
         "missing": "\n".join([*missing, *([MISSING_USER] if stores and not machine.has_user else [])]),
@@ -41,6 +42,8 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "data": "there" if (machine.data if is_mounted else machine.identity) else "",
         "unmounted": "/opt/etcd/data" if not is_mounted else "",
         "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB}",
+        "snapshot_room": str(50 * GIB),
+        "boot": name,
         "backups": _backups(world, name) if machine.backups else "",
     }
     if machine.kept and machine.kept.stage:
@@ -49,7 +52,11 @@ def observed(world: World, name: str, stores: list[str]) -> str:
     if machine.opened:
         cluster = world.cluster_of(name)
         values["status"] = status_json(cluster, name, machine)
-        if name in cluster.joined and name in cluster.voters:
+        if name not in cluster.voters:
+            values["members_error"] = "Error: etcdserver: rpc not supported for learner"
+        elif name not in cluster.joined:
+            values["members_error"] = "Error: context deadline exceeded"
+        else:
             values["members"] = members_json(cluster)
     return printed(values)
 
@@ -67,13 +74,20 @@ def _backups(world: World, name: str) -> str:
     return json.dumps(report)
 
 
+def _journal(machine: Machine) -> str:
+    if machine.opened or machine.frozen or not machine.current:
+        return ""
+    stopped = "" if machine.started else "Stopped etcd.service - etcd."
+    return "\n".join(filter(None, ["Starting etcd.service - etcd...", machine.last_error, stopped]))
+
+
 def _unit(machine: Machine) -> str:
     active, sub, result = "inactive", "dead", "success"
     if machine.error:
         active, sub, result = "activating", "auto-restart", "exit-code"
     elif machine.started:
-        active, sub = ("active", "running") if machine.opened else ("activating", "start")
-    load, restarts = "loaded" if machine.current else "not-found", 1 if machine.error else 0
+        active, sub = ("active", "running") if machine.opened or machine.frozen else ("activating", "start")
+    load, restarts = "loaded" if machine.current else "not-found", machine.restarts
     return f"LoadState={load}\nActiveState={active}\nSubState={sub}\nResult={result}\nNRestarts={restarts}"
 
 

@@ -177,7 +177,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         self.mount_data()
         self.require(self.machine.current, "Unit etcd.service not found")
         self.machine.enabled = True
-        if not self.machine.started:
+        if self.machine.frozen or not self.machine.started:
             self.machine.start()
 
     _await_serving = _start
@@ -218,6 +218,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     def _archive_data(self) -> None:
         self.halt()
+        self.machine.restarts = 0
         if self.machine.disk == "mounted":
             self.machine.archive()
         self.machine.initial = self.machine.identity = ""

@@ -79,7 +79,10 @@ class Machine:
     started: bool = False  # systemd keeps etcd running
     running: Revision | None = None
     opened: bool = False  # the process has had a quorum, and answers clients since then
+    frozen: bool = False  # the process exists, but does nothing
     error: str = ""  # with which etcd ends again and again
+    last_error: str = ""  # the journal ends with it until the next start, also if the data are gone
+    restarts: int = 0  # the unit keeps the number after a stop, until a start or `systemctl reset-failed`
     restore: Restore = field(default_factory=Restore)
     kept: Kept | None = None
 
@@ -88,7 +91,7 @@ class Machine:
         etcd = self.error or ("runs" if self.opened else "waits" if self.started else "stopped")
         restore = self.restore.begun and f"restore begun, undo {self.restore.undo}"
         facts = [self.power, self.disk, data, self.identity and "identity", self.current and self.current.restart]
-        return ", ".join(filter(None, [*facts, etcd, restore]))
+        return ", ".join(filter(None, [*facts, "frozen" if self.frozen else etcd, restore]))
 
     @property
     def certificates(self) -> tuple[str, tuple[str, ...]]:
@@ -107,11 +110,15 @@ class Machine:
 
     def stop(self) -> None:
         self.started, self.running, self.opened, self.error = False, None, False, ""
+        self.frozen = False
+
+    def freeze(self) -> None:
+        self.frozen, self.opened = self.frozen or self.opened, False
 
     def start(self) -> None:
         """Starts etcd, or restarts it. Without its disk, systemd does not try."""
         self.stop()
-        self.started = self.has_power and self.disk == "mounted"
+        self.started, self.restarts = self.has_power and self.disk == "mounted", 0
 
     def archive(self) -> None:
         self.archived, self.data = (*self.archived, *filter(None, [self.data])), None
