@@ -24,7 +24,8 @@ NEWER = "13"  # a second Debian release, besides the default
 MEMBERS = 3
 PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
 LONGEST = {
-    f"test_{name}" for name in ("adoption", "backups", "everyday", "killed", "ladder", "members", "released", "restore")
+    f"test_{name}"
+    for name in ("adoption", "backups", "everyday", "killed", "ladder", "members", "released", "repairs", "restore")
 }
 
 

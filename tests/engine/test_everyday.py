@@ -46,6 +46,7 @@ def test_a_member_without_data_joins_again(cluster: Stack, machines: Machines) -
     assert voters(machines) == ["m1", "m2", "m3"]
 
 
+@pytest.mark.soak
 def test_one_up_repairs_a_host_that_was_reinstalled_with_its_former_key(cluster: Stack, machines: Machines) -> None:
     lab("machines", "wipe", "--set", machines.name, "m2")
     machines.run("m1", "rm /opt/etcd/current/bin/etcdutl /etc/systemd/system/{etcd.service,etcd-defrag.timer}")
@@ -56,6 +57,7 @@ def test_one_up_repairs_a_host_that_was_reinstalled_with_its_former_key(cluster:
     machines.run("m1", "ls /opt/etcd/current/bin/etcdutl /etc/systemd/system/{etcd.service,etcd-defrag.timer}")
 
 
+@pytest.mark.soak
 def test_up_creates_the_user_that_a_purged_package_has_deleted(cluster: Stack, machines: Machines) -> None:
     # Another user takes the former ID, so the new user etcd does not own its files by chance.
     delete = "id=$(id -u etcd); systemctl stop etcd; userdel etcd; useradd --uid $id other; ! systemctl start etcd"

@@ -156,6 +156,7 @@ def test_a_member_that_trusts_another_authority_is_rolled_back(cluster: Breakabl
     assert "rejected connection on peer endpoint" in expect_rollback(cluster, bad)
 
 
+@pytest.mark.soak
 def test_a_member_without_connection_to_its_peers_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     for name in cluster.names:
         cluster.machines.run(name, f"printf %s '{TABLE}' >/run/fault.nft")

@@ -92,6 +92,7 @@ def test_timers_wait_for_their_turn_and_defragment_one_member_at_a_time_and_the_
     start_all_timers_together(cluster, machines)
 
 
+@pytest.mark.soak
 def test_a_member_continues_if_its_host_refuses_to_reboot(cluster, machines):
     machines.run("m2", "systemctl mask --runtime reboot.target")
     done = cluster.attempt_operation("reboot", "M2")

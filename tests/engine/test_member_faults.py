@@ -92,6 +92,7 @@ def reject_the_data_of_a_removed_member_and_join_it_again(cluster: Stack, machin
     assert "left-" in machines.run("m3", "ls /opt/etcd/data")
 
 
+@pytest.mark.soak
 def test_the_next_run_finishes_a_failed_join_and_brings_back_a_removed_member(
     cluster: Stack, machines: Machines
 ) -> None:

@@ -72,6 +72,7 @@ def test_the_next_run_finishes_an_upload_to_a_host_that_lost_power(machines: Mac
     assert machines.run("m2", "cd /opt/etcd/current/bin && sha256sum --check --quiet .sums") == ""
 
 
+@pytest.mark.soak
 def test_an_interrupted_upload_leaves_no_release_and_the_next_run_finishes(machines: Machines, stack: Stack) -> None:
     lab("machines", "wipe", "--set", machines.name, "m1")
     machines.run("m1", f"systemd-run --quiet --unit cutter bash -c {shlex.quote(CUTTER)}")

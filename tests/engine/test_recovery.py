@@ -39,6 +39,7 @@ def commands(section: str) -> list[str]:
     return [dedent(found[2]) for found in COMMANDS.finditer(text)]
 
 
+@pytest.mark.soak
 def test_a_survivor_continues_alone_is_restored_and_gets_its_peer_back(stack: Stack, machines: Machines) -> None:
     [save], [stop, continue_alone] = commands("Recover a cluster"), commands("Continue")
     name_it, *restore, check = commands("Restore")

@@ -60,6 +60,7 @@ def test_a_cluster_of_the_first_release_needs_no_restart(cluster: Stack, machine
     cluster.remove()
 
 
+@pytest.mark.soak
 def test_destroy_removes_a_cluster_of_the_first_release_without_an_up(cluster: Stack, machines: Machines) -> None:
     cluster.remove()
     for name in ("m1", "m2", "m3"):
@@ -70,6 +71,7 @@ def test_destroy_removes_a_cluster_of_the_first_release_without_an_up(cluster: S
         assert "etcd" not in machines.run(name, f"find {' '.join(ELSEWHERE)} 2>/dev/null || true")
 
 
+@pytest.mark.soak
 def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
     machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
@@ -169,7 +171,7 @@ def test_a_rebuild_that_has_failed_with_the_third_release_is_finished(third: Sta
     assert "`members.m2.rebuild`" in third.attempt_operation("status").stdout
     set_rebuild_of_m2(third, machines, 1)
     failed = third.failed_up()
-    assert "report this bug" in " ".join(failed.split()), failed
+    assert "remove m2 (its data were damaged while it joined)" in failed, failed  # the new learner, which has no data
 
     third.program = PROJECT
     third.up()

@@ -139,6 +139,7 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     stack.up()
 
 
+@pytest.mark.soak
 def test_a_snapshot_with_authentication_is_refused_with_the_option_that_restores_it(
     stack: Stack, machines: Machines
 ) -> None:
@@ -273,6 +274,7 @@ def bring_back_two_reinstalled_hosts(stack: Stack, machines: Machines) -> None:
     assert value(machines, "before") == "reinstallation"
 
 
+@pytest.mark.soak
 def test_the_printed_commands_bring_back_a_cluster_after_lost_and_after_reinstalled_hosts(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:

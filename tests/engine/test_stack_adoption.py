@@ -3,6 +3,8 @@
 import shutil
 from pathlib import Path
 
+import pytest
+
 from tests.engine import adoption_clusters as former
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import listed, processes
@@ -13,6 +15,7 @@ BACKUP = {"store": "/srv/shared/etcd", "restic": {"archive": ".cache/restic/rest
 NAMES = ("m1", "m2", "m3")
 
 
+@pytest.mark.soak
 def test_a_new_stack_adopts_a_cluster_with_its_backups_and_the_former_stack_cannot_change_it_any_more(
     machines: Machines, tmp_path: Path
 ) -> None:
