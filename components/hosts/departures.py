@@ -96,9 +96,12 @@ class Departures:
         )
         if any(is_new_machine(self._late.spec.members[name]) for name in self.replaced):
             common = replace(common, limits=replace(common.limits, connect=spec.limits.boot))
+        staying = [member for member in members if member.name in spec.members]
+        # A refused run can have recorded a member that stays under a second name.
+        addresses = {member.address for member in staying}
         roster = {
-            "members": [member for member in members if member.name in spec.members],
-            "departed": [member for member in members if member.name not in spec.members],
+            "members": staying,
+            "departed": [member for member in members if member.address not in addresses],
             "newcomers": newcomers,
             "returning": str(spec.version),
         }
