@@ -83,6 +83,9 @@ def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
         recorded.host.host_key,
     )
     members[own] = recorded.model_copy(update={"host": newer.host}) if is_same_host else recorded
+    # After a refused rename, a host has two names. A run would wait for its own lock on it.
+    names = {member.address: member.name for member in (*members.values(), recorded)}
+    members = {name: member for name, member in members.items() if name in names.values()}
     # `guard` and `shutdown` get no preflight.
     preflight = desired.preflight if desired.preflight.quota else newest.preflight
     return desired.model_copy(

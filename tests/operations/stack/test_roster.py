@@ -41,3 +41,9 @@ def test_a_vm_that_is_not_in_the_state_any_more_is_gone() -> None:
     assert not with_newest_state(desired(1), "m1", exported(None, "another")).vm_deleted, (
         "existing hosts are not resources of the stack"
     )
+
+
+def test_a_host_is_in_the_roster_once_although_a_refused_run_has_recorded_another_name_for_it() -> None:
+    renamed = only(desired(3), "m1", "m3").with_members([desired(3).target("m2").model_copy(update={"name": "x2"})])
+    assert with_newest_state(renamed, "x2", exported(desired(3))).names == ("m1", "m3", "x2")
+    assert with_newest_state(renamed, "m1", exported(desired(3))).names == ("m1", "m3", "m2")
