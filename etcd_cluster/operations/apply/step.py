@@ -178,7 +178,7 @@ async def _check_and_record(
     step: RecordMembers, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
     if seen.identities:
-        healthy = await wait_for_reachable(seen, desired, hosts, "bootstrap")
+        healthy = await wait_healthy(desired, hosts, "bootstrap")
     else:  # no client uses a new cluster yet, so the second check needs no pause
         healthy = await wait_healthy(desired, hosts, "bootstrap", stable_seconds=0, first=seen)
     return await record_members(step.members, healthy, desired, hosts)

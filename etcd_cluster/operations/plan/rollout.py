@@ -121,14 +121,15 @@ def _plan_without_unreachable(
     seen: Observation, desired: Desired, refusal: Refusal
 ) -> Plan | Refusal:
     """The steps of the other members, if none of them has to stop. Otherwise the refusal."""
-    if (
-        not can_leave_out(seen, desired)
-        or plan_rebuilds(seen, desired)
-        or _plan_new_ids(seen, desired)
-    ):
+    is_recorded = all(map(_is_recorded, seen.hosts)) and not _plan_new_ids(seen, desired)
+    if not is_recorded or not can_leave_out(seen, desired) or plan_rebuilds(seen, desired):
         return refusal
     others = without_unreachable(seen, desired).model_copy(update={"pause_after": 0})
-    steps, disarm = _plan_revisions(seen, others), plan_disarm(seen, others)
+    # Members are recorded only when all of them are healthy.
+    steps = tuple(
+        one for one in _plan_revisions(seen, others) if not isinstance(one, RecordMembers)
+    )
+    disarm = plan_disarm(seen, others)
     may_restart = desired.may_interrupt and bool(disarm)
     if all(_can_go_on(step, may_restart=may_restart) for step in steps):
         return steps or disarm
@@ -139,7 +140,7 @@ def _plan_without_unreachable(
 def _can_go_on(step: Step, *, may_restart: bool) -> bool:
     if isinstance(step, Roll):
         return may_restart or not step.restarted
-    return isinstance(step, RecordMembers | MoveLeader)
+    return isinstance(step, MoveLeader)
 
 
 def _refuse_change_without_quorum(seen: Observation, desired: Desired) -> Refusal | None:
