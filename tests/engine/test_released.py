@@ -71,7 +71,6 @@ def test_destroy_removes_a_cluster_of_the_first_release_without_an_up(cluster: S
         assert "etcd" not in machines.run(name, f"find {' '.join(ELSEWHERE)} 2>/dev/null || true")
 
 
-@pytest.mark.soak
 def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
     machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
