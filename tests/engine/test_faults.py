@@ -191,6 +191,7 @@ def test_a_used_port_is_reported_and_the_next_run_finishes_despite_a_reboot(
 
 
 def test_an_unreachable_host_is_reported_with_the_time_limit(cluster: Breakable, wanted: DesiredState) -> None:
+    wanted = cluster.with_changed_copy(wanted, "settings", "waiting", "true", restarts=True)
     address = cluster.machines.machines[-1]["address"]
     chain = "add table inet deaf; add chain inet deaf out { type filter hook output priority 0; }"
     lab("run", "nft", f"{chain}; add rule inet deaf out ip daddr {address} tcp dport 22 drop")
