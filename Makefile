@@ -7,6 +7,7 @@ SHELL := bash
 STACK ?= dev
 export STACK
 BIN := .venv/bin
+ENGINE_TESTS := $(BIN)/pytest -n 3 --dist loadfile --no-loadscope-reorder
 # Debian's Python is an optimised build. One from pyenv needs a quarter more CPU time for this program.
 PYTHON ?= $(shell /usr/bin/python3.11 -c 'import ensurepip' 2>/dev/null && echo /usr/bin/python3.11 || echo python3)
 # Otherwise, every worker of the tests, and every command that they start, compiles the program again.
@@ -69,7 +70,7 @@ without-machines: venv
 	$(BIN)/pytest -n 2 -m "not engine and not vm"
 
 test-engine: venv ## run the tests with real Pulumi and etcd on container machines (root)
-	$(BIN)/pytest -n 3 --dist loadfile --no-loadscope-reorder -m "engine and not soak"
+	$(ENGINE_TESTS) -m "engine and not soak"
 
 test-vm: venv ## run the tests of the dev stack on VMs (root)
 	MAKEFLAGS= $(BIN)/pytest -m "vm and not soak"
@@ -89,7 +90,7 @@ soak: venv ## walk random histories on container machines, and follow the advice
 	$(if $(SEED)$(MINUTES),,$(MAKE) --no-print-directory soak-scenarios)
 
 soak-scenarios: venv ## run the tests on container machines and VMs that are too long for CI (root)
-	$(BIN)/pytest -m soak
+	code=0; $(ENGINE_TESTS) -m "engine and soak" || code=1; MAKEFLAGS= $(BIN)/pytest -m "soak and not engine" && exit $$code
 
 ONLY ?= dev hosts roll large restore members machines
 bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks
