@@ -149,3 +149,11 @@ def test_the_advice_leads_out_of_a_rebuild_while_the_tools_are_locked_out(world:
     enable_by_hand(world, "m1")
     rebuild_m1(world)
     assert_leads_out(world)
+
+
+def test_a_restore_says_how_lost_vms_come_back(world: World) -> None:
+    world.machines |= {"m1": Machine(power="lost"), "m2": Machine(power="lost")}
+    settle(world)
+    restored = command(world, "restore", "--yes", "--from", "m3", "--lost", "m1,m2")
+    assert "If their VMs are deleted, run 'pulumi refresh'" in restored.words
+    assert_leads_out(world)

@@ -9,7 +9,7 @@ from etcd_cluster.operations.commands.restore.client_hosts import (
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, Fix, RemoveMembers, ReplaceHosts, way
+from etcd_cluster.operations.state.fixes import UP, Fix, Pulumi, RemoveMembers, ReplaceHosts, way
 from etcd_cluster.operations.state.observed import Observation
 
 FORMER_DATA = "/opt/etcd/data/before-"  # and then the token of the restore
@@ -30,6 +30,7 @@ class RestoreResult:
     # Members with their last good revision, which is not the configured one.
     kept: tuple[str, ...] = ()
     unconfigured: tuple[str, ...] = ()  # members that have left the configuration
+    has_vms: bool = False
     clients: ClientsAfterRestore = field(default_factory=ClientsAfterRestore)
 
     def __str__(self) -> str:
@@ -67,9 +68,14 @@ class RestoreResult:
             if self.clients.started:
                 note = "The API servers get their endpoints in that run."
             remove = RemoveMembers(members=still_configured)
+            shrink = way(remove, UP, when="the cluster can stay smaller")
+            other_hosts = ReplaceHosts(members=still_configured)
+            if not self.has_vms:
+                return (way(other_hosts, UP, note=note), shrink)
             return (
-                way(ReplaceHosts(members=still_configured), UP, note=note),
-                way(remove, UP, when="the cluster can stay smaller"),
+                way(Pulumi(arguments=("refresh",)), UP, when="their VMs are deleted", note=note),
+                way(other_hosts, UP, when="they are of kind ssh"),
+                shrink,
             )
         if self.reinstalled:
             return (way(UP, note="It installs etcd on their hosts, and they join."),)
@@ -114,4 +120,5 @@ def restore_result(
         reinstalled=reinstalled,
         kept=kept,
         unconfigured=desired.unconfigured,
+        has_vms=any(target.data_volume for target in desired.members),
     )
