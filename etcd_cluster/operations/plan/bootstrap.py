@@ -30,7 +30,7 @@ from etcd_cluster.operations.state.unreachable import (
 def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     """No reachable host has data: bootstraps a new cluster, but only if every host answers."""
     if seen.unreachable:
-        fix = (bring_back_way(seen, desired), *replace_lost_fix(desired, seen.why_unreachable))
+        fix = _ways_to_reach_all(seen, desired)
         return refusals.unreachable_before_bootstrap(seen.unreachable_text, fix)
     if foreign := names_of(host for host in seen.hosts if _has_foreign_etcd(host)):
         return refusals.foreign_etcd(foreign)
@@ -58,13 +58,21 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
         return refusal
     if repair := plan_owner_repair(seen, desired):
         return repair
-    outdated = outdated_members(seen, desired)
-    # The switch restarts all at once. So a cluster that serves is recorded first, if possible.
+    # The switch restarts all at once. So members that serve are recorded first, and then rolled.
+    serving = names_of(seen.hosts_with_quorum)
+    outdated = tuple(name for name in outdated_members(seen, desired) if name not in serving)
     can_start = any(host.current and not host.unit.is_started for host in seen.hosts)
-    if outdated and not (seen.has_quorum and can_start):
+    if outdated and not (serving and can_start):
         switch = SwitchRevision(members=outdated, reason="the bootstrap was interrupted")
         return (switch, *_start_and_record(seen, names))
+    if seen.unreachable and not can_start:
+        fix = _ways_to_reach_all(seen, desired)
+        return refusals.unreachable_host(seen.unreachable_text, fix, (), quorum=seen.has_quorum)
     return _start_and_record(seen, names)
+
+
+def _ways_to_reach_all(seen: Observation, desired: Desired) -> Fix:
+    return (bring_back_way(seen, desired), *replace_lost_fix(desired, seen.why_unreachable))
 
 
 def _start_and_record(seen: Observation, names: tuple[str, ...]) -> Plan:

@@ -73,7 +73,7 @@ def _add_before_restore(seen: Observation, desired: Desired) -> Fix:
 
 def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:
     """A disk can have newer data than any other source, also if its repair brings no quorum."""
-    unmounted = [host for host in seen.hosts if host.unmounted and host.identity]
+    unmounted = [host for host in seen.hosts if host.unmounted and (host.identity or host.token)]
     if not unmounted or can_repairs_bring_quorum(seen, desired):
         return ()
     return (mount_way(unmounted, Command(arguments=("status",), stack=desired.stack)),)

@@ -8,12 +8,14 @@ from tests.operations.walk.commands import UP, command
 from tests.operations.walk.histories import (
     add_m4,
     assert_leads_out,
+    boot_with_disk,
     configure,
     damage_data,
     delete_data,
     delete_user,
     fill_database,
     killed_when,
+    lose_host,
     remove_m1,
 )
 from tests.operations.walk.stack import NAMES, Configuration, Declared
@@ -86,4 +88,26 @@ def test_a_cluster_that_serves_before_all_members_have_started_does_not_restart_
 def test_a_member_that_has_never_started_gets_its_files_from_a_new_user_etcd() -> None:
     world = killed_when(lambda later: later.machines["m3"].current, new_stack())
     delete_user(world, "m1")
+    assert_leads_out(world)
+
+
+def test_members_that_serve_are_not_restarted_at_once_while_the_third_host_is_away() -> None:
+    world = unrecorded_cluster()
+    configure(world, settings="refused")
+    world.machines["m3"].power = "silent"
+    assert "these hosts are unreachable: m3" in command(world, *UP, "--skip-preview").words
+    assert {"m1", "m2"} <= set(world.serving)
+
+
+def test_a_host_that_is_lost_before_any_member_is_recorded_can_be_replaced() -> None:
+    world = unrecorded_cluster()
+    lose_host(world, "m2")
+    assert "If the host is lost for good" in command(world.copy(), *UP).words
+    assert_leads_out(world)
+
+
+def test_the_disk_of_a_member_that_is_not_recorded_is_mounted_before_a_restore() -> None:
+    world = half_recorded_cluster()
+    lose_host(world, "m3")
+    boot_with_disk(world, "m2", "detached")
     assert_leads_out(world)

@@ -1,0 +1,72 @@
+"""Histories with three or more faults at once, in which the advice does not lead out. Each has its cause."""
+
+import pytest
+
+from tests.operations.walk.commands import UP, command
+from tests.operations.walk.etcd import settle
+from tests.operations.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    boot_with_disk,
+    cluster,
+    configure,
+    damage_data,
+    killed_when,
+    remove_m1,
+)
+from tests.operations.walk.stack import NAMES, Configuration, Declared
+from tests.operations.walk.world import Machine, World
+
+
+def circle(cause: str) -> pytest.MarkDecorator:
+    return pytest.mark.xfail(strict=True, raises=pytest.RaisesExc(AssertionError, match="law 4"), reason=cause)
+
+
+def new_stack() -> World:
+    return World(Configuration(tuple(map(Declared, NAMES[:3]))))
+
+
+def reinstall(world: World, name: str) -> None:
+    key = world.machines[name].key + 1
+    world.machines[name] = Machine(key=key)
+    world.configuration = world.configuration.with_member(Declared(name, key=key))
+
+
+@circle("a member can join before all first members are recorded")
+def test_the_advice_leads_out_when_the_only_recorded_member_breaks_during_a_join() -> None:
+    world = killed_when(lambda later: later.machines["m1"].identity, new_stack())
+    add_m4(world)
+    world = killed_when(lambda later: "m4" in later.cluster_of("m1").entries, world)
+    damage_data(world, "m1")
+    assert_leads_out(world)
+
+
+@circle("`leave` sees reinstalled hosts with their former keys, and asks for keys that are written already")
+def test_the_advice_leads_out_when_hosts_are_reinstalled_before_the_bootstrap_and_one_is_silent() -> None:
+    world = killed_when(lambda later: later.machines["m1"].current, new_stack())
+    reinstall(world, "m1")
+    reinstall(world, "m2")
+    world.machines["m2"].power = "silent"
+    assert_leads_out(world)
+
+
+@circle("without quorum, a member that was removed is started again, and its error has no way to a restore")
+def test_the_advice_leads_out_when_quorum_is_lost_after_a_killed_removal() -> None:
+    world = cluster()
+    remove_m1(world)
+    world = killed_when(lambda later: "m1" not in later.cluster_of("m2").entries, world)
+    boot_with_disk(world, "m3", "unmounted")
+    reinstall(world, "m2")
+    world.configuration = world.configuration.without("m2")
+    assert_leads_out(world)
+
+
+@circle("a restore that has begun takes a configured release that is too old for its data")
+def test_the_advice_leads_out_of_a_restore_while_a_downgrade_and_a_bad_setting_are_configured() -> None:
+    world = cluster(2)
+    world.machines["m1"] = Machine(key=world.machines["m1"].key)
+    settle(world)
+    configure(world, settings="refused")
+    command(world, *UP, "--skip-preview")
+    configure(world, version="3.5.35", downgrade="3.5")
+    assert_leads_out(world)
