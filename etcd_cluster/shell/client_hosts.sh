@@ -3,19 +3,26 @@
 # a line "NAME MODE PATH" for each file. MANIFEST is empty unless the client is an API server.
 
 source "$LIBRARY/files.sh"
+source "$LIBRARY/links.sh"
 
-# It has the files from before a change, until the client was checked or they are back.
+# It has the files from before a change, until the client was checked or they are back. For a file
+# that the client did not have, its directory `added` has the first one that the client got.
 # shellcheck disable=SC2034  # used by the scripts
 PENDING=$RECORDS/pending
-STAGE=$DIRECTORY/.etcd-cluster.new
 
 # The owner of DIRECTORY can replace any name in it. So root prepares files in a directory of its
 # own, and uses only relative paths there.
 enter_stage() {
-  mkdir -p "$DIRECTORY"
+  open_directory STAGE "$DIRECTORY" create
+  STAGE+=/.etcd-cluster.new
   rm -rf "$STAGE"
   enter_new_directory "$STAGE"
   trap 'rm -rf "$STAGE"' EXIT
+}
+
+open_place() { # PATH: sets PLACE to the same file, below its open directory
+  open_directory PLACE "${1%/*}" create
+  PLACE+=/${1##*/}
 }
 
 # The kubelet reads every file beside the manifest, unless its name begins with a dot.
@@ -29,7 +36,7 @@ put_manifest() { # MODEL < text: MODEL has the owner and the mode
 
 digest_of() { # FILE
   local line
-  line=$(sha256sum <"$1")
+  line=$(print_file "$1" | sha256sum) || exit
   echo "${line%% *}"
 }
 

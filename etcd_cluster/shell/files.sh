@@ -1,10 +1,11 @@
 # shellcheck shell=bash
 # Writes that are complete or absent.
 
+# It follows no link in the place of FILE or FILE.new. For its directory, see links.sh.
 put_file() { # FILE < content
   local fresh="$1.new"
-  dd of="$fresh" bs=64K conv=fsync status=none
-  chmod 0644 "$fresh"
+  [[ ! -e "$fresh" && ! -L "$fresh" ]] || rm -f "$fresh"
+  (umask 022 && exec dd of="$fresh" bs=64K conv=excl,fsync status=none)
   mv -fT "$fresh" "$1"
 }
 

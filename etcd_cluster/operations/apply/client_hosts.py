@@ -28,6 +28,7 @@ from etcd_cluster.operations.state.client_hosts import (
     changed_texts,
     client_targets,
     text_digest,
+    uses_other_etcd,
     with_only_endpoints,
 )
 from etcd_cluster.operations.state.client_hosts_manifest import with_flags
@@ -147,19 +148,22 @@ class _ClientChange:
         name = self.target.name
         print_progress(f"{name}: {reason}")
         now = await checks.observe_reachable(self.target, self.desired, self.hosts)
-        files = (await self._run(client_script("undo", self.target))).split()
+        files = (await self._run(client_script("undo", self.target, STAY=""))).split()
         result = "Its files are the same as before"
         if files:
             print_progress(f"{name} has its former files again")
             result = await self._check_former_files(files, now)
-        if lost := [file for file in self._lost_files() if file in now.files]:
-            result += f". It keeps the new {', '.join(lost)}, which it had lost"
-        await self._run(client_script("finish", self.target))
+        added = ", ".join(file for file in self._missing_files() if file in now.files)
+        if added and self.before.files:
+            result += f". It keeps the new {added}, which it did not have"
+        elif added:
+            result = f"It had no files before, so it keeps the new ones: {added}"
+        # Otherwise the next run must repeat `reload`, although no file changes then.
+        if files or now.api_server or not now.needs_reload:
+            await self._run(client_script("finish", self.target))
         return OperationError(f"{name}: {reason}\n{result}. {NO_OTHER}", *self._fix())
 
     async def _check_former_files(self, files: Collection[str], host: ObservedClientHost) -> str:
-        if not self.before.files and not self.before.api_server:
-            return "It had no files before, and has none now"
         try:
             await self._reload_and_check(files, host)
         except ClientFailedError as failure:
@@ -180,17 +184,19 @@ class _ClientChange:
 
     def _write_script(self) -> Script:
         texts = {**self.target.texts, ENDPOINTS: ",".join(self.step.endpoints) + "\n"}
-        names = [name for name in self.step.files if name != MANIFEST]
+        names = [name for name in self.step.files if name in texts]
+        dropped = [name for name in self.step.files if name not in {*texts, MANIFEST}]
         server = self.before.api_server
         return client_script(
             "write",
             self.target,
             WRITE=file_lines(self.target, names),
+            REMOVE=file_lines(self.target, dropped),
             OWNER=self.target.client.owner,
             RECORD=self._record().model_dump_json(),
             RELOAD=self.step.reload,
             KEEP="yes" if self._replaces_foreign_files() else "",
-            LOST=" ".join(self._lost_files()),
+            MISSING=" ".join(self._missing_files()),
             OLD_MANIFEST=text_digest(server.manifest) if server else "",
             NEW_MANIFEST=self._new_manifest(),
             **{f"TEXT_{index}": texts[name] for index, name in enumerate(names)},
@@ -216,16 +222,17 @@ class _ClientChange:
             files={**self.before.record.files, **digests},
         )
 
-    def _lost_files(self) -> list[str]:
-        """The files of this step that an earlier run has written, and that are missing.
+    def _missing_files(self) -> list[str]:
+        """The files of this step that stay also if it fails: the client cannot start without them.
 
-        The client may still work with what it has read. It would not start again without them.
+        A client that is set up with other files lacks only those that an earlier run has written.
         """
-        record = self.before.record
-        if record.stack != self.desired.token_prefix:
-            return []
-        missing = {*record.files, ENDPOINTS}.difference(self.before.files)
-        return [name for name in self.step.files if name in missing]
+        before = self.before
+        needed = set(self.target.paths)
+        if before.api_server or uses_other_etcd(before, self.desired):
+            is_own = before.record.stack == self.desired.token_prefix
+            needed = {*before.record.files, ENDPOINTS} if is_own else set()
+        return [name for name in self.step.files if name in needed and name not in before.files]
 
     def _replaces_foreign_files(self) -> bool:
         """This program has no other copy of them."""

@@ -77,6 +77,7 @@ async def observe_client(
         reason = error.reason
     except ScriptError as error:
         reason = f"its files cannot be read: {error.reason}"
+        return ObservedClientHost(name=target.name, unreachable=reason, is_unreadable=True)
     except TimeoutError:
         reason = f"it has not answered within {seconds:g} s"
     return ObservedClientHost(name=target.name, unreachable=reason)

@@ -59,6 +59,16 @@ def unreachable_client(target: ClientTarget, reason: str) -> ClientProblem:
     )
 
 
+def unreadable_client(target: ClientTarget, reason: str) -> ClientProblem:
+    """The host answers, but has for example a link that root does not follow."""
+    return ClientProblem(name=target.name, words=reason, fix=_repair_by_hand(target))
+
+
+def _repair_by_hand(target: ClientTarget) -> Fix:
+    repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
+    return way(repair, UP), remove_host_way(target, "you keep its files current yourself")
+
+
 def other_etcd(
     target: ClientTarget, host: ObservedClientHost, cluster_ids: Collection[str]
 ) -> ClientProblem:
@@ -91,11 +101,10 @@ def second_cluster(target: ClientTarget) -> ClientProblem:
 
 def unusable_node(target: ClientTarget, problem: str) -> ClientProblem:
     """No change of the API server could be made, or be checked."""
-    repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
     return ClientProblem(
         name=target.name,
         words=f"{problem}, so the API server is not changed",
-        fix=(way(repair, UP), remove_host_way(target, "you keep its files current yourself")),
+        fix=_repair_by_hand(target),
     )
 
 

@@ -98,6 +98,8 @@ def _turn(host: ObservedClientHost) -> tuple[bool, bool]:
 def _why_left_alone(
     target: ClientTarget, host: ObservedClientHost, seen: Observation, desired: Desired
 ) -> ClientProblem | None:
+    if host.is_unreadable:
+        return problems.unreadable_client(target, host.unreachable)
     if host.unreachable:
         return problems.unreachable_client(target, host.unreachable)
     if uses_other_etcd(host, desired) and not may_switch(target, seen):

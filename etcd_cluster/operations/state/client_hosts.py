@@ -164,6 +164,7 @@ class ObservedClientHost(Record):
 
     name: str
     unreachable: str = ""  # the reason. Then all other fields are empty
+    is_unreadable: bool = False  # with `unreachable`: the host answers, but the script fails
     clock: float = 0  # seconds since 1970
     files: Mapping[str, ObservedFile] = Field(default={})
     endpoints: tuple[str, ...] = ()

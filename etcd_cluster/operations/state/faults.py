@@ -58,6 +58,12 @@ SENTENCES = {
     "directory_replaced": Sentence(
         "another program has replaced {path}", f"Find out which one, {_AGAIN}"
     ),
+    "foreign_link": Sentence(
+        "{path} is a symbolic link in a directory that another user than root can write, "
+        "so root does not follow it",
+        f"Remove the link, or put the real file or directory in its place, {_AGAIN}",
+    ),
+    "link_loop": Sentence("the symbolic links in {path} form a loop", f"Correct them, {_AGAIN}"),
     "not_mounted": Sentence("{path} cannot be mounted", _ATTACH),
     "mount_failed": Sentence("{path} cannot be mounted ({output})", _ATTACH),
     "database_in_use": Sentence("the etcd that uses {path} has not ended"),

@@ -11,7 +11,7 @@ from etcd_cluster.etcd import kubeadm
 from etcd_cluster.operations.apply.client_hosts import apply_client_step
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.client_hosts import with_client_hosts
-from etcd_cluster.operations.plan.client_hosts_steps import StartApiServers, StopApiServers
+from etcd_cluster.operations.plan.client_hosts_steps import StartApiServers, StopApiServers, UpdateClient
 from etcd_cluster.operations.plan.client_hosts_updates import ClientUpdates, plan_updates
 from etcd_cluster.operations.ssh.client_hosts import client_script
 from etcd_cluster.operations.ssh.script import Script
@@ -124,7 +124,7 @@ def test_a_check_that_fails_does_not_delete_a_file_again_that_the_host_had_lost(
     node.update()
     before = node.files
     (node.directory / name).unlink()
-    with pytest.raises(OperationError, match=f"works with them. It keeps the new {name}, which it had lost"):
+    with pytest.raises(OperationError, match=f"works with them. It keeps the new {name}, which it did not have"):
         node.update("bad")
     assert node.files == before
 
@@ -132,17 +132,56 @@ def test_a_check_that_fails_does_not_delete_a_file_again_that_the_host_had_lost(
 @pytest.mark.parametrize(
     ("keys", "problem"),
     [
-        ({"owner": "nobody-here"}, "this host has no user nobody-here"),
         ({"reload": "echo no unit >&2; exit 5"}, "reload has the exit code 5, and this output:\n  no unit"),
         ({"reload": "sleep 60"}, "reload did not end within 1 s"),
         ({"check": "sleep 60"}, "check did not end within 1 s"),
     ],
 )
-def test_a_first_delivery_that_fails_names_its_cause_and_leaves_no_file(node: Node, keys: dict, problem: str) -> None:
+def test_a_first_delivery_that_fails_names_its_cause_and_keeps_the_files(node: Node, keys: dict, problem: str) -> None:
     node.keys |= keys
-    with pytest.raises(OperationError, match=problem):
+    with pytest.raises(OperationError, match=f"{problem}\nIt had no files before, so it keeps the new ones"):
+        node.update()
+    assert sorted(node.files) == ["ca.crt", "client.crt", "client.key", "endpoints"]
+
+
+def test_an_owner_that_the_host_does_not_have_gets_no_file(node: Node) -> None:
+    node.keys |= {"owner": "nobody-here"}
+    with pytest.raises(OperationError, match="this host has no user nobody-here"):
         node.update()
     assert node.files == {}
+
+
+def test_each_run_repeats_the_first_reload_until_the_client_was_started_with_its_files(node: Node) -> None:
+    node.keys = {"reload": "test -e ../started && cat client.crt >>../reloads"}
+    for _ in range(2):
+        with pytest.raises(OperationError, match="reload has the exit code 1"):
+            node.update()
+    (node.folder / "started").write_text(node.files["client.key"][0])
+    node.update()
+    assert (node.reloads, node.plan()) == (["one"], ClientUpdates())
+
+
+def test_a_check_that_fails_after_a_killed_first_delivery_brings_back_the_files_of_that_one(node: Node) -> None:
+    node.killed_at = "finish"
+    with pytest.raises(KilledError):
+        node.update()
+    node.killed_at, before = "", node.files
+    with pytest.raises(OperationError, match="It has its former files again, and works"):
+        node.update("bad")
+    assert node.files == before
+
+
+@pytest.mark.parametrize(("stay", "returned"), [("", "password\n"), ("password", "")])
+def test_a_removed_file_comes_back_unless_it_must_stay_away(node: Node, stay: str, returned: str) -> None:
+    node.update()
+    (node.directory / "password").write_text("dropped")
+    node.killed_at = "command"
+    with pytest.raises(KilledError):
+        node.apply(UpdateClient(members=(NAME,), files=("password",), endpoints=URLS, reload="reload"))
+    assert "password" not in node.files
+    [target] = client_hosts.client_targets(node.desired()).values()
+    assert asyncio.run(node.run(NAME, client_script("undo", target, STAY=stay))) == returned
+    assert ("password" in node.files) == bool(returned)
 
 
 def test_a_daemon_that_reload_starts_does_not_hold_the_step(node: Node) -> None:

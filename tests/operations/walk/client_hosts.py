@@ -131,10 +131,10 @@ class ClientShell:
         if self["NEW_MANIFEST"] or self["RELOAD"] == "restart":
             self._require_other_api_server()
         texts = {line.split()[0]: self[f"TEXT_{index}"] for index, line in enumerate(self["WRITE"].splitlines())}
-        if node.former is None:
-            lost = {name: texts[name] for name in self["LOST"].split()}
-            node.former = node.files | lost, node.manifest, node.record
-        node.files |= texts
+        files, manifest, record = node.former or (node.files, node.manifest, node.record)
+        node.former = {name: texts[name] for name in self["MISSING"].split()} | files, manifest, record
+        removed = [line.split()[0] for line in self["REMOVE"].splitlines()]
+        node.files = {name: text for name, text in (node.files | texts).items() if name not in removed}
         node.record, node.needs_reload = self["RECORD"], node.needs_reload or bool(self["RELOAD"])
         self._set_manifest(self["NEW_MANIFEST"] or node.manifest)
         for member in {*endpoints(self.world, node)} - {*known}:
@@ -174,7 +174,10 @@ class ClientShell:
         if node.former is None:
             return ""
         files, manifest, node.record = node.former
-        changed = [name for name in node.files if files.get(name) != node.files[name]]
+        staying = self["STAY"].split()
+        files = {name: text for name, text in files.items() if name not in staying}
+        files |= {name: text for name, text in node.files.items() if name in staying}
+        changed = [name for name in node.files | files if files.get(name) != node.files.get(name)]
         changed += ["kube-apiserver.yaml"] * (manifest != node.manifest)
         node.files = dict(files)
         self._set_manifest(manifest or node.manifest)

@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # Runs the `reload` or `check` of a client. Prints its exit code, then the end of its output.
 # Needs COMMAND, DIRECTORY, SECONDS_EACH.
+source "$LIBRARY/links.sh"
 
 # A daemon that the command starts would keep a pipe open, and with it the SSH session.
 output=$(mktemp "$RUN_DIRECTORY/etcd-cluster.XXXXXX")
 trap 'rm -f "$output"' EXIT
-cd "$DIRECTORY" || exit
+change_directory "$DIRECTORY"
 code=0
 # The command can have a token, so it is no argument.
 # shellcheck disable=SC2016  # the inner shell expands it

@@ -8,7 +8,7 @@ lock
 if [[ -e "$PENDING/keep" ]]; then
   kept=$(mktemp -d "$RECORDS/before-$(date -u +%Y%m%dT%H%M%SZ).XXXX")
   mv -T "$PENDING" "$kept"
-  rm -f "$kept"/{keep,reload,written,record.json}
+  rm -rf "${kept:?}"/{added,keep,reload,written,record.json}
   echo "$kept"
 elif [[ -d "$PENDING" ]]; then
   rm -rf "$PENDING.old"

@@ -4,7 +4,10 @@
 source "$LIBRARY/client_hosts.sh"
 
 print_text() { # WORD FILE
-  [[ ! -f "$2" ]] || echo "$1 $(head -c 1048576 "$2" | base64 -w 0)"
+  local text
+  [[ -f "$2" ]] || return 0
+  text=$(print_file "$2" | base64 -w 0)
+  echo "$1 $text"
 }
 
 flag() { # NAME: its last value in the manifest
@@ -43,7 +46,11 @@ print_api_server() {
 
 printf 'clock %(%s)T\n' -1
 while read -r name _ path; do
-  [[ ! -f "$path" ]] || echo "file $name $(digest_of "$path") $(stat -L -c '%a %u %U' "$path")"
+  resolve_path "$path"
+  [[ -f "$RESOLVED" ]] || continue
+  digest=$(digest_of "$RESOLVED")
+  rights=$(stat -c '%a %u %U' "$RESOLVED")
+  echo "file $name $digest $rights"
 done <<<"$FILES"
 print_text record "$RECORDS/record.json"
 [[ ! -d "$PENDING" ]] || echo "pending yes"

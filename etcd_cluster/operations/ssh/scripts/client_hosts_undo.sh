@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Brings back the files that client_hosts_write.sh has saved. Prints the name of each one that has
-# changed.
+# changed. The files that STAY names stay as they are now: new, or removed.
 source "$LIBRARY/client_hosts.sh"
 source "$LIBRARY/locks.sh"
 
@@ -14,14 +14,18 @@ lock
 [[ -d "$PENDING" ]] || exit 0
 enter_stage
 while read -r name _ path; do
-  [[ "$(describe "$path")" != "$(describe "$PENDING/$name")" ]] || continue
+  [[ " $STAY " != *" $name "* ]] || continue
+  former=$PENDING/$name
+  [[ ! -e "$PENDING/added/$name" ]] || former=$PENDING/added/$name
+  [[ "$(describe "$path")" != "$(describe "$former")" ]] || continue
   echo "$name"
-  if [[ -z "$(describe "$PENDING/$name")" ]]; then
-    rm -f "$path"
+  open_place "$path"
+  if [[ -z "$(describe "$former")" ]]; then
+    rm -f "$PLACE"
   else
-    cp -aT "$PENDING/$name" "./$name"
+    cp -aT "$former" "./$name"
     sync -f .
-    mv -fT "./$name" "$path"
+    mv -fT "./$name" "$PLACE"
   fi
 done <<<"$FILES"
 if [[ -e "$PENDING/record.json" ]]; then

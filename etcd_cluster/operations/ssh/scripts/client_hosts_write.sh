@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Replaces files of a client, each with one rename, after it has saved all former ones.
 # WRITE has a line "NAME MODE PATH" for each file, and TEXT_0, TEXT_1... have their texts.
-# LOST names those that somebody has deleted: the new ones are saved in their place.
+# MISSING names those that the client lacks: the new ones are saved in their place.
+# REMOVE has such a line for each file that the client no longer gets.
 # Needs OWNER, RECORD, RELOAD, KEEP; NEW_MANIFEST or nothing, and the digest OLD_MANIFEST.
 source "$LIBRARY/client_hosts.sh"
 source "$LIBRARY/locks.sh"
@@ -26,12 +27,24 @@ save_former_files() {
   rm -rf "$fresh"
   mkdir "$fresh"
   while read -r name _ path; do
-    [[ ! -e "$path" && ! -L "$path" ]] || cp -aT "$path" "$fresh/$name"
+    [[ -e "$path" || -L "$path" ]] || continue
+    open_place "$path"
+    [[ -f "$PLACE" || -L "$PLACE" ]] || fault 66 foreign_file path="$path"
+    cp -T --no-dereference --preserve=all "$PLACE" "$fresh/$name"
   done <<<"$FILES"
-  for name in $LOST; do cp -aT "./$name" "$fresh/$name"; done
   [[ ! -e "$RECORDS/record.json" ]] || cp -a "$RECORDS/record.json" "$fresh"
   sync -f "$fresh"
   mv -T "$fresh" "$PENDING"
+}
+
+save_missing_files() {
+  local name
+  for name in $MISSING; do
+    [[ ! -e "$PENDING/$name" && ! -e "$PENDING/added/$name" ]] || continue
+    mkdir -p "$PENDING/added"
+    cp -aT "./$name" "$PENDING/added/$name.new"
+    mv -fT "$PENDING/added/$name.new" "$PENDING/added/$name"
+  done
 }
 
 # After such a run, `kubeadm upgrade` may have written the manifest. Then that one is the former.
@@ -40,8 +53,8 @@ save_manifest() {
     cp -aT "$MANIFEST" "$PENDING/manifest.new"
     mv -fT "$PENDING/manifest.new" "$PENDING/manifest"
   fi
-  [[ -z "$NEW_MANIFEST" ]] || OLD_MANIFEST=$(digest_of <(printf %s "$NEW_MANIFEST"))
-  echo "$OLD_MANIFEST" >"$PENDING/written"
+  [[ -z "$NEW_MANIFEST" ]] || OLD_MANIFEST=$(printf %s "$NEW_MANIFEST" | sha256sum)
+  echo "${OLD_MANIFEST%% *}" >"$PENDING/written"
 }
 
 lock
@@ -52,13 +65,18 @@ fi
 enter_stage
 prepare_files
 save_former_files
+save_missing_files
 [[ -z "$OLD_MANIFEST" ]] || save_manifest
 [[ -z "$RELOAD" ]] || : >"$PENDING/reload"
 [[ -z "$KEEP" ]] || : >"$PENDING/keep"
 sync -f "$PENDING"
 while read -r name _ path; do
-  mkdir -p "${path%/*}"
-  mv -fT "./$name" "$path"
+  open_place "$path"
+  mv -fT "./$name" "$PLACE"
 done < <(printf %s "$WRITE")
+while read -r _ _ path; do
+  open_place "$path"
+  rm -f "$PLACE"
+done < <(printf %s "$REMOVE")
 printf %s "$RECORD" | put_file "$RECORDS/record.json"
 [[ -z "$NEW_MANIFEST" ]] || printf %s "$NEW_MANIFEST" | put_manifest "$MANIFEST"
