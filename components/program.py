@@ -192,7 +192,7 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
     spec = with_default_profile(late.spec, memory)
     spec = replace(spec, by_name=not memory.is_stack_cluster)
     late.spec = spec = accounts.with_root_tools(spec, memory)
-    warn_of_known_faults(spec.version)
+    warn_of_known_faults(spec)
     accounts.print_warnings(spec, memory)
     promotion.check_changes(spec, memory)
     adoption = Adoption(late, memory)

@@ -14,7 +14,7 @@ from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.operation_input import resolve_member
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
-from etcd_cluster.etcd.versions import Version, known_fault
+from etcd_cluster.etcd.versions import authentication_fault, known_fault
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.preflight.network_checks import sftp_error
 from etcd_cluster.operations.ssh.script import Script
@@ -74,9 +74,11 @@ class Software(Component):
         return register()
 
 
-def warn_of_known_faults(version: Version) -> None:
-    """Prints one warning if a later patch of etcd repairs a loss of data."""
-    if fault := known_fault(version):
+def warn_of_known_faults(spec: ClusterSpec) -> None:
+    """Prints a warning for each fault that a later patch of etcd repairs."""
+    if fault := known_fault(spec.version):
+        pulumi.log.warn(fault)
+    if spec.authentication and (fault := authentication_fault(spec.version)):
         pulumi.log.warn(fault)
 
 

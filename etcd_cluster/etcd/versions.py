@@ -46,6 +46,14 @@ DURABLE_DEFRAGMENTATION = {
     "3.6": Version(3, 6, 18),
     "3.7": Version(3, 7, 5),
 }
+# The first patch of each minor that takes an empty range_end as one key (mkGteRange). Earlier ones
+# check the right for one key, and then read all keys from that one on. 3.7 decodes requests with
+# another library, which drops the empty field.
+EXACT_RANGES = {
+    "3.5": Version(3, 5, 37),
+    "3.6": Version(3, 6, 18),
+    "3.7": FLOORS["3.7"],
+}
 # 3.4 has had no fixes since 2026-06-01, older ones for longer.
 LAST_END_OF_LIFE = Version(3, 4, 0)
 
@@ -76,5 +84,17 @@ def known_fault(version: Version) -> str:
     return (
         f"etcd {version} can lose writes if its host crashes after 'etcdctl defrag'. "
         "The defragmentation of this program is not affected. "
+        f"Change release to {repaired} or a later release of {version.minor}"
+    )
+
+
+def authentication_fault(version: Version) -> str:
+    """A warning if a later patch closes a way around the rights of users; otherwise empty."""
+    repaired = EXACT_RANGES[version.minor]
+    if version >= repaired:
+        return ""
+    return (
+        f"etcd {version} lets a client read keys outside of its prefixes, "
+        "also with `authentication: true`. "
         f"Change release to {repaired} or a later release of {version.minor}"
     )

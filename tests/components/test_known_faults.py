@@ -1,0 +1,30 @@
+"""The warnings about releases of etcd."""
+
+import pulumi
+import pytest
+
+from etcd_cluster.components.members.release import warn_of_known_faults
+from etcd_cluster.config.parse import parse
+from tests.config.fixtures import FakeFiles, base
+
+
+@pytest.mark.parametrize(
+    ("version", "authentication", "repaired"),
+    [
+        ("3.5.36", True, ["3.5.37"]),
+        ("3.6.14", True, ["3.6.18"]),
+        ("3.6.14", False, []),
+        ("3.6.18", True, []),
+        ("3.7.1", True, []),
+    ],
+)
+def test_a_release_that_lets_clients_leave_their_prefixes_is_named_with_authentication(
+    monkeypatch, version, authentication, repaired
+) -> None:
+    warnings = []
+    monkeypatch.setattr(pulumi.log, "warn", warnings.append)
+    keys = base() | {"authentication": authentication, "clients": {"apiserver": {"access": "all"}}}
+    keys["release"]["version"] = version
+    warn_of_known_faults(parse(keys, files=FakeFiles()))
+    about_rights = [one for one in warnings if "outside of its prefixes" in one]
+    assert [one.partition("Change release to ")[2].split()[0] for one in about_rights] == repaired
