@@ -98,8 +98,12 @@ def write_after_gate(
             partial(_write_clients, folders, files, foreign), replaces_other_secrets=bool(foreign)
         )
 
+    def write_newest(_: object) -> pulumi.Output[None]:
+        return pulumi.Output.all(clients, adopted).apply(lambda both: replace_files(*both))
+
     if not pulumi.runtime.is_dry_run():
-        pulumi.Output.all(clients, adopted).apply(lambda both: replace_files(*both))
+        # Until the certificates exist, `client_for_both` can add to `clients`.
+        _: pulumi.Output[None] = pulumi.Output.all(clients).apply(write_newest)
     return {name: folders.clients / name for name in clients}
 
 

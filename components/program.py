@@ -1,6 +1,7 @@
 """A cluster, from its hosts to its outputs: one stage a statement."""
 
 from dataclasses import replace
+from functools import partial
 from typing import Any, Unpack
 
 import pulumi
@@ -86,6 +87,7 @@ class Cluster(Component, ClusterOutputs):
 
         An API server has one set of files for all its clusters, also with
         --etcd-servers-overrides. The result is a secret, and waits until both are healthy.
+        The files of this client in .clients work for both too.
         """
         clients = self._parts.pki.clients
         if client not in clients:
@@ -95,6 +97,8 @@ class Cluster(Component, ClusterOutputs):
             )
         files = self._parts.pki.client_for_both(client, other._parts.pki)
         when_healthy = pulumi.Output.all(files, self.cluster_id, other.cluster_id)
+        # A program can call this after the files were written.
+        when_healthy.apply(lambda _: self._write_client_files())
         return when_healthy.apply(lambda values: values[0])
 
     @short_stack_traces()
@@ -162,9 +166,15 @@ class Cluster(Component, ClusterOutputs):
         # Files on this machine
         gate = WriteGate(has_cluster=memory.is_bootstrapped, cluster_id=running.cluster_id)
         former_ca = memory.last.get("ca_certificate", "")
-        directories = client_files.write_after_gate(
-            folders, pki.client_files, gate, former_ca=former_ca, adopted=adopted
+        self._write_client_files = partial(
+            client_files.write_after_gate,
+            folders,
+            pki.copied_files,
+            gate,
+            former_ca=former_ca,
+            adopted=adopted,
         )
+        directories = self._write_client_files()
         recovery_sheet.write_after_gate(late, password, gate)
         former_names.clear_former_folders(late, files, password, gate)
 

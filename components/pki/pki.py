@@ -12,7 +12,7 @@ import pulumi
 from etcd_cluster.components import outputs
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.memory import Memory
-from etcd_cluster.components.pki import company, kept_keys
+from etcd_cluster.components.pki import both, company, kept_keys
 from etcd_cluster.components.pki.authority import Authority, authority_name
 from etcd_cluster.components.pki.certificates import (
     CLIENT_ONLY,
@@ -23,6 +23,7 @@ from etcd_cluster.components.pki.certificates import (
     Leaf,
     bundle,
 )
+from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
@@ -39,6 +40,8 @@ class Pki(Component):
     issuers: Issuers
     clients: dict[str, KeyPair]
     passwords: Mapping[str, pulumi.Output[str]]  # of the clients of the gateway
+    # What people copy from this machine. `client_for_both` adds to the files of its client.
+    copied_files: dict[str, dict[str, pulumi.Output[str]]]
     # Of authorities and clients. During a rotation it also has `phase`.
     not_after: dict[str, pulumi.Output[str]]
 
@@ -58,10 +61,12 @@ class Pki(Component):
         self._adopted = adopted  # the authorities that an adopted cluster had before
         self.passwords = passwords
         self._completed = phases.completed
+        self._memory = memory
         kept = kept_keys.warn_of_kept_keys(memory, self.rotation)
         self._authorities = {plane: self._create_generations(plane) for plane in PLANES}
         self.issuers = Issuers(peer=self._issuer("peer"), client=self._issuer("client"))
         self.clients = {name: self._create_client(name) for name in spec.certificates.client_names}
+        self.copied_files = self.client_files
         self.not_after = self._expiries()
         self._request_company_certificates()
         self._register_progress(kept)
@@ -93,15 +98,35 @@ class Pki(Component):
         """
         signer = self._authorities["client"][self.issuers.client.generation]
         lifetime = other._spec.certificates.leaf
-        purpose = f"{client}-for-{other._spec.name}"
+        purpose = both.purpose(client, other._spec.name)
         cross = signer.cross_certificate(other.issuers.client.signs, lifetime, purpose)
         trusted = pulumi.Output.all(self.issuers.client.trusted, other.issuers.client.trusted)
         pair = self.clients[client]
+        copied = self.copied_files[client]
+        for file, more in {CA: other.issuers.client.trusted, CERTIFICATE: cross}.items():
+            copied[file] = pulumi.Output.all(copied[file], more).apply(bundle)
+        self._watch_rotations(client, other)
         return {
             "ca_certificate": trusted.apply(bundle),
             "certificate": pulumi.Output.all(pair.certificate, cross).apply(bundle),
             "key": pair.key,
         }
+
+    def _watch_rotations(self, client: str, other: "Pki") -> None:
+        """Prints what a rotation in one of the two clusters leaves to do."""
+        names = own_name, other_name = self._spec.name, other._spec.name
+        phases = RotationPhases(completed=other._completed, now=other.rotation)
+        signatures = both.recorded_signatures(self._memory, client, other_name)
+        former = both.former_signatures(signatures, self.rotation, phases)
+        both.note_signatures(f"{own_name}-{both.purpose(client, other_name)}", former, self.child())
+        if warning := both.former_keys_warning(former, names, self.rotation, other.rotation):
+            pulumi.log.warn(warning)
+        if other.rotation.phase == "sign" or other.rotation.revoked:
+            pulumi.log.warn(
+                f"client_for_both: {client} of {own_name} needs new files for {other_name}. "
+                f"Copy them from {cluster_folders(self._spec).clients / client}, "
+                f"then restart the client ({outputs.ROTATION_PAGE})"
+            )
 
     def _create_generations(self, plane: Plane) -> dict[int, Authority]:
         generations = self.rotation.generations
@@ -137,7 +162,7 @@ class Pki(Component):
             generation=trust.signs,
             has_signed=self._completed.trust(plane).signs == trust.signs,
             trusted=pulumi.Output.all(former, trusted).apply(
-                lambda both: bundle(both[0] + both[1])
+                lambda lists: bundle(lists[0] + lists[1])
             ),
             chain=self._client_chain() if plane == "client" else None,
         )

@@ -11,7 +11,7 @@ from etcd_cluster.components import outputs, stack_state
 from etcd_cluster.components.client_hosts import client_host_names
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.memory import Memory
-from etcd_cluster.components.pki import company
+from etcd_cluster.components.pki import both, company
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.recorded import (
     AUTHORITY,
@@ -70,7 +70,7 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
     if now.phase == "trust" and folder and not now.by_company:
         pulumi.log.warn(company.signing_instructions(folder, now.generation))
         return before
-    _print_phase(spec, before, now)
+    _print_phase(spec, before, now, has_guests=both.has_guests(memory))
     return now
 
 
@@ -103,7 +103,7 @@ def _require_company_files(folder: str | None, before: Rotation, now: Rotation) 
         raise pulumi.RunError(f"certificates.authority.company_folder: {problem}")
 
 
-def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation) -> None:
+def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_guests: bool) -> None:
     quiet = format_duration(timedelta(seconds=spec.limits.quiet))
     if description := describe_phase(before, now, quiet, by_hand=bool(spec.clients_by_hand)):
         pulumi.log.info(description)
@@ -112,7 +112,8 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation) -> None:
     if now.phase != "sign" and not now.revoked:
         return
     files = cluster_folders(spec).clients
-    if not spec.clients_with_hosts:
+    # With the files of this cluster, an API server of `client_for_both` would lose its own one.
+    if not spec.clients_with_hosts and not has_guests:
         pulumi.log.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
     elif spec.clients_by_hand:
         pulumi.log.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
