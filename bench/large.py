@@ -4,9 +4,11 @@
 
 Each `pulumi up` is compared with a loop of `systemctl restart` just before it, with the same data
 and the same delay. The benchmark creates container machines for this, and needs 25 GB of disk
-space.
+space. It also counts the entries in etcd's log that the users of 4 and of 40 clients take. With
+BENCH_PART=users, it does only that.
 """
 
+import os
 import subprocess
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -22,6 +24,7 @@ from bench.console import CONSOLE
 from bench.restore import write_values
 from bench.roll import time_roll
 from tests.engine.conftest import Machines, lab, made
+from tests.engine.members import etcdctl
 from tests.engine.releases import LAST, release
 from tests.engine.stack import PROJECT, Stack
 
@@ -30,6 +33,8 @@ MEGABYTES = 2000
 # Without raft snapshots, each start would also read 2 GB of write-ahead log:
 # the values are unusually large.
 SETTINGS = {"quota": "4GiB", "snapshot_count": 100}
+USER_COUNTS = (4, 40)
+PREFIXES = 5  # of each user
 GOAL = "goal: at most 2 times the loop"
 
 
@@ -40,6 +45,16 @@ class LargeFigures:
     what: str
     loop: float  # seconds
     up: float
+
+
+@dataclass(frozen=True)
+class UserFigures:
+    """The entries in etcd's log for clients with their own prefixes."""
+
+    clients: int
+    changes: int  # of users and roles, as etcd counts them
+    entries: int  # of the run that adds the clients
+    idle_entries: int  # of a run without changes
 
 
 @contextmanager
@@ -80,23 +95,60 @@ def measure_changes(stack: Stack, three: Machines, four: Machines) -> Iterator[L
     yield compare("add a member, 2 GB", lambda: up(with_four))
 
 
-def measure_all() -> list[LargeFigures]:
-    """Creates the machines and the stack, and measures all changes."""
+def count_entries(machines: Machines, clients: int) -> UserFigures:
+    """Adds so many clients to a new cluster with authentication."""
+
+    def up(stack: Stack) -> int:
+        before = etcdctl(machines, "m1", "endpoint status")[0]["Status"]["raftIndex"]
+        stack.up()
+        return int(etcdctl(machines, "m1", "endpoint status")[0]["Status"]["raftIndex"] - before)
+
+    def auth_revision() -> int:
+        return int(etcdctl(machines, "m1", "auth status")["authRevision"])
+
+    declared = {
+        f"client-{one}": {"access": {"write": [f"/{one}/{part}/" for part in range(PREFIXES)]}}
+        for one in range(clients)
+    }
+    config = machines.config("users", authentication=True, certificates={"clients": []})
+    with stack_on(machines, "users", config, Stack.forget) as stack:
+        stack.up()
+        revision = auth_revision()
+        stack.configure({"clients": declared})
+        entries = up(stack)
+        return UserFigures(clients, auth_revision() - revision, entries, idle_entries=up(stack))
+
+
+def measure_all() -> list[LargeFigures | UserFigures]:
+    """Creates the machines and the stacks, and measures all changes."""
+    counted: list[LargeFigures | UserFigures] = []
+    for clients in USER_COUNTS:
+        with made("users") as machines:
+            counted.append(count_entries(machines, clients))
+    if os.environ.get("BENCH_PART") == "users":
+        return counted
     lab("release", LAST)
     with made("large", 4) as four:
         three = replace(four, machines=four.machines[:3])
         config = three.config("large", settings=SETTINGS)
         with stack_on(three, "large", config, Stack.forget) as stack:
             stack.up()
-            return list(measure_changes(stack, three, four))
+            return [*measure_changes(stack, three, four), *counted]
 
 
-def print_table(measured: Sequence[LargeFigures]) -> None:
-    """Prints the figures as a table."""
-    table = Table("change", "pulumi up", "the loop", "times the loop")
+def print_table(measured: Sequence[LargeFigures | UserFigures]) -> None:
+    """Prints the figures as tables."""
+    times = Table("change", "pulumi up", "the loop", "times the loop")
+    users = Table("new clients", "changes", "entries in the log", "entries of the next run")
     for one in measured:
-        table.add_row(one.what, f"{one.up:.1f} s", f"{one.loop:.1f} s", f"{one.up / one.loop:.1f}")
-    CONSOLE.print(table, GOAL)
+        if isinstance(one, UserFigures):
+            users.add_row(*map(str, (one.clients, one.changes, one.entries, one.idle_entries)))
+        else:
+            ratio = f"{one.up / one.loop:.1f}"
+            times.add_row(one.what, f"{one.up:.1f} s", f"{one.loop:.1f} s", ratio)
+    if times.rows:
+        CONSOLE.print(times, GOAL)
+    CONSOLE.print(users)
 
 
 if __name__ == "__main__":

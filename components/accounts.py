@@ -11,7 +11,7 @@ from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import DesiredInput, UserInput
 from etcd_cluster.components.pki import recorded
-from etcd_cluster.components.pki.certificates import private_key
+from etcd_cluster.components.pki.certificates import KeyPair, private_key
 from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.rules.accounts import access_warnings
@@ -89,6 +89,17 @@ def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -
     return replace(
         desired, root_tools=spec.root_tools or None, authentication=spec.authentication, users=users
     )
+
+
+def with_unused_password(desired: DesiredInput, authority: KeyPair) -> DesiredInput:
+    """The desired state with a password that no client gets.
+
+    The hosts of members see it. So it changes with the authority, like the keys that they have.
+    """
+    if not desired.authentication:
+        return desired
+    password = authority.key.apply(lambda key: _digest(f"etcd-cluster unused password\n{key}"))
+    return replace(desired, unused_password=pulumi.Output.secret(password))
 
 
 def _user_input(name: str, spec: ClusterSpec, passwords: Passwords) -> UserInput:

@@ -184,6 +184,7 @@ class DesiredInput(InputRecord):
     root_tools: bool | None = None
     authentication: bool | None = None
     users: Sequence[UserInput] | None = None
+    unused_password: pulumi.Input[str] | None = None
     declared: Sequence[ClientInput] | None = None
     client_authorities: Sequence[pulumi.Input[str]] | None = None
     revokes_clients: bool | None = None

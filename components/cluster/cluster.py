@@ -9,7 +9,7 @@ from functools import partial
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.components.accounts import with_users
+from etcd_cluster.components.accounts import with_unused_password, with_users
 from etcd_cluster.components.cluster.preview import ClusterCheck, new_mark
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.hosts import ClusterHosts
@@ -71,6 +71,7 @@ class RunningCluster(Component):
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
         desired = _rollout_input(spec, hosts.common_input, members, pki.rotation, memory)
         desired = with_users(desired, spec, pki.passwords).with_client_hosts(client_hosts)
+        desired = with_unused_password(desired, pki.issuers.client.signs)
         recorded = recorded_hosts(late, memory)
         self._check = ClusterCheck(desired, recorded, memory, probe=spec.probe)
 

@@ -16,7 +16,7 @@ from etcd_cluster.components.pki.certificates import (
     Leaf,
     bundle,
 )
-from etcd_cluster.config.certificates import LeafLifetime
+from etcd_cluster.config.certificates import ADMIN, LeafLifetime
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK
 from etcd_cluster.operations.state.accounts import ROOT, tools_user
@@ -82,9 +82,17 @@ class Credentials(Component):
         self.register_outputs({})
 
 
+def served_name(member: str) -> str:
+    """The common name of the server certificate. Clients of the gateway get its rights.
+
+    No client can have the name of a member, or a name with a blank. But these two always exist.
+    """
+    return f"member {member}" if member in {ROOT, ADMIN} else member
+
+
 def _server_holder(member: str, address: pulumi.Input[str]) -> CertificateHolder:
     return CertificateHolder(
-        common_name=member,
+        common_name=served_name(member),
         uses=SERVER_AND_CLIENT,
         names=["localhost", member],
         addresses=[LOOPBACK, address],

@@ -10,7 +10,7 @@ from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members import backup, timers
-from etcd_cluster.components.members.credentials import Credentials
+from etcd_cluster.components.members.credentials import Credentials, served_name
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.operation_input import MemberInput, RevisionInput, member_input
 from etcd_cluster.components.pki.certificates import Issuers
@@ -110,7 +110,7 @@ class MemberFiles(Component):
             shown=spec.backup is not None,
             opts=self.child(depends_on=uploads, transforms=installed.keep_if_left_out()),
         )
-        revision = _revision(spec.release.store, settings, credentials)
+        revision = _revision(spec, host.name, settings, credentials)
         self.desired = replace(member_input(host), revision=revision)
         self.not_after = credentials.not_after
         self.resources = [*uploads, install]
@@ -118,13 +118,20 @@ class MemberFiles(Component):
         self.register_outputs({})
 
 
-def _revision(release: str, settings: SettingsFiles, credentials: Credentials) -> RevisionInput:
+def _revision(
+    spec: ClusterSpec, member: str, settings: SettingsFiles, credentials: Credentials
+) -> RevisionInput:
+    release = spec.release.store
+    served = served_name(member)
+    alias = served if spec.gateway_clients and served != member else ""
     with_trust = pulumi.Output.all(settings, credentials.trust)
     return RevisionInput(
         release=release,
         settings=settings.apply(files.settings_digest),
         credentials=credentials.fingerprint,
-        restart=with_trust.apply(lambda both: files.restart_digest(release, *both)),
+        restart=with_trust.apply(
+            lambda both: files.restart_digest(release, both[0], both[1], alias)
+        ),
     )
 
 

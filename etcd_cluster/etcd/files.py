@@ -46,9 +46,17 @@ def settings_digest(plain: Mapping[str, str]) -> str:
     return _digest(plain)
 
 
-def restart_digest(release: str, plain: Mapping[str, str], trust: Mapping[str, str]) -> str:
-    """Changes if a member must restart: for another release, etcd.yml, unit or trust bundle."""
+def restart_digest(
+    release: str, plain: Mapping[str, str], trust: Mapping[str, str], gateway_name: str = ""
+) -> str:
+    """Changes if a member must restart: for another release, etcd.yml, unit or trust bundle.
+
+    `gateway_name` is the common name with which the gateway connects, unless it is the name of the
+    member. The gateway keeps its connection after a renewal.
+    """
     effective = {name: plain[name] for name in EFFECTIVE_ON_RESTART}
+    if gateway_name:
+        effective["gateway"] = gateway_name
     bundles = {f"trust/{name}": text for name, text in trust.items()}
     return _digest({"release": release, **effective, **bundles})
 

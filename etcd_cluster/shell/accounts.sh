@@ -34,15 +34,20 @@ print_accounts() { # AUTHENTICATION: on or off
   done
   wait
   ((count == 0)) || cat "$scratch"/answer.*
-  [[ "$1" == off ]] || print_logins
+  [[ "$1" == off ]] || printf '%s\n' "$LOGINS" | print_logins
 }
 
 # etcd shows no password, so only a login finds a wrong one. LOGINS has a user and its password on
 # each line. A here-string could be a file.
 print_logins() {
-  local name password
-  printf '%s\n' "$LOGINS" | while read -r name password; do
+  local name password count=0
+  while read -r name password; do
     grep -qxF -- "${name:-no user}" "$scratch/user" || continue
-    printf '%s\n' "$password" | print_answer login "$name" --user="$name" user get -- "$name"
+    count=$((count + 1))
+    printf '%s\n' "$password" |
+      print_answer login "$name" --user="$name" user get -- "$name" >"$scratch/login.$count" &
+    ((count % AT_ONCE)) || wait
   done
+  wait
+  ((count == 0)) || cat "$scratch"/login.*
 }

@@ -8,6 +8,7 @@ import pytest
 from etcd_cluster.components import accounts
 from etcd_cluster.components.pki import recorded
 from etcd_cluster.config.parse import parse
+from etcd_cluster.etcd import files
 from tests.components.stacks import RELEASE, existing, memory, own_program
 from tests.program import run
 
@@ -34,6 +35,7 @@ def test_the_tools_become_root_and_a_client_of_the_gateway_gets_a_password_and_n
     assert len(password) == 64
     plain = [value for one in program.values() for value in one.inputs.values() if SECRET not in str(value)]
     assert password not in str(plain)
+    assert rollout_input(program)["unused_password"] not in str(plain) + password
 
 
 @pytest.mark.slow
@@ -53,3 +55,17 @@ def test_tools_that_were_root_stay_so_without_the_key(name: str, *, is_root: boo
     request = {"type": recorded.REQUEST, "outputs": {"subject": {"commonName": name}}}
     last_run = memory(resources={"urn::c-m1-credentials-tools-request": request})
     assert accounts.with_root_tools(parse(CONFIG), last_run).root_tools == is_root
+
+
+@pytest.mark.slow
+def test_a_member_with_the_name_of_a_user_serves_another_one_and_restarts_for_its_gateway() -> None:
+    program = run(CONFIG | {"members": existing("admin", "m2", "root"), "clients": CLIENTS})
+    found = {}
+    for member in rollout_input(program)["members"]:
+        name, revision = member["name"], member["revision"]
+        plain = {files.CONFIG: program[f"c-{name}-files"].inputs[files.CONFIG]}
+        plain[files.UNIT] = (files.HERE / files.UNIT).read_text()
+        trust = dict.fromkeys(("peer-ca.crt", "client-ca.crt"), "authority\n")
+        served = program[f"c-{name}-credentials-server-request"].inputs["subject"]["commonName"]
+        found[served] = revision["restart"] != files.restart_digest(revision["release"], plain, trust)
+    assert found == {"member admin": True, "m2": False, "member root": True}

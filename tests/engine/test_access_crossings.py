@@ -198,9 +198,17 @@ def test_a_cluster_of_etcd_3_4_with_its_own_users_is_adopted(tmp_path: Path) -> 
         assert "does not name: patroni." in stack.failed_up()
         stack.configure(ON)
         stack.secret("clients.patroni.password", "known")
+        # All members and the former clients have one certificate, with the common name etcd.
+        [release_user] = re.findall(r"'etcdctl (role add [^']+)'", stack.failed_up())[:1]
+        stack.configure({"clients": CLIENTS | {"patroni": {"access": CLIENTS["patroni"]["access"]}}})
         assert "take from patroni the role pg" in stack.pulumi("preview")
         with former.writing_as_before(machines):
             stack.up()
-        assert rights(stack, machines) == RIGHTS
+        stack.configure(ON)
+        stack.secret("clients.patroni.password", "known")
+        assert release_user in stack.failed_up()
+        machines.run("m1", f"etcdctl {release_user}")
+        stack.up()
+        assert (access.users(machines), rights(stack, machines)) == (USERS, RIGHTS)
         stack.operation("status")
         stack.forget()

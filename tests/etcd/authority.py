@@ -18,7 +18,7 @@ HOUR = datetime.timedelta(hours=1)
 def write_credentials(directory: Path, addresses: Sequence[str]) -> None:
     """One authority for clients and one for peers, each with one certificate for all uses.
 
-    The tools certificate has the common name root.
+    The tools certificate has the common name root. nameless.crt has the same key, and no common name.
     """
     directory.mkdir(parents=True)
     planes = {
@@ -38,6 +38,8 @@ def write_credentials(directory: Path, addresses: Sequence[str]) -> None:
             tools = _leaf(_draft("root", authorities, leaf_key), addresses)
             _write(directory / paths.TOOLS_CERTIFICATE, tools.sign(authority_key, hashes.SHA256()))
             _write_key(directory / paths.TOOLS_KEY, leaf_key)
+            nameless = _leaf(_draft("client", authorities, leaf_key, NameOID.ORGANIZATION_NAME), addresses)
+            _write(directory / "nameless.crt", nameless.sign(authority_key, hashes.SHA256()))
 
 
 def _write_key(path: Path, key: ec.EllipticCurvePrivateKey) -> None:
@@ -45,11 +47,13 @@ def _write_key(path: Path, key: ec.EllipticCurvePrivateKey) -> None:
     path.write_bytes(key.private_bytes(pem, form, serialization.NoEncryption()))
 
 
-def _draft(subject: str, issuer: str, key: ec.EllipticCurvePrivateKey) -> x509.CertificateBuilder:
+def _draft(
+    subject: str, issuer: str, key: ec.EllipticCurvePrivateKey, kind: x509.ObjectIdentifier = NameOID.COMMON_NAME
+) -> x509.CertificateBuilder:
     now = datetime.datetime.now(datetime.UTC)
     return (
         x509.CertificateBuilder()
-        .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, subject)]))
+        .subject_name(x509.Name([x509.NameAttribute(kind, subject)]))
         .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, issuer)]))
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())

@@ -127,6 +127,7 @@ groups:
       - alert: EtcdRequestsFail
         expr: >-
           sum by (cluster) (rate(grpc_server_handled_total{job=~".*etcd.*", grpc_type="unary",
+          grpc_method!="Authenticate",
           grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m])) / (sum by
           (cluster) (rate(grpc_server_handled_total{job=~".*etcd.*", grpc_type="unary"}[5m])) > 1) > 0.05
         for: 10m

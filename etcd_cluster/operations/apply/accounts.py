@@ -9,6 +9,7 @@ from etcd_cluster.operations.errors import (
     ScriptError,
     UnreachableError,
 )
+from etcd_cluster.operations.observe.accounts import parse_common_name
 from etcd_cluster.operations.plan.account_steps import (
     AccountStep,
     ChangeUser,
@@ -19,7 +20,7 @@ from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.accounts import UNLOCK, Accounts, is_denial
+from etcd_cluster.operations.state.accounts import UNLOCK, Accounts, desired_passwords, is_denial
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, MoveAway, Way, way
 from etcd_cluster.operations.state.observed import Observation
@@ -69,7 +70,7 @@ async def _send(
 
 
 async def _change_user(step: ChangeUser, through: str, desired: Desired, hosts: Hosts) -> None:
-    passwords = {user.name: user.password.get_secret_value() for user in desired.users}
+    passwords = desired_passwords(desired)
     await _send(step.requests, through, desired, hosts, passwords.get(step.user, ""))
 
 
@@ -95,24 +96,13 @@ async def _enable(
 async def _host_with_root(accounts: Accounts, desired: Desired, hosts: Hosts) -> str:
     """The first member whose host is sure to be able to turn authentication off again."""
     for name in desired.names:
-        if accounts.is_root(_common_name(await hosts.run(name, Script("tools_certificate")))):
+        certificate = await hosts.run(name, Script("tools_certificate"))
+        if accounts.is_root(parse_common_name(certificate.encode())):
             return name
     raise OperationError(
         "authentication is not turned on, because no host has a tools certificate for root.",
         _reinstall_way(desired.names),
     )
-
-
-def _common_name(text: str) -> str:
-    # Slow to import.
-    from cryptography import x509  # noqa: PLC0415
-
-    from etcd_cluster.operations.observe.adoption_certificates import common_name  # noqa: PLC0415
-
-    try:
-        return common_name(x509.load_pem_x509_certificate(text.encode()))
-    except ValueError:
-        return ""
 
 
 def _undone_error(error: ScriptError | UnreachableError) -> OperationError:

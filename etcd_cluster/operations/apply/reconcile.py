@@ -23,6 +23,7 @@ from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.links import with_links
+from etcd_cluster.operations.plan.account_reads import begins_unrelated, next_steps
 from etcd_cluster.operations.plan.account_steps import AccountStep
 from etcd_cluster.operations.plan.accounts import watch_reminders
 from etcd_cluster.operations.plan.client_hosts import config_map_reminders
@@ -42,6 +43,7 @@ from etcd_cluster.operations.plan.unreachable import left_out_warning
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
+from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.client_hosts import DELIVERED, delivered_hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Command, way
@@ -183,6 +185,7 @@ async def _do_steps(
     reads_accounts: bool,
 ) -> Observation:
     seen: Observation | None = None
+    accounts: ObservedAccounts | None = None  # of an earlier turn, if no step has changed them
     has_begun = False
     surprises = 0
     peer_urls = {member.peer_url for member in desired.voters}
@@ -197,7 +200,10 @@ async def _do_steps(
         if turn - len(account_steps) >= most_steps:
             break
 
-        seen = await with_accounts(seen, desired, hosts) if reads_accounts else seen
+        seen = (
+            await _with_users(seen, accounts, planner, desired, hosts) if reads_accounts else seen
+        )
+        accounts = None
         seen, planned = await _plan_with_links(planner, seen, desired, hosts)
         steps = _steps_or_error(planned, done, seen, desired)
         if isinstance(steps, OperationError):
@@ -219,20 +225,55 @@ async def _do_steps(
             seen = None
             continue
 
-        step = steps[0]
-        print_progress(str(step))
         has_begun = True
         try:
-            seen = await apply_step(step, seen, desired, hosts)
-            done.append(step)
+            kept = seen.authentication if begins_unrelated(steps) else None
+            seen = await _apply_steps(
+                next_steps(steps), seen, desired, hosts, interrupts, done=done
+            )
+            accounts = kept
         except (UnreachableError, ScriptError, ChangedError) as error:
             surprises += 1
             if surprises > MAX_SURPRISES or not _is_surprise(error):
-                raise explain_denial(error, step, desired) from None
+                raise explain_denial(error, steps[0], desired) from None
             _announce_surprise(error)
             # Never repeat a step without a new observation: it may be done.
             seen = await _observe_after_pause(desired, hosts)
     raise NotHealthyError(f"{desired.cluster}: {ENDLESS}")
+
+
+async def _with_users(
+    seen: Observation,
+    earlier: ObservedAccounts | None,
+    planner: Planner,
+    desired: Desired,
+    hosts: Hosts,
+) -> Observation:
+    """The observation with the `earlier` accounts if the next step needs no newer ones."""
+    if earlier and earlier.accounts:
+        assumed = seen.model_copy(update={"authentication": earlier})
+        if begins_unrelated(planner(assumed, desired)):
+            return assumed
+    return await with_accounts(seen, desired, hosts)
+
+
+async def _apply_steps(
+    steps: Plan,
+    seen: Observation,
+    desired: Desired,
+    hosts: Hosts,
+    interrupts: Interrupts,
+    *,
+    done: list[Step],
+) -> Observation | None:
+    """The observation after the last step, if one was made."""
+    after = None
+    for step in steps:
+        interrupts.between_steps()
+        print_progress(str(step))
+        after = await apply_step(step, seen, desired, hosts)
+        done.append(step)
+    return after
 
 
 def _steps_or_error(

@@ -1,7 +1,9 @@
 """Reads whether etcd has authentication, and its users and roles."""
 
+import asyncio
 import base64
 import json
+from collections.abc import Mapping
 from typing import Any
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
@@ -15,12 +17,15 @@ from etcd_cluster.operations.state.accounts import (
     Accounts,
     ObservedAccounts,
     Permission,
+    desired_passwords,
     escaped,
 )
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.lines import values_by_word
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 WRONG_LOGIN = "authentication failed"
+NO_PASSWORD = "for no password user"  # noqa: S105  in that error
 
 
 async def observe_with_accounts(desired: Desired, hosts: Hosts) -> Observation:
@@ -46,12 +51,67 @@ async def read_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> Ob
         observed = parse_accounts(host.name, printed, desired)
         if not observed.is_denied:
             break
-    return observed
+    return await _with_served_names(observed, seen, desired, hosts)
+
+
+async def _with_served_names(
+    observed: ObservedAccounts, seen: Observation, desired: Desired, hosts: Hosts
+) -> ObservedAccounts:
+    if observed.accounts is None or desired.authentication is False:
+        return observed
+
+    async def read(host: ObservedHost) -> Mapping[str, list[str]]:
+        try:
+            printed = await hosts.run(host.name, Script("accounts_served"), desired.limits.observe)
+        except UnreachableError:
+            printed = ""
+        return values_by_word(printed)
+
+    members = [host for host in seen.hosts if host.name in desired.names]
+    try:
+        answers = await asyncio.gather(*map(read, members))
+    except ScriptError as error:
+        return ObservedAccounts(through=error.name, complaint=str(error))
+    has_gateway = any(values["gateway"] for values in answers)
+    if not has_gateway and not desired.gateway_users:
+        return observed
+    served: list[str] = []
+    for host, values in zip(members, answers, strict=True):
+        served += sorted(_served_names(host, values, desired))
+    return observed.model_copy(update={"has_gateway": has_gateway, "served": tuple(served)})
+
+
+def _served_names(
+    host: ObservedHost, values: Mapping[str, list[str]], desired: Desired
+) -> set[str]:
+    texts = values["server"]
+    if desired.renewal and desired.renewal.adopted:
+        # The phase `sign` restarts no member, and a gateway keeps its connection.
+        texts = [*texts, *values["former"]]
+    names = {parse_common_name(base64.b64decode(text)) for text in texts}
+    if host.former and host.former.server:
+        names.add(host.former.server.common_name)
+    return {escaped(name.encode()) for name in names if name}
+
+
+def parse_common_name(certificate: bytes) -> str:
+    """The user of this certificate in PEM format; empty if it has none, or is damaged."""
+    # Slow to import.
+    from cryptography import x509  # noqa: PLC0415
+
+    from etcd_cluster.operations.observe.adoption_certificates import common_name  # noqa: PLC0415
+
+    try:
+        return common_name(x509.load_pem_x509_certificate(certificate))
+    except ValueError:
+        return ""
 
 
 def _script(host: ObservedHost, desired: Desired) -> Script:
-    passwords = {user.name: user.password.get_secret_value() for user in desired.users}
-    logins = "\n".join(f"{name} {password}" for name, password in passwords.items() if password)
+    passwords = desired_passwords(desired)
+    if host.former:  # etcd 3.4 does not report that a user has no password
+        passwords = {name: passwords[name] for name in desired.gateway_users if name in passwords}
+    logins = "\n".join(f"{name} {password}" for name, password in passwords.items())
     seconds = request_seconds(desired)
     if host.former is None or host.former.process.starter == "stack":
         endpoint = desired.member(host.name).loopback_client_url
@@ -67,12 +127,15 @@ def _script(host: ObservedHost, desired: Desired) -> Script:
 def parse_accounts(through: str, printed: str, desired: Desired) -> ObservedAccounts:
     """Parses the output of shell/accounts.sh."""
     answers: dict[str, dict[str, str]] = {"status": {}, "user": {}, "role": {}, "login": {}}
+    refused: dict[str, str] = {}
     try:
         for line in filter(None, printed.split("\n")):
             kind, answer, name = line.split("\t", 2)
             if kind in answers:
                 answers[kind][escaped(name.encode())] = answer
-            elif kind != "login failed" or WRONG_LOGIN not in answer:
+            elif kind == "login failed" and WRONG_LOGIN in answer:
+                refused[name] = answer
+            else:
                 complaint = parse_etcdctl_error(answer).removeprefix("Error: ")
                 return ObservedAccounts(through=through, complaint=complaint or "no error output")
         is_enabled = answers["status"][""] == "on"
@@ -85,11 +148,14 @@ def parse_accounts(through: str, printed: str, desired: Desired) -> ObservedAcco
         return ObservedAccounts(through=through, complaint=complaint)
     with_password = {user.name for user in desired.users if user.gateway and is_enabled}
     wrong_passwords = with_password.intersection(accounts.users).difference(answers["login"])
+    passwordless = {name for name, answer in refused.items() if NO_PASSWORD in answer}
     return ObservedAccounts(
         through=through,
         accounts=accounts,
         is_enabled=is_enabled,
         wrong_passwords=tuple(sorted(wrong_passwords)),
+        passwordless=tuple(sorted(wrong_passwords & passwordless)),
+        stray_passwords=tuple(sorted(refused.keys() - passwordless - with_password)),
     )
 
 

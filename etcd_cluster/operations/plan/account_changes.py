@@ -2,7 +2,12 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.operations.plan.account_steps import GiveRights, TakeRights
+from etcd_cluster.operations.plan.account_steps import (
+    ChangePassword,
+    DropPassword,
+    GiveRights,
+    TakeRights,
+)
 from etcd_cluster.operations.state.accounts import (
     NO_END,
     READ,
@@ -10,6 +15,7 @@ from etcd_cluster.operations.state.accounts import (
     ROOT,
     WRITE,
     Accounts,
+    ObservedAccounts,
     Permission,
     desired_permissions,
     own_role,
@@ -21,12 +27,12 @@ ROOT_USER = DesiredUser(name=ROOT, has_all=True)
 
 
 def plan_grants(
-    accounts: Accounts, desired: Desired, wrong_passwords: Iterable[str] = ()
+    accounts: Accounts, desired: Desired, passwordless: Iterable[str] = ()
 ) -> list[GiveRights]:
-    """The steps until every desired user can log in, and has at least its rights."""
+    """The steps until every desired user exists, and has at least its rights."""
     users = (ROOT_USER, *desired.users)
     grants = [_plan_grant(accounts, user) for user in users]
-    renewals = [plan_renewal(user) for user in users if user.name in wrong_passwords]
+    renewals = [plan_renewal(user) for user in users if user.name in passwordless]
     return [*filter(None, grants), *renewals]
 
 
@@ -36,6 +42,27 @@ def plan_renewal(user: DesiredUser) -> GiveRights:
     requests += [f"user grant-role -- {user.name} {role}" for role in _desired_roles(user)]
     words = f"set the password of {user.name}"
     return GiveRights(user=user.name, words=words, requests=tuple(requests))
+
+
+def plan_passwords(
+    observed: ObservedAccounts, desired: Desired
+) -> list[ChangePassword | DropPassword]:
+    """The steps until only the desired passwords work. Each is one request: no user is missing."""
+    changes = [
+        ChangePassword(user=name, words=f"set the password of {name}", requests=_passwd(name))
+        for name in observed.wrong_passwords
+        if name not in observed.passwordless
+    ]
+    # With their former certificates, the clients of an adopted cluster may need these passwords.
+    drops = [
+        DropPassword(user=name, words=f"take from {name} its password", requests=_passwd(name))
+        for name in (() if desired.adopt else observed.stray_passwords)
+    ]
+    return [*drops, *changes]
+
+
+def _passwd(name: str) -> tuple[str]:
+    return (f"user passwd --interactive=false -- {name}",)
 
 
 def plan_revocations(
@@ -49,7 +76,7 @@ def plan_revocations(
     unwanted = accounts.own_users - {user.name for user in desired.users}
     if deletes_others:
         unwanted.update(accounts.other_users(desired))
-    deletions = [_plan_deletion(accounts, name) for name in sorted(unwanted)]
+    deletions = [plan_deletion(accounts, name) for name in sorted(unwanted)]
     return [*filter(None, revocations), *deletions]
 
 
@@ -112,7 +139,8 @@ def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None
     return TakeRights(user=user.name, words=words, requests=tuple(requests))
 
 
-def _plan_deletion(accounts: Accounts, name: str) -> TakeRights:
+def plan_deletion(accounts: Accounts, name: str) -> TakeRights:
+    """Deletes the user and its own role."""
     requests = [f"user delete -- {name}"] if name in accounts.users else []
     if own_role(name) in accounts.roles:
         requests.append(f"role delete -- {own_role(name)}")

@@ -1,5 +1,6 @@
 """The steps for etcd's users. They change the data of the cluster, and no member."""
 
+from etcd_cluster.operations.plan.client_hosts_steps import UpdateClient
 from etcd_cluster.operations.plan.steps import Step
 
 
@@ -19,11 +20,29 @@ class ChangeUser(AccountStep):
 
 
 class GiveRights(ChangeUser):
-    """Adds a user or rights, or sets a password."""
+    """Adds a user or rights."""
 
 
 class TakeRights(ChangeUser):
     """Removes rights, or a user."""
+
+
+class DropPassword(TakeRights):
+    """Replaces a password with one that no client has."""
+
+
+class ChangePassword(ChangeUser):
+    """Sets a password, and brings it to the hosts of the client at once.
+
+    etcd has one password for each user. So if a host fails, all get the former one again.
+    """
+
+    updates: tuple[UpdateClient, ...] = ()
+
+    @property
+    def action(self) -> str:
+        """The text without the reason."""
+        return ", then ".join([self.words, *map(str, self.updates)])
 
 
 class EnableAuthentication(AccountStep):

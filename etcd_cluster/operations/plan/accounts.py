@@ -7,18 +7,25 @@ is turned on, after all other steps: until then, clients and tools may have thei
 from collections.abc import Iterable, Iterator
 
 from etcd_cluster.operations.plan import account_changes
+from etcd_cluster.operations.plan.account_gateway import (
+    gateway_warnings,
+    plan_served_deletions,
+    refuse_gateway,
+)
 from etcd_cluster.operations.plan.account_steps import (
     CompareAccounts,
     DisableAuthentication,
+    DropPassword,
     EnableAuthentication,
     TakeRights,
 )
-from etcd_cluster.operations.plan.adoption_accounts import refuse_enabling
+from etcd_cluster.operations.plan.adoption_accounts import password_warnings, refuse_enabling
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Bootstrap, Plan, Refusal, Step
 from etcd_cluster.operations.state.accounts import (
     DISABLE_AS_ROOT,
     OPEN_WATCHES,
+    ROOT,
     Accounts,
     ObservedAccounts,
 )
@@ -42,7 +49,8 @@ def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired
     # A cluster that needs a repair may not answer for long, and the repair needs no user.
     reachable = without_unreachable(seen, desired)
     is_settled = not (health_issues(seen, reachable) or members_to_take_over(seen, desired))
-    if is_settled and (refused := refuse_enabling(observed, desired)):
+    refused = refuse_enabling(observed, desired) or refuse_gateway(observed, desired)
+    if is_settled and refused:
         return refused
     opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
     if is_settled and len(seen.identities) == len(reachable.members):
@@ -66,17 +74,24 @@ def plan_restored_accounts(seen: Observation, desired: Desired) -> Plan | Refusa
 def _plan_changes(
     observed: ObservedAccounts, accounts: Accounts, desired: Desired, *, is_restore: bool
 ) -> tuple[Plan, Plan]:
-    """The steps that give rights, and those that take some."""
+    """The steps that lock no client out, and those that can."""
     if not desired.authentication:
         return (DisableAuthentication(),) if observed.is_enabled else (), ()
-    grants = account_changes.plan_grants(accounts, desired, observed.wrong_passwords)
+    deletions = plan_served_deletions(observed, desired)
+    opening = (*deletions, *account_changes.plan_grants(accounts, desired, observed.passwordless))
+    deleted = {step.user for step in deletions}
     revocations = account_changes.plan_revocations(accounts, desired, deletes_others=is_restore)
+    revocations = [step for step in revocations if step.user not in deleted]
     if observed.is_enabled:
-        return tuple(grants), tuple(revocations)
-    # In a snapshot, any user can have a password that other people know.
-    users = (account_changes.ROOT_USER, *desired.users)
-    renewals = [account_changes.plan_renewal(one) for one in users if one.gateway or is_restore]
-    return tuple(grants), (*revocations, EnableAuthentication(renewals=tuple(renewals)))
+        return opening, (*revocations, *account_changes.plan_passwords(observed, desired))
+    # In a snapshot, any user can have a password that other people know. And etcd deletes root
+    # only now, while authentication is off.
+    renewals = [
+        account_changes.plan_renewal(user)
+        for user in (account_changes.ROOT_USER, *desired.users)
+        if user.gateway or is_restore or (user.name == ROOT and not desired.adopt)
+    ]
+    return opening, (*revocations, EnableAuthentication(renewals=tuple(renewals)))
 
 
 def _refuse_unread(observed: ObservedAccounts) -> Refusal:
@@ -86,8 +101,14 @@ def _refuse_unread(observed: ObservedAccounts) -> Refusal:
     return refusal(problem, way(Wait(until="etcd answers again"), AGAIN))
 
 
+def account_warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
+    """The ways in which a client can get more than its rights."""
+    observed = seen.authentication
+    return (*gateway_warnings(observed, desired), *password_warnings(observed, desired))
+
+
 def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:
     """A warning if these steps take rights from clients that may be connected."""
     kinds = set(map(type, steps))
-    if kinds & {TakeRights, EnableAuthentication} and Bootstrap not in kinds:
+    if kinds & {TakeRights, DropPassword, EnableAuthentication} and Bootstrap not in kinds:
         yield OPEN_WATCHES

@@ -1,7 +1,8 @@
 """Keeps an adoption from locking out clients that still have their former certificates. Pure."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
+from etcd_cluster.operations.plan.account_gateway import refuse_gateway
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import PAGE, Accounts, ObservedAccounts, tools_user
@@ -35,7 +36,21 @@ def refuse_former_accounts(
         return refusal(problem, way(Wait(until="etcd answers again"), AGAIN))
     if not observed.is_enabled:
         return refuse_enabling(observed, desired)
-    return _refuse_unnamed(observed.accounts, desired, formers) or _refuse_passwords(observed)
+    return (
+        _refuse_unnamed(observed.accounts, desired, formers)
+        or _refuse_passwords(observed)
+        or refuse_gateway(observed, desired)
+    )
+
+
+def password_warnings(observed: ObservedAccounts | None, desired: Desired) -> Iterator[str]:
+    """A warning while an adopted cluster keeps passwords that the configuration does not have."""
+    if observed and observed.stray_passwords and desired.adopt:
+        yield (
+            f"the former passwords of these users still work, from every client: "
+            f"{comma_list(observed.stray_passwords)}. They end in the phase 'sign'. "
+            f"Before that, make sure that no client logs in with them ({PAGE})"
+        )
 
 
 def refuse_enabling(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
@@ -59,6 +74,7 @@ def _refuse_unnamed(
 ) -> Refusal | None:
     of_members = {*desired.names, *map(tools_user, desired.names)}
     of_members.update(former.tools.common_name for former in formers.values() if former.tools)
+    of_members.update(former.server.common_name for former in formers.values() if former.server)
     others = set(accounts.other_users(desired)) - of_members
     names = sorted(others.difference(accounts.without_rights(others)))
     if not names:

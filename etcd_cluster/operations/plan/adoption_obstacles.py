@@ -134,7 +134,8 @@ def _denial_obstacle(user: str) -> AdoptionObstacle:
     return AdoptionObstacle(
         "grant_root",
         f"authentication is enabled, and the common name {word} does not have the role root. "
-        "This program asks etcd with that certificate of the member",
+        "This program asks etcd with that certificate of the member. "
+        "Until the takeover has ended, clients of etcd's gateway can use that role too",
         f"run 'etcdctl user add {word} --no-password' and 'etcdctl user grant-role {word} root' "
         "as the user root of etcd",
     )

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from etcd_cluster.operations.plan.accounts import account_warnings
 from etcd_cluster.operations.plan.adoption_steps import TakeOver
 from etcd_cluster.operations.plan.client_hosts import client_problems
 from etcd_cluster.operations.plan.members import names_of, quorum_of
@@ -87,7 +88,7 @@ def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
 
 def warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
     """What needs attention, also if nothing is changed or refused."""
-    texts = [*link_warnings(seen)]
+    texts = [*link_warnings(seen), *account_warnings(seen, desired)]
     backups = seen.backups
     if backups and backups.warnings:
         heading = f"the backups of {desired.cluster} need attention:"

@@ -132,6 +132,10 @@ class ObservedAccounts(Record):
     accounts: Accounts | None = None  # None: they could not be read
     is_enabled: bool = False
     wrong_passwords: tuple[str, ...] = ()  # users that cannot log in with the desired password
+    passwordless: tuple[str, ...] = ()  # those of them that were added without a password
+    stray_passwords: tuple[str, ...] = ()  # users that have a password, and must have none
+    has_gateway: bool = False  # on any member
+    served: tuple[str, ...] = ()  # the common names with which each member's gateway may connect
     complaint: str = ""  # why the accounts could not be read
 
     @property
@@ -156,6 +160,14 @@ def desired_permissions(user: DesiredUser) -> list[Permission]:
         *(Permission.for_prefix(READ, prefix) for prefix in user.read),
         *(Permission.for_prefix(READ_AND_WRITE, prefix) for prefix in user.write),
     ]
+
+
+def desired_passwords(desired: Desired) -> dict[str, str]:
+    """The only password with which each user may log in, if the stack has created it."""
+    passwords = {ROOT: desired.unused_password}
+    for user in desired.users:
+        passwords[user.name] = user.password if user.gateway else desired.unused_password
+    return {name: secret.get_secret_value() for name, secret in passwords.items() if secret}
 
 
 def tools_user(member: str) -> str:

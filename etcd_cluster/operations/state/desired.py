@@ -238,6 +238,8 @@ class Desired(Record):
     root_tools: bool = False  # the desired tools certificates have the common name root
     authentication: bool | None = None  # None: no plan changes it, or any user
     users: tuple[DesiredUser, ...] = ()  # only with authentication
+    # etcd cannot take a password away. This one replaces it, and no client gets it.
+    unused_password: SecretStr = SecretStr("")
     # How to get a backup from the store when the stack is gone.
     recovery_page: SecretStr = SecretStr("")
     # The configured login to the backup store. Hosts may have a former one.
@@ -254,6 +256,11 @@ class Desired(Record):
     def names(self) -> tuple[str, ...]:
         """The names of all members, in their order."""
         return tuple(target.name for target in self.members)
+
+    @property
+    def gateway_users(self) -> tuple[str, ...]:
+        """The names of the users that log in with a password."""
+        return tuple(user.name for user in self.users if user.gateway)
 
     def member(self, name: str) -> Member:
         """The etcd member of that name; KeyError if it is not in the configuration."""

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from tests.operations.walk.world import World
 
-READING = {"accounts", "try_tools", "tools_certificate"}
+READING = {"accounts", "accounts_served", "try_tools", "tools_certificate"}
 DENIED = "etcdserver: permission denied"
 KINDS = {"read": 0, "write": 1, "readwrite": 2}
 
@@ -71,9 +71,13 @@ class AccountScripts:
             ]
             lines.append(("role", json.dumps({"perm": listed}), role))
         for name, password in map(str.split, self["LOGINS"].splitlines() if users.is_enabled else ()):
-            is_right = users.passwords.get(name) == password
-            lines.append(("login", "", name) if is_right else ("login failed", "authentication failed", name))
+            if (present := users.passwords.get(name)) is not None:
+                error = "authentication failed" + ("" if present else ", password was given for no password user")
+                lines.append(("login", "", name) if present == password else ("login failed", error, name))
         return "".join("\t".join(line) + "\n" for line in lines)
+
+    def _accounts_served(self: Any) -> str:
+        return f"gateway on\nserver {_encoded(_certificate(self.name))}\n" if self.machine.current else ""
 
     def _change_accounts(self: Any) -> None:
         self.require(self.world.has_quorum(self.name), "context deadline exceeded", 1)

@@ -176,6 +176,7 @@ def _accounts(configuration: Configuration, stack: Stack) -> dict[str, Any]:
     if configuration.other_client:
         users.append({"name": "other", configuration.other_client: ["/other/"], "gateway": True, "password": "secret"})
     keys = {"authentication": configuration.authentication, "users": users if configuration.authentication else []}
+    keys |= {"unused_password": "unused"} if configuration.authentication else {}
     return keys | {"root_tools": True} if stack.root_tools else {}
 
 

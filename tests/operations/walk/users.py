@@ -28,7 +28,7 @@ class Users:
     def allows(self, user: str, right: str = "root") -> bool:
         return not self.is_enabled or bool({"root", right} & self.rights(user))
 
-    def after(self, request: str, password: str = "") -> "Users":
+    def after(self, request: str, password: str = "") -> "Users":  # noqa: C901  a case for each request
         """The users after this command of etcdctl; KeyError if etcd refuses it."""
         roles_of, passwords, is_enabled = dict(self.roles_of), dict(self.passwords), self.is_enabled
         permissions = {role: dict(ranges) for role, ranges in self.permissions.items()}
@@ -37,6 +37,8 @@ class Users:
                 is_enabled = verb == "enable"
             case ["user", "add", login, name] if name not in roles_of:
                 roles_of[name], passwords[name] = frozenset(), "" if login == "--no-password" else password
+            case ["user", "passwd", _, name]:
+                passwords[name] = passwords[name] and password
             case ["user", "delete", name] if not (is_enabled and name == "root"):
                 del roles_of[name], passwords[name]
             case ["user", "grant-role", name, role] if role in {"root", *permissions}:

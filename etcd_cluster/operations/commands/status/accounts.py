@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from etcd_cluster.operations.commands.status.inspection import Inspection
 from etcd_cluster.operations.observe.accounts import read_accounts
 from etcd_cluster.operations.plan.account_changes import plan_grants, plan_revocations
+from etcd_cluster.operations.plan.account_gateway import open_users
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.accounts import (
     OPEN_WATCHES,
@@ -27,6 +28,7 @@ class AuthenticationStatus(Record):
     differing: tuple[str, ...] = ()  # users whose rights or password are not the configured ones
     excessive: tuple[str, ...] = ()  # those of them with more rights than are configured
     other_users: tuple[str, ...] = ()  # that the configuration never had
+    open_users: tuple[str, ...] = ()  # clients of the gateway have their rights without a login
 
 
 async def read_authentication(
@@ -48,16 +50,21 @@ def authentication_status(seen: Observation, desired: Desired) -> Authentication
     configured = desired.authentication
     if accounts is None:
         return AuthenticationStatus(enabled=observed.is_denied or None, configured=configured)
+    opened = tuple(open_users(observed, desired))
     if not configured:
-        return AuthenticationStatus(enabled=observed.is_enabled, configured=configured)
-    missing = {step.user for step in plan_grants(accounts, desired, observed.wrong_passwords)}
-    excessive = {step.user for step in plan_revocations(accounts, desired)}
+        return AuthenticationStatus(
+            enabled=observed.is_enabled, configured=configured, open_users=opened
+        )
+    missing = {step.user for step in plan_grants(accounts, desired)}
+    missing.update(observed.wrong_passwords, () if desired.adopt else observed.stray_passwords)
+    excessive = {step.user for step in plan_revocations(accounts, desired)}.union(opened)
     return AuthenticationStatus(
         enabled=observed.is_enabled,
         configured=configured,
         differing=tuple(sorted(missing | excessive)),
         excessive=tuple(sorted(excessive)),
         other_users=tuple(name for name in accounts.other_users(desired) if name not in excessive),
+        open_users=opened,
     )
 
 

@@ -20,6 +20,8 @@ from etcd_cluster.operations.commands.status.client_hosts import (
 )
 from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
 from etcd_cluster.operations.observe.client_hosts import observe_with_clients
+from etcd_cluster.operations.plan.account_gateway import gateway_fix
+from etcd_cluster.operations.plan.accounts import account_warnings
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, health_summary, only_voters
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -99,7 +101,7 @@ class ClusterStatus(Record):
     authentication: AuthenticationStatus | None = Field(
         default=None, exclude_if=lambda value: value is None
     )
-    warnings: tuple[str, ...] = ()  # about broken links, and the size of the database
+    warnings: tuple[str, ...] = ()  # about broken links, rights, and the size of the database
     renewal: Rotation | None = Field(default=None, exclude_if=lambda value: value is None)
     backups: BackupSummary | None = Field(default=None, exclude_if=lambda value: value is None)
 
@@ -107,6 +109,8 @@ class ClusterStatus(Record):
     def as_desired(self) -> bool:
         """Whether every member is as desired, no step is planned, and no client is locked out."""
         if self.denied or self.broken_links or self.preview.steps != NOTHING_TO_CHANGE:
+            return False
+        if self.authentication and self.authentication.open_users:
             return False
         if any(host.problem for host in self.client_hosts):
             return False
@@ -139,10 +143,12 @@ def build_status(
     denied = denied_users(seen, inspections, desired)
     is_locked_out = bool(denied) and desired.authentication is None
     client_hosts = client_host_statuses(seen, desired)
+    planned = _with_findings(preview(seen, desired), members, is_locked_out=is_locked_out)
+    fix = planned.fix or gateway_fix(seen.authentication, desired)  # the warning has its text
     return ClusterStatus(
         cluster=desired.cluster,
         state=_first_line(seen, desired),
-        preview=_with_findings(preview(seen, desired), members, is_locked_out=is_locked_out),
+        preview=planned.model_copy(update={"fix": fix}),
         members=members,
         clients=desired.clients,
         client_hosts=client_hosts,
@@ -150,7 +156,11 @@ def build_status(
         authentication=authentication_status(seen, desired),
         expiring=expiry_warnings(desired, seen.clock),
         broken_links=seen.broken_links,
-        warnings=(*link_warnings(seen), *space.space_warnings(seen, desired)),
+        warnings=(
+            *link_warnings(seen),
+            *account_warnings(seen, desired),
+            *space.space_warnings(seen, desired),
+        ),
         renewal=desired.renewal,
         backups=seen.backups,
     )

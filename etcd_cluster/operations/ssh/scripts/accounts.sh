@@ -4,7 +4,11 @@
 source "$LIBRARY/accounts.sh"
 source "$LIBRARY/as_root.sh"
 
-ask() { as_root --command-timeout="${SECONDS_EACH}s" "$@"; }
+ask() { # only a list chooses the certificate: a failed login is no reason for another one
+  local how=here
+  [[ "$2" != list ]] || how=as_root
+  "$how" --command-timeout="${SECONDS_EACH}s" "$@"
+}
 
 read_key() { here --command-timeout="${SECONDS_EACH}s" "$@" get "$TEST_KEY" --keys-only 2>&1; }
 
