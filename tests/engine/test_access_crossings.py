@@ -212,3 +212,37 @@ def test_a_cluster_of_etcd_3_4_with_its_own_users_is_adopted(tmp_path: Path) -> 
         assert (access.users(machines), rights(stack, machines)) == (USERS, RIGHTS)
         stack.operation("status")
         stack.forget()
+
+
+def test_a_client_with_hosts_can_log_in_after_each_change_of_its_password(tmp_path: Path) -> None:
+    files = "--cacert ca.crt --cert client.crt --key client.key --endpoints $(cat endpoints)"
+    login = f"cat password - <<<'' | /opt/etcd/current/bin/etcdctl {files} --user patroni get /service/a"
+    on_hosts = {"hosts": {"m1": {}, "m2": {}}, "directory": "/etc/app", "timeout": "2s"}
+    patroni = CLIENTS["patroni"] | on_hosts | {"check": "! cmp -s password /root/bad"}
+    with cluster("password", tmp_path, authentication=True, clients=CLIENTS | {"patroni": patroni}) as (
+        stack,
+        machines,
+    ):
+
+        def passwords() -> list[str]:
+            return [machines.run(name, f"cd /etc/app && {login} >/dev/null && cat password") for name in ("m1", "m2")]
+
+        before = passwords()
+        machines.run("m2", "printf s3cond >/root/bad")
+        stack.secret("clients.patroni.password", "s3cond")
+        printed = stack.failed_up()
+        assert ("has its former password in etcd again" in printed, passwords()) == (True, before)
+        assert before[0] not in printed
+
+        machines.run("m2", "rm /root/bad")
+        stack.configure({"settings": {"log_level": "warn"}})
+        printed = stack.up()
+        assert printed.rindex("s  restart m") < printed.rindex("s  set the password of patroni")
+        assert passwords() == ["s3cond"] * 2
+
+        stack.configure({"clients": CLIENTS | {"patroni": patroni | {"gateway": False}}})
+        stack.up()
+        assert "password" not in machines.run("m2", "ls /etc/app")
+        assert "authentication failed" in machines.attempt("m1", "etcdctl --user patroni:s3cond get a 2>&1").stdout
+        assert rights(stack, machines) == RIGHTS
+        stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")

@@ -9,7 +9,7 @@ from etcd_cluster.operations.errors import (
     ScriptError,
     UnreachableError,
 )
-from etcd_cluster.operations.observe.accounts import parse_common_name
+from etcd_cluster.operations.observe.accounts import WRONG_LOGIN, parse_common_name
 from etcd_cluster.operations.plan.account_steps import (
     AccountStep,
     ChangeUser,
@@ -41,6 +41,18 @@ async def apply_account_step(
             await _enable(step, observed.accounts, desired, hosts)
         case _:
             raise ChangedError("the users of etcd were not read")
+
+
+async def can_log_in(user: str, seen: Observation, desired: Desired, hosts: Hosts) -> bool:
+    """Whether etcd accepts the password that this desired state has for the user."""
+    login = ChangeUser(user=user, words="", requests=(f"--user={user} user get -- {user}",))
+    try:
+        await apply_account_step(login, seen, desired, hosts)
+    except ScriptError as error:
+        if WRONG_LOGIN not in error.stderr:
+            raise
+        return False
+    return True
 
 
 def explain_denial(error: OperationError, step: Step, desired: Desired) -> OperationError:

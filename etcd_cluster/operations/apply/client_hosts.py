@@ -1,6 +1,6 @@
 """Changes the files of a client on one host, and brings the former ones back if its check fails."""
 
-from collections.abc import Collection
+from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass
 
 from etcd_cluster.etcd import kubeadm
@@ -27,11 +27,14 @@ from etcd_cluster.operations.state.client_hosts import (
     ObservedClientHost,
     changed_texts,
     client_targets,
+    dropped_files,
+    has_other_password,
     text_digest,
     uses_other_etcd,
     with_only_endpoints,
 )
 from etcd_cluster.operations.state.client_hosts_manifest import with_flags
+from etcd_cluster.operations.state.client_texts import PASSWORD
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, way
 from etcd_cluster.operations.state.observed import Observation
@@ -51,18 +54,33 @@ async def apply_client_step(
     targets = client_targets(desired)
     observed = {host.name: host for host in seen.client_hosts}
     match step:
-        case UpdateClient(members=(name,)):
-            drops_member = len(seen.member_list) > len(step.endpoints)
-            change = _ClientChange(
-                step, targets[name], observed[name], desired, hosts, drops_member
-            )
-            await change.apply()
+        case UpdateClient():
+            await update_client(step, seen, desired, hosts)
         case StopApiServers():
             await run_on_hosts(hosts, step.members, lambda name: _stop_script(targets[name]), 120)
         case StartApiServers():
             await run_on_hosts(
                 hosts, step.members, lambda name: _start_script(step, targets[name], observed[name])
             )
+
+
+async def update_client(
+    step: UpdateClient,
+    seen: Observation,
+    desired: Desired,
+    hosts: Hosts,
+    restore_password: Callable[[], Awaitable[None]] | None = None,
+) -> None:
+    """Updates one host. If that fails, `restore_password` gives etcd the former password first."""
+    [host] = [host for host in seen.client_hosts if host.name in step.members]
+    target = client_targets(desired)[host.name]
+    drops_member = len(seen.member_list) > len(step.endpoints)
+    is_enabled = seen.authentication is not None and seen.authentication.is_enabled
+    logs_in = is_enabled and PASSWORD in target.texts and not uses_other_etcd(host, desired)
+    keeps_password = logs_in and restore_password is None
+    await _ClientChange(
+        step, target, host, desired, hosts, drops_member, keeps_password, restore_password
+    ).apply()
 
 
 def _stop_script(target: ClientTarget) -> Script:
@@ -88,6 +106,8 @@ class _ClientChange:
     desired: Desired
     hosts: Hosts
     drops_member: bool  # which leaves after this step
+    keeps_password: bool  # also after a failure, because etcd has no other one
+    restore_password: Callable[[], Awaitable[None]] | None
 
     async def apply(self) -> None:
         if self.before.api_server and self.target.texts and self.step.files:
@@ -147,12 +167,21 @@ class _ClientChange:
         """The error of the step, after the former files are back."""
         name = self.target.name
         print_progress(f"{name}: {reason}")
+        if self.restore_password:
+            await self.restore_password()
+        staying = PASSWORD if self.keeps_password else ""
         now = await checks.observe_reachable(self.target, self.desired, self.hosts)
-        files = (await self._run(client_script("undo", self.target, STAY=""))).split()
+        files = (await self._run(client_script("undo", self.target, STAY=staying))).split()
         result = "Its files are the same as before"
         if files:
             print_progress(f"{name} has its former files again")
             result = await self._check_former_files(files, now)
+        if (
+            staying
+            and has_other_password(self.before, self.target)
+            and not has_other_password(now, self.target)
+        ):
+            result += ". Only its password stays new, because etcd does not accept the former one"
         added = ", ".join(file for file in self._missing_files() if file in now.files)
         if added and self.before.files:
             result += f". It keeps the new {added}, which it did not have"
@@ -216,10 +245,15 @@ class _ClientChange:
         changed = set(changed_texts(self.before, self.target)).difference(self.step.files)
         texts = {name: text for name, text in self.target.texts.items() if name not in changed}
         digests = {name: text_digest(text) for name, text in texts.items()}
+        recorded = dict(self.before.record.files)
+        to_remove = set(dropped_files(self.before, self.target)).difference(self.step.files)
+        if self.target.texts:
+            for name in recorded.keys() - self.target.texts.keys() - to_remove:
+                del recorded[name]
         return ClientRecord(
             stack=self.desired.token_prefix,
             check=text_digest(self.target.client.check),
-            files={**self.before.record.files, **digests},
+            files={**recorded, **digests},
         )
 
     def _missing_files(self) -> list[str]:

@@ -22,7 +22,7 @@ from etcd_cluster.operations.apply.scripts import (
 from etcd_cluster.operations.errors import ChangedError, NotHealthyError
 from etcd_cluster.operations.observe.packets import find_packet_losses
 from etcd_cluster.operations.observe.wait import wait_for_reachable, wait_healthy
-from etcd_cluster.operations.plan.account_steps import AccountStep
+from etcd_cluster.operations.plan.account_steps import AccountStep, ChangePassword
 from etcd_cluster.operations.plan.adoption_steps import GiveBack, TakeOver
 from etcd_cluster.operations.plan.client_hosts_steps import ClientStep
 from etcd_cluster.operations.plan.firewall import desired_firewall
@@ -71,7 +71,7 @@ async def apply_step(
         await adoption.apply_adoption_step(step, seen, desired, hosts)
         return None
     if isinstance(step, AccountStep):
-        await apply_account_step(step, seen, desired, hosts)
+        await _change_accounts(step, seen, desired, hosts)
         return None
     if isinstance(step, ClientStep):
         from etcd_cluster.operations.apply import client_hosts  # noqa: PLC0415  slow to import
@@ -89,6 +89,18 @@ async def apply_step(
         if needs_peers and not isinstance(error, ChangedError):
             await _raise_if_packets_are_lost(error, desired, hosts)
         raise
+
+
+async def _change_accounts(
+    step: AccountStep, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    if isinstance(step, ChangePassword) and step.updates:
+        # Slow to import.
+        from etcd_cluster.operations.apply import client_hosts_passwords  # noqa: PLC0415
+
+        await client_hosts_passwords.change_password(step, seen, desired, hosts)
+    else:
+        await apply_account_step(step, seen, desired, hosts)
 
 
 def _is_adoption_step(step: Step, seen: Observation) -> bool:

@@ -45,7 +45,7 @@ def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired
     if any(isinstance(step, Bootstrap) for step in plan):
         observed = ObservedAccounts(accounts=Accounts())
     if observed.accounts is None:
-        return (*plan, CompareAccounts()) if plan else _refuse_unread(observed)
+        return (*plan, CompareAccounts()) if plan else refuse_unread(observed)
     # A cluster that needs a repair may not answer for long, and the repair needs no user.
     reachable = without_unreachable(seen, desired)
     is_settled = not (health_issues(seen, reachable) or members_to_take_over(seen, desired))
@@ -64,7 +64,7 @@ def plan_restored_accounts(seen: Observation, desired: Desired) -> Plan | Refusa
     if observed is None or desired.authentication is None:
         return ()
     if observed.accounts is None:
-        return _refuse_unread(observed)
+        return refuse_unread(observed)
     # The clients of an adopted cluster may still log in as users that they had before.
     is_restore = not desired.adopt
     opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=is_restore)
@@ -94,7 +94,8 @@ def _plan_changes(
     return opening, (*revocations, EnableAuthentication(renewals=tuple(renewals)))
 
 
-def _refuse_unread(observed: ObservedAccounts) -> Refusal:
+def refuse_unread(observed: ObservedAccounts) -> Refusal:
+    """The refusal if the next step depends on users that etcd has not listed."""
     problem = f"the users of etcd cannot be read: {observed.complaint}."
     if observed.is_denied:
         return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)

@@ -7,11 +7,9 @@ earlier only if a step of a member would lock a client out.
 from collections.abc import Callable, Collection, Sequence
 
 from etcd_cluster.etcd import kubeadm
-from etcd_cluster.operations.plan.account_steps import EnableAuthentication
 from etcd_cluster.operations.plan.client_hosts_problems import (
     ClientProblem,
     refuse_lock_out,
-    refuse_missing_password,
 )
 from etcd_cluster.operations.plan.client_hosts_restore import plan_start
 from etcd_cluster.operations.plan.client_hosts_steps import UpdateClient
@@ -38,10 +36,10 @@ from etcd_cluster.operations.state.client_hosts import (
     MANIFEST,
     changed_texts,
     client_targets,
-    text_digest,
+    has_other_password,
     with_only_endpoints,
 )
-from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE, PASSWORD
+from etcd_cluster.operations.state.client_texts import CA
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import find_entry
 from etcd_cluster.operations.state.observed import Entry, Observation
@@ -55,34 +53,17 @@ def with_client_steps(
         return planned
     if isinstance(planned, Refusal):
         return _plan_renewals(planned, seen, desired) or planned
-    change = _first_place(planned, _is_change)
+    change = first_place(planned, is_change)
     leaving = _serving_entries(planned[:change], seen, desired)
     if leaving:
         return _with_steps_before_removal(planned, leaving, seen, desired)
     steps = _client_steps(seen, desired, _configured_endpoints(desired))
     if desired.revokes_clients or members_to_take_over(seen, desired):
         return (*planned, *steps)  # before that, members do not accept the files
-    first, last = _split_steps(steps, _with_other_trust(seen, desired), desired)
-    pause = _first_place(planned, lambda step: isinstance(step, Pause))
+    urgent = _with_other_trust(seen, desired) | _with_dead_password(seen, desired)
+    first, last = _split_steps(steps, urgent, desired)
+    pause = first_place(planned, lambda step: isinstance(step, Pause))
     return (*planned[:change], *first, *planned[change:pause], *last, *planned[pause:])
-
-
-def with_passwords_first(
-    planned: Plan | Refusal, seen: Observation, desired: Desired
-) -> Plan | Refusal:
-    """The plan, but without turning authentication on while a client may lack its password."""
-    if isinstance(planned, Refusal) or desired.revokes_clients:
-        return planned
-    place = _first_place(planned, lambda step: isinstance(step, EnableAuthentication))
-    if place == len(planned):
-        return planned
-    for problem in hosts_without_files(seen, desired):
-        target = client_targets(desired)[problem.name]
-        last = target.last_delivered(desired)
-        has_certificate = last and last.certificate == text_digest(target.texts[CERTIFICATE])
-        if PASSWORD in target.texts and not has_certificate:
-            return planned[:place] or refuse_missing_password(problem)
-    return planned
 
 
 def with_endpoint_steps(
@@ -159,6 +140,18 @@ def _with_other_trust(seen: Observation, desired: Desired) -> set[str]:
     }
 
 
+def _with_dead_password(seen: Observation, desired: Desired) -> set[str]:
+    """The hosts that cannot log in, because etcd has their new password already."""
+    observed = seen.authentication
+    if observed is None or not (observed.is_enabled and observed.has_gateway):
+        return set()
+    return {
+        host.name
+        for target, host in observed_pairs(seen, desired)
+        if has_other_password(host, target) and target.client.name not in observed.wrong_passwords
+    }
+
+
 def _users_of(entries: Sequence[Entry], seen: Observation) -> set[str]:
     """The hosts that have the endpoint of one of these members."""
     urls = {entry.client_url for entry in entries}
@@ -176,12 +169,12 @@ def _split_steps(steps: Plan, urgent: Collection[str], desired: Desired) -> tupl
     return first, tuple(step for step in steps if step not in first)
 
 
-def _first_place(planned: Plan, is_wanted: Callable[[Step], bool]) -> int:
+def first_place(planned: Plan, is_wanted: Callable[[Step], bool]) -> int:
     """The place of the first such step, or the end of the plan."""
     return next((place for place, step in enumerate(planned) if is_wanted(step)), len(planned))
 
 
-def _is_change(step: Step) -> bool:
+def is_change(step: Step) -> bool:
     """Whether the step begins a change of healthy members. Other steps repair the cluster."""
     if isinstance(step, Roll):
         return not step.reason
@@ -192,9 +185,7 @@ def _with_steps_before_removal(
     planned: Plan, leaving: Sequence[Entry], seen: Observation, desired: Desired
 ) -> Plan | Refusal:
     urls = {entry.peer_url for entry in leaving}
-    place = _first_place(
-        planned, lambda one: isinstance(one, RemoveMember) and one.peer_url in urls
-    )
+    place = first_place(planned, lambda one: isinstance(one, RemoveMember) and one.peer_url in urls)
     # A member that is rebuilt stays in the configuration.
     endpoints = [url for url in _configured_endpoints(desired) if url != leaving[0].client_url]
     if place == 0:  # a new member whose host is unreachable has not joined

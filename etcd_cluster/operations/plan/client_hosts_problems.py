@@ -172,3 +172,14 @@ def refuse_missing_password(problem: ClientProblem) -> Refusal:
         f"password and its new certificate.\n{problem.name}: {problem.words}.",
         *problem.fix,
     )
+
+
+def refuse_password_change(client: str, key: str, problem: ClientProblem) -> Refusal:
+    """The refusal if a host needs the present password. `key` has asked for its end."""
+    revert = RevertKeys(keys=(f"clients.{client}.{key}",))
+    return refusal(
+        f"the password of {client} is not changed: {problem.name} would be locked out "
+        f"without its new files.\n{problem.name}: {problem.words}.",
+        *problem.fix,
+        way(revert, UP, when="you have changed this key, and that can wait"),
+    )

@@ -4,7 +4,8 @@ from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.accounts import with_account_steps
 from etcd_cluster.operations.plan.adoption import plan_adoption
 from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootstrap
-from etcd_cluster.operations.plan.client_hosts import with_client_steps, with_passwords_first
+from etcd_cluster.operations.plan.client_hosts import with_client_steps
+from etcd_cluster.operations.plan.client_hosts_passwords import with_passwords_on_hosts
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.join import refuse_any_change
@@ -32,7 +33,7 @@ def plan_reachable(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The same, but it has no steps and no refusal if only unreachable hosts are left."""
     planned = unless_links_block(_plan_cluster(seen, desired), seen)
     planned = with_client_steps(planned, seen, desired)
-    return with_passwords_first(with_account_steps(planned, seen, desired), seen, desired)
+    return with_passwords_on_hosts(with_account_steps(planned, seen, desired), seen, desired)
 
 
 def plan_until_recorded(seen: Observation, desired: Desired) -> Plan | Refusal:

@@ -37,6 +37,11 @@ def text_digest(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()
 
 
+def login_digest(key_digest: str, password_digest: str) -> str:
+    """Stands for a password; empty without one. The key keeps people from guessing the password."""
+    return text_digest(key_digest + password_digest) if key_digest and password_digest else ""
+
+
 @dataclass(frozen=True)
 class ClientTarget:
     """The desired state of one client on one of its hosts."""
@@ -66,6 +71,11 @@ class ClientTarget:
         """Another text means another machine."""
         login = self.host.login
         return text_digest(f"{login.address} {login.host_key}")[:16]
+
+    @property
+    def login(self) -> str:
+        """The `login_digest` of a client of the gateway."""
+        return login_digest(text_digest(self.texts[KEY]), text_digest(self.texts[PASSWORD]))
 
     def last_delivered(self, desired: Desired) -> Delivered | None:
         """What this machine had when a rollout has last read it; None if none has."""
@@ -187,11 +197,23 @@ def changed_texts(host: ObservedClientHost, target: ClientTarget) -> tuple[str, 
 
 
 def outdated_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
-    """Those, and the ones with a wrong owner or mode."""
+    """Those, the ones with a wrong owner or mode, and the ones to remove."""
     changed = changed_texts(host, target)
-    return tuple(
+    wrong = [
         name for name in target.texts if name in changed or has_wrong_rights(host, target, name)
-    )
+    ]
+    return (*wrong, *dropped_files(host, target))
+
+
+def dropped_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
+    """The files that this program has written, and that the client does not get any more."""
+    written = [name for name, digest in host.record.files.items() if host.digest(name) == digest]
+    return tuple(name for name in written if target.texts and name not in target.texts)
+
+
+def has_other_password(host: ObservedClientHost, target: ClientTarget) -> bool:
+    """Whether the host has a password, and must get another one."""
+    return PASSWORD in host.files and PASSWORD in changed_texts(host, target)
 
 
 def has_wrong_rights(host: ObservedClientHost, target: ClientTarget, name: str) -> bool:
@@ -247,4 +269,5 @@ def _delivered(host: ObservedClientHost, target: ClientTarget) -> Delivered:
         endpoints=host.endpoints,
         certificate=host.digest(CERTIFICATE),
         expires=host.expires,
+        login=login_digest(host.digest(KEY), host.digest(PASSWORD)),
     )

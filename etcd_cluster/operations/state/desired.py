@@ -144,6 +144,7 @@ class Delivered(Record):
     certificate: str  # its digest
     expires: datetime | None
     is_behind: bool = False  # the last rollout had another certificate for it
+    login: str = Field(default="", exclude_if=lambda login: not login)  # its `login_digest`
 
 
 LimitName = Literal["connect", "observe", "bootstrap", "step", "whole"]
