@@ -13,6 +13,7 @@ from tests.engine.conftest import Machines, lab, made
 from tests.engine.restores import restore
 from tests.engine.stack import PROJECT, Stack
 from tests.etcd.gateway import DENIALS, HEADERS
+from tests.released import THIRD, checkout
 
 CLIENTS = access.CLIENTS | {"viewer": {"access": {"read": ["/calico/"]}, "gateway": True}}
 NOTHING = "---"
@@ -95,3 +96,28 @@ def test_no_client_gets_more_than_its_rights_after_a_creation_an_adoption_and_a_
     for stack in (lost, new):
         stack.forget()
         shutil.rmtree(PROJECT / ".recovery" / stack.name, ignore_errors=True)
+
+
+@pytest.mark.soak
+def test_a_stack_of_the_third_release_is_told_of_its_open_gateway_and_repaired(
+    machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    config = machines.config("test", clients=CLIENTS, authentication=True, allow=["even_size"])
+    config["members"]["admin"] = config["members"].pop("m1")
+    stack = Stack("matrix-third", tmp_path, config)
+    stack.secret("ssh.private_key", machines.key)
+    stack.program = checkout(tmp_path_factory.mktemp("third"), THIRD)
+    stack.up()
+    machines.run("m2", BY_HAND)
+    viewer = stack.program / ".clients" / stack.name / "viewer"
+    assert [by_gateway(viewer, url, ())[0] for url in access.urls(machines).values()] == ["www"] * 2
+
+    stack.program = PROJECT
+    status = stack.attempt_operation("status", "--json")
+    assert (status.returncode, json.loads(status.stdout)["authentication"]["open_users"]) == (4, ["admin", "m2"])
+    printed = stack.up()
+    assert ("restart admin" in printed, "restart m2" in printed) == (True, False)
+    assert_only_their_rights(stack, machines)
+    assert by_grpc(viewer, access.urls(machines)["m2"], ("calico", "theirs")) == NOTHING
+    stack.operation("status")
+    stack.forget()
