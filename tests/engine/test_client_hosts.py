@@ -53,6 +53,8 @@ def test_a_client_follows_a_renewal_a_rotation_and_a_new_member_and_keeps_its_fi
     client = {"hosts": logins, "directory": DIRECTORY, "owner": "app", "reload": RELOAD, "check": CHECK}
     for host in HOSTS:
         machines.run(host, "useradd app")
+    for host in members:
+        machines.run(host, "echo MaxSessions 2 >/etc/ssh/sshd_config.d/10-few.conf && systemctl restart ssh")
     set_members(stack, machines, named("m1"))
     stack.configure({"clients": {"app": client}, "certificates": {"clients": []}, "limits": {"quiet": "1s"}})
     stack.up()

@@ -1,6 +1,7 @@
 """Observes the hosts of clients. It is apart from the members, whose health checks do not wait."""
 
 import asyncio
+from collections.abc import Sequence
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.links import with_links
@@ -14,9 +15,10 @@ from etcd_cluster.operations.state.client_hosts import (
     client_targets,
 )
 from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, SshAccess
 from etcd_cluster.operations.state.observed import Observation
 
+AT_ONCE = 4  # clients of one host. By default, its sshd allows ten sessions on a connection
 READYZ_SECONDS = 5.0
 DURING_RESTORE = 0.2  # /readyz waits for etcd, whose ports are closed until the last step
 
@@ -48,9 +50,27 @@ async def observe_with_clients(
 async def _observe_all(
     desired: Desired, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
 ) -> tuple[ObservedClientHost, ...]:
-    targets = client_targets(desired).values()
-    reads = [observe_client(target, hosts, seconds, readyz) for target in targets]
-    return tuple(await asyncio.gather(*reads))
+    targets = client_targets(desired)
+    by_login: dict[SshAccess, list[ClientTarget]] = {}
+    for target in targets.values():
+        by_login.setdefault(target.host.login, []).append(target)
+    reads = [_observe_in_turns(shared, hosts, seconds, readyz) for shared in by_login.values()]
+    observed = {host.name: host for some in await asyncio.gather(*reads) for host in some}
+    return tuple(observed[name] for name in targets)
+
+
+async def _observe_in_turns(
+    targets: Sequence[ClientTarget], hosts: Hosts, seconds: float, readyz: float
+) -> list[ObservedClientHost]:
+    """The clients of one host. Each has the whole time, but an unreachable host takes it once."""
+    observed: list[ObservedClientHost] = []
+    while waiting := targets[len(observed) :]:
+        reads = [observe_client(target, hosts, seconds, readyz) for target in waiting[:AT_ONCE]]
+        turn = await asyncio.gather(*reads)
+        observed += turn
+        if all(host.unreachable and not host.is_unreadable for host in turn):
+            observed += [turn[0].model_copy(update={"name": one.name}) for one in waiting[AT_ONCE:]]
+    return observed
 
 
 async def observe_client(
@@ -76,7 +96,8 @@ async def observe_client(
     except UnreachableError as error:
         reason = error.reason
     except ScriptError as error:
-        reason = f"its files cannot be read: {error.reason}"
+        problem = error.reason.removesuffix(", then run the command again")  # the fix has that
+        reason = f"its files cannot be read: {problem}"
         return ObservedClientHost(name=target.name, unreachable=reason, is_unreadable=True)
     except TimeoutError:
         reason = f"it has not answered within {seconds:g} s"

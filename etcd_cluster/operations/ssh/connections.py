@@ -5,6 +5,7 @@ import logging
 from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
+from functools import partial
 from math import inf
 from types import TracebackType
 from typing import Self
@@ -24,6 +25,7 @@ from etcd_cluster.operations.ssh.auth import (
 from etcd_cluster.operations.ssh.handover import Route, close_route, keep_route, take_route
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
+from etcd_cluster.operations.ssh.overflow import Overflow
 from etcd_cluster.operations.ssh.script import BEGUN, Script
 from etcd_cluster.operations.ssh.session import ERROR_LENGTH, SshSession, error_text, time_limit
 from etcd_cluster.operations.ssh.shells import Shells
@@ -78,7 +80,14 @@ class Connections:
             for access in with_jump_hosts(target.host):
                 self._dialers.setdefault(access, _Dialer(patience, Attempts(is_vm=False)))
             self._dialers[target.host].attempts.is_vm = target.data_volume
-        self._shells = {target.name: Shells(target.host.user) for target in targets}
+        self._overflows = {
+            access: Overflow(partial(self._connect_when_due, access))
+            for access in self._access.values()
+        }
+        self._shells = {
+            name: Shells(access.user, self._overflows[access].start_command)
+            for name, access in self._access.items()
+        }
         self._host_locks = HostLocks(self, run, turn)  # waits `turn` seconds for another run
 
     async def __aenter__(self) -> Self:
@@ -97,6 +106,8 @@ class Connections:
     ) -> None:
         """Unlocks all hosts and closes all connections."""
         await self._host_locks.end()
+        for overflow in self._overflows.values():
+            overflow.close()
         for route in (self._open, *self._taken):
             close_route(route)
 
@@ -187,6 +198,7 @@ class Connections:
         return ScriptError(name, script.name, result.exit_status, error_text(stderr), fault)
 
     async def _disconnect(self, access: SshAccess) -> None:
+        self._overflows[access].close()
         connection = self._open.pop(access, None)
         if connection is not None:
             connection.abort()

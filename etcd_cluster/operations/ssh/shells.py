@@ -5,11 +5,17 @@ request. That saves a session of sshd, sudo and three starts of bash, and two ro
 """
 
 import asyncio
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass
 
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import BEGUN, ENDED, Script
+
+# Starts a command on the host of this connection.
+StartCommand = Callable[
+    [asyncssh.SSHClientConnection, str], Awaitable["asyncssh.SSHClientProcess[str]"]
+]
 
 
 @dataclass(frozen=True)
@@ -21,7 +27,8 @@ class _Shell:
 class Shells:
     """Starts scripts on the host of one member. At most one shell waits between them."""
 
-    def __init__(self, user: str) -> None:
+    def __init__(self, user: str, start_command: StartCommand) -> None:
+        self._start_command = start_command
         self._command = "bash -s" if user == "root" else "sudo -n bash -s"
         self._waiting: _Shell | None = None
 
@@ -30,7 +37,7 @@ class Shells:
     ) -> "asyncssh.SSHClientProcess[str]":
         """Starts the script in a new shell."""
         await self._end_waiting_shell()  # a hardened sshd allows only two sessions at a time
-        process = await connection.create_process(self._command, encoding="utf-8", errors="replace")
+        process = await self._start_command(connection, self._command)
         # If sudo or the login has already failed, its output has the reason.
         with suppress(BrokenPipeError):
             process.stdin.write(script.shell_input)

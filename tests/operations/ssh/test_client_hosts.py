@@ -9,7 +9,7 @@ import pytest
 
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.operations.apply.client_hosts import apply_client_step
-from etcd_cluster.operations.errors import OperationError, ScriptError
+from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
 from etcd_cluster.operations.observe.client_hosts import with_client_hosts
 from etcd_cluster.operations.plan.client_hosts_steps import StartApiServers, StopApiServers, UpdateClient
 from etcd_cluster.operations.plan.client_hosts_updates import ClientUpdates, plan_updates
@@ -315,3 +315,32 @@ def test_no_secret_is_an_argument_of_a_program(node: Node) -> None:
     printed = node.place.run(script.name, **script.values, SECONDS_EACH="5").stdout
     assert printed.startswith("0\n")
     assert "t0ken" not in printed
+
+
+def test_a_host_with_a_link_that_others_can_replace_is_left_alone_until_the_link_is_gone(node: Node) -> None:
+    node.update()
+    node.directory.chmod(0o775)
+    (node.directory / "endpoints").unlink()
+    (node.directory / "endpoints").symlink_to("client.key")
+    planned = node.plan("two")
+    assert planned.steps == []
+    assert f"{NAME}: its files cannot be read: {node.directory}/endpoints is a symbolic link" in str(*planned.problems)
+    assert "reachable" not in str(*planned.problems)
+    (node.directory / "endpoints").unlink()
+    node.update("two")
+
+
+def test_an_unreachable_host_is_not_awaited_for_each_of_its_clients(node: Node) -> None:
+    desired, asked = node.desired(), []
+
+    async def run(name: str, _script: Script) -> str:
+        asked.append(name)
+        raise UnreachableError(name, "it is off")
+
+    node.run = run
+    clients = [desired.declared[0].model_copy(update={"name": f"c{one}"}) for one in range(12)]
+    seen = node.observe(desired.model_copy(update={"declared": clients}))
+    assert {host.name: host.unreachable for host in seen.client_hosts} == {
+        f"c{one} on h": "it is off" for one in range(12)
+    }
+    assert len(asked) == 4

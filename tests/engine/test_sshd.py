@@ -1,0 +1,97 @@
+"""The limit of sessions, with the sshd of the lab's image on loopback. It needs no machines."""
+
+import asyncio
+import socket
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.operations.errors import UnreachableError
+from etcd_cluster.operations.observe.client_hosts import with_client_hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.client_hosts import all_logins
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.observed import Observation
+from tests.engine.stack import PROJECT
+from tests.operations.ssh.servers import HOST, LOOPBACK, USER, public, run, target
+
+pytestmark = pytest.mark.usefixtures("the_lab")
+IN_IMAGE = """
+mount --bind -o ro "$1" "$1"
+mount --rbind /dev "$1/dev"
+mount --rbind /proc "$1/proc"
+mount --bind "$2" "$1/run"
+exec chroot "$1" /usr/sbin/sshd -D -e -f /run/sshd_config
+"""
+CLOCK = Script("clock")
+
+
+@contextmanager
+def sshd(folder: Path, sessions: int) -> Iterator[DesiredMember]:
+    """Its host has the folder as /run. Afterwards, the file `log` has its output."""
+    with socket.create_server((LOOPBACK, 0)) as free:
+        port = free.getsockname()[1]
+    (folder / "sshd").mkdir(0o755)
+    (folder / "key").touch(0o600)
+    (folder / "key").write_bytes(HOST.export_private_key())
+    (folder / "users").write_text(public(USER))
+    (folder / "sshd_config").write_text(
+        f"ListenAddress {LOOPBACK}:{port}\nHostKey /run/key\nAuthorizedKeysFile /run/users\nMaxSessions {sessions}\n"
+        "UsePAM yes\n"
+    )
+    argv = ["unshare", "--mount", "sh", "-ec", IN_IMAGE, "sshd", PROJECT / ".cache/image/root-12", folder]
+    with subprocess.Popen(argv, stderr=subprocess.PIPE, text=True) as server:
+        try:
+            assert "Server listening" in server.stderr.readline()
+            yield target("m1", port)
+        finally:
+            server.terminate()
+            (folder / "log").write_text(server.communicate(timeout=60)[1])
+
+
+def logins(folder: Path) -> int:
+    return (folder / "log").read_text().count("Accepted publickey")
+
+
+@pytest.mark.parametrize(("sessions", "most_logins"), [(10, 1), (2, 3), (1, 6)])
+def test_twelve_clients_on_the_host_of_a_member_are_read_and_the_run_keeps_its_lock(
+    tmp_path: Path, sessions: int, most_logins: int
+) -> None:
+    async def use(member: DesiredMember) -> None:
+        shared = {"kind": "plain", "hosts": [{"name": "m1", "login": member.host}], "owner": "root", "timeout": 1}
+        clients = [{"name": f"c{one}", "directory": f"/run/c{one}", "files": {}, **shared} for one in range(12)]
+        desired = Desired(cluster="c", stack="s", founder="p", members=(member,), declared=clients)
+        async with run("first", *all_logins(desired)) as hosts:
+            assert await hosts.lock(["m1"])
+            reading = with_client_hosts(Observation(hosts=()), desired, hosts)
+            seen, _ = await asyncio.gather(reading, hosts.run("m1", CLOCK))
+            assert [host.unreachable for host in seen.client_hosts] == [""] * 12
+            assert not await hosts.lock(["m1"]), "the lock was lost, and taken again"
+
+    with sshd(tmp_path, sessions) as member:
+        asyncio.run(use(member))
+    assert 1 <= logins(tmp_path) <= most_logins
+
+
+def test_two_sessions_of_one_connection_are_enough_for_a_lock_and_one_script_at_a_time(tmp_path: Path) -> None:
+    async def use(member: DesiredMember) -> None:
+        async with run("first", member) as hosts:
+            assert await hosts.lock(["m1"])
+            for script in [CLOCK, Script("clock", is_repeated=True)] * 20:
+                await hosts.run("m1", script)
+
+    with sshd(tmp_path, 2) as member:
+        asyncio.run(use(member))
+    assert logins(tmp_path) == 1
+
+
+def test_an_sshd_that_allows_no_session_is_named_as_the_cause(tmp_path: Path) -> None:
+    async def use(member: DesiredMember) -> None:
+        async with run("first", member) as hosts:
+            await hosts.run("m1", CLOCK)
+
+    with sshd(tmp_path, 0) as member, pytest.raises(UnreachableError, match=r"no access .* check MaxSessions"):
+        asyncio.run(use(member))
