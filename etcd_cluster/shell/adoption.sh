@@ -6,6 +6,7 @@
 #   DATA LOG  its data directory, and the directory of its write-ahead log
 #   DISK      the mount point of DATA, if ROOT/data is on another file system
 source "$LIBRARY/files.sh"
+source "$LIBRARY/links.sh"
 source "$LIBRARY/revisions.sh"
 source "$LIBRARY/service.sh"
 source "$LIBRARY/units.sh"
@@ -21,18 +22,21 @@ set_stage() { # STAGE
 is_there() { [[ -e "$1" || -L "$1" ]]; } # PATH
 
 # Between two file systems, mv is no rename. So the source goes only after the copy is complete.
-move_safely() { # SOURCE DESTINATION
+move_safely() ( # SOURCE DESTINATION
+  local from to name=${1##*/}
   is_there "$1" || return 0
+  open_directory from "${1%/*}/"
+  open_directory to "${2%/*}/" create
   if ! is_there "$2"; then
-    mkdir -p "${2%/*}"
-    rm -rf "${2%/*}/.moving"
-    cp -aT "$1" "${2%/*}/.moving"
-    sync -f "${2%/*}"
-    mv -T "${2%/*}/.moving" "$2"
-    sync "${2%/*}"
+    rm -rf "$to/.moving"
+    enter_new_directory "$to/.moving"
+    cp -aT "$from/$name" copy
+    sync -f .
+    mv -T copy "$to/${2##*/}"
+    sync "$to"
   fi
-  rm -rf "$1"
-}
+  rm -rf "$to/.moving" "${from:?}/$name"
+)
 
 # Prints the directory in which `member` lies after the takeover, on the disk that it is on now.
 new_home() {
@@ -40,40 +44,47 @@ new_home() {
 }
 
 move_log() { # FROM TO
+  local from to
   [[ "$1" != "$2" ]] || return 0
-  mkdir -p "$2"
-  chmod go-rwx "$2"
-  find "$1" -maxdepth 1 -name '*.wal' -exec mv -t "$2" {} +
-  find "$1" -maxdepth 1 -name '[01].tmp' -delete
-  sync "$1" "$2"
+  open_directory from "$1"
+  open_directory to "$2" create
+  chmod go-rwx "$to"
+  find "$from/" -maxdepth 1 -name '*.wal' -exec mv -t "$to" {} +
+  find "$from/" -maxdepth 1 -name '[01].tmp' -delete
+  sync "$from" "$to"
 }
 
 # etcd has this lock for as long as its database is open.
 await_closed_database() { # DATA_DIRECTORY
   [[ -f "$1/member/snap/db" ]] || return 0
-  flock --shared --wait "$STOP_SECONDS" "$1/member/snap/db" true ||
+  # With a path, flock would create the file that a link names.
+  flock --shared --wait "$STOP_SECONDS" 0 <"$1/member/snap/db" ||
     fault 66 database_in_use path="$1/member/snap/db"
 }
 
 return_member_data() {
-  local home
+  local home own former member log
   home=$(new_home)
   await_closed_database "$home"
   if [[ -n "$DISK" ]]; then
     if mountpoint -q "$ROOT/data"; then umount "$ROOT/data"; fi
     { grep -vF "$home $ROOT/data " "$FSTAB" || true; } | put_file "$FSTAB"
   fi
+  open_directory former "$DATA"
   if [[ "$home" != "$DATA" && -d "$home/member" ]]; then
-    rm -f "$DATA/member"
-    mv -T "$home/member" "$DATA/member"
+    open_directory own "$home"
+    rm -f "$former/member"
+    mv -T "$own/member" "$former/member"
   fi
   if [[ "$LOG" != "$DATA/member/wal" && -d "$DATA/member/wal" ]]; then
     move_log "$DATA/member/wal" "$LOG"
-    chown -R "$OWNER" "$LOG"
-    rm -rf "$DATA/member/wal"
+    open_directory log "$LOG"
+    chown -R "$OWNER" "$log/."
+    open_directory member "$DATA/member"
+    rm -rf "$member/wal"
   fi
-  chown -R "$OWNER" "$DATA/member"
-  sync -f "$DATA"
+  chown -R "$OWNER" "$former/member"
+  sync -f "$former"
 }
 
 remove_own_unit() {

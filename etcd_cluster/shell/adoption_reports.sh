@@ -1,9 +1,11 @@
 # shellcheck shell=bash
 # The output of the scripts that read a former etcd. observe/adoption.py parses it.
+source "$LIBRARY/links.sh"
 
 print_value() { echo "$1 $(base64 -w0)"; } # NAME < value
 
 # A file of certificates can have a key too, which must not leave the host.
 certificates_in() { # FILE
-  tr -d '\r' <"$1" | sed -n '/^-----BEGIN CERTIFICATE-----/,/^-----END CERTIFICATE-----/p'
+  print_file "$1" | tr -d '\r' |
+    sed -n '/^-----BEGIN CERTIFICATE-----/,/^-----END CERTIFICATE-----/p'
 }

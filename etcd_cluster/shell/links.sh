@@ -5,22 +5,22 @@
 
 # Sets RESOLVED to the path without links. It need not exist, and can have a link a moment later.
 resolve_path() { # PATH
-  local rest=$1/ name links=0 DESCRIPTOR
+  local rest=$1/ part links=0 DESCRIPTOR
   [[ "$rest" == /* ]] || rest=$PWD/$rest
   RESOLVED=""
   while [[ -n "$rest" ]]; do
-    name=${rest%%/*} rest=${rest#*/}
-    if [[ "$name" == .. ]]; then
+    part=${rest%%/*} rest=${rest#*/}
+    if [[ "$part" == .. ]]; then
       RESOLVED=${RESOLVED%/*}
-    elif [[ -n "$name" && -L "$RESOLVED/$name" ]]; then
+    elif [[ -n "$part" && -L "$RESOLVED/$part" ]]; then
       ((++links <= 40)) || fault 66 link_loop path="$1"
       open_resolved "$RESOLVED"
-      is_only_for_root "/proc/self/fd/$DESCRIPTOR" || fault 66 foreign_link path="$RESOLVED/$name"
-      rest=$(readlink -v "/proc/self/fd/$DESCRIPTOR/$name")/$rest || exit
+      is_only_for_root "/proc/self/fd/$DESCRIPTOR" || fault 66 foreign_link path="$RESOLVED/$part"
+      rest=$(readlink -v "/proc/self/fd/$DESCRIPTOR/$part")/$rest || exit
       exec {DESCRIPTOR}<&-
       [[ "$rest" != /* ]] || RESOLVED=""
-    elif [[ -n "$name" && "$name" != . ]]; then
-      RESOLVED+=/$name
+    elif [[ -n "$part" && "$part" != . ]]; then
+      RESOLVED+=/$part
     fi
   done
 }
@@ -60,7 +60,7 @@ change_directory() { # PATH
 # Prints the first 4 MiB, and does not wait for a named pipe.
 print_file() ( # PATH
   resolve_path "$1"
-  name=${RESOLVED##*/}
+  part=${RESOLVED##*/}
   change_directory "${RESOLVED%/*}/"
-  exec dd if="$name" iflag=nofollow,nonblock bs=64K count=64 status=none
+  exec dd if="$part" iflag=nofollow,nonblock bs=64K count=64 status=none
 )

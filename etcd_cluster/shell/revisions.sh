@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Creates a revision and switches `current` to it. Starts and stops nothing.
+source "$LIBRARY/credentials.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/service.sh"
 source "$LIBRARY/stores.sh"
@@ -15,15 +16,15 @@ complete_credentials() { # DIRECTORY: the name of the installed credentials, and
   local file
   if is_complete "$1"; then return 0; fi
   [[ -d "${1%-former}" ]] || fault 66 not_uploaded path="${1%-former}"
-  rm -rf "$1" "$1.new"
-  cp -a "${1%-former}" "$1.new"
+  rm -rf "$1"
+  copy_credentials "${1%-former}" "$1.new"
   install -o etcd -g etcd -m 0644 -t "$1.new" "$ROOT"/former/credentials/*.crt
   install -o etcd -g etcd -m 0600 -t "$1.new" "$ROOT"/former/credentials/*.key
-  (cd "$1.new" && sha256sum -- *.crt *.key >.sums)
   # Clients on this host may use files that were in the place of ROOT/ssl.
   for file in "$ROOT/former/files$ROOT"/ssl/*; do
     if [[ -e "$file" && ! -e "$1.new/${file##*/}" ]]; then ln -s "$file" "$1.new"; fi
   done
+  hand_over_credentials "${1%-former}" "$1.new"
   sync -f "$1.new"
   mv -T "$1.new" "$1"
 }

@@ -61,10 +61,12 @@ add_missing_files() { # STORE
 # Renames STAGING to DESTINATION. The files and then the new name are written to the disk, so that a
 # store survives a power cut completely or not at all. `status` uses the file .sums to find changed
 # files.
-publish_store() { # DESTINATION [SUMS, if they are known]
+publish_store() { # DESTINATION [SUMS, if they are known] [OWNER of the directory]
   local known
   known=${2:-$(staged_checksums)}
   printf '%s\n' "$known" >"$STAGING/.sums"
+  # Only after the last write: the owner can put links there.
+  [ -z "${3:-}" ] || [ -d "$1" ] || chown "$3" "$STAGING"
   # Not the whole file system: the running member would wait for the disk.
   find "$STAGING" -exec sync {} +
   if [ -d "$1" ]; then add_missing_files "$1"; else mv -T "$STAGING" "$1"; fi

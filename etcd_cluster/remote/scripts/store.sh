@@ -15,9 +15,9 @@ store() {
   fi
   begin_staging "$1"
   unpack_bundle
-  chown -R "$3" "$STAGING"
+  chown -R "$3" "$STAGING"/*
   find "$STAGING" -type d -exec chmod "$2" {} +
-  publish_store "$1"
+  publish_store "$1" "" "$3"
 }
 
 store "$1" 0755 root:root <<<"${SETTINGS_BUNDLE%$'\n'}"

@@ -2,6 +2,7 @@
 # Prints how the etcd on the port PEER_PORT was started, and where its files are. Prints nothing if
 # no etcd has this port. Changes nothing. Needs MANIFESTS and RELEASE.
 source "$LIBRARY/adoption_reports.sh"
+source "$LIBRARY/links.sh"
 
 # With this file, etcd ignores all flags and variables.
 configuration_file() {
@@ -15,6 +16,10 @@ configuration_file() {
   done < <(cat "$process/environ" "$process/cmdline")
   [[ -z "$file" || "$file" == /* ]] || file=$(readlink "$process/cwd")/$file
   echo "$file"
+}
+
+print_configuration() { # the file of a container has no path on the host
+  if [[ "$process/root" -ef / ]]; then print_file "$file"; else cat "$process/root$file"; fi
 }
 
 first_etcdctl() { # the one of the release; before it is installed, one that the host has
@@ -48,7 +53,7 @@ print_value program <<<"$program"
 print_value arguments <"$process/cmdline"
 { grep -z '^ETCD_' "$process/environ" || true; } | print_value variables
 print_value file <<<"$file"
-if [[ -f "$process/root$file" ]]; then print_value file_text <"$process/root$file"; fi
+if [[ -f "$process/root$file" ]]; then print_configuration | print_value file_text; fi
 readlink "$process/cwd" | print_value directory
 print_value cgroup <"$process/cgroup"
 stat -c '%u:%g %U' "$process" | print_value owner

@@ -4,18 +4,31 @@
 # GIVE_BACK, and the paths {SERVER,PEER}_{CRT,KEY}. With PID, it begins the takeover of this process.
 source "$LIBRARY/adoption.sh"
 source "$LIBRARY/adoption_reports.sh"
+source "$LIBRARY/links.sh"
 source "$LIBRARY/locks.sh"
+
+# A link that is found only after the stop would cost the member a restart.
+require_no_foreign_links() {
+  local path
+  for path in "$SERVER_CRT" "$SERVER_KEY" "$PEER_CRT" "$PEER_KEY"; do resolve_path "$path"; done
+  [[ "$STARTER" != stack ]] || return 0
+  for path in $FILES; do resolve_path "${path%/*}/"; done
+  for path in "$KEPT" "$ROOT/data" "$(new_home)/member" "$DATA/member/wal" "$LOG"; do
+    resolve_path "$path"
+  done
+}
 
 # After the stop, only this record says where everything was.
 record_former() {
   [[ -d "/proc/$PID" ]] || fault 65 etcd_stopped
+  require_no_foreign_links
   # It is from the adoption by an earlier stack, or from a run that was killed before this stage.
   [[ ! -e "$KEPT" ]] || mv -T "$KEPT" "$KEPT-$(date -u +%Y%m%dT%H%M%SZ)"
   install -d -m 0700 "$KEPT" "$KEPT/credentials"
   certificates_in "$SERVER_CRT" | put_file "$KEPT/credentials/server.crt"
   certificates_in "$PEER_CRT" | put_file "$KEPT/credentials/peer.crt"
-  install -m 0600 "$SERVER_KEY" "$KEPT/credentials/server.key"
-  install -m 0600 "$PEER_KEY" "$KEPT/credentials/peer.key"
+  (umask 077 && print_file "$SERVER_KEY" >"$KEPT/credentials/server.key")
+  (umask 077 && print_file "$PEER_KEY" >"$KEPT/credentials/peer.key")
   [[ "$STARTER" != stack ]] || cp -a "$ROOT"/{identity.json,initial.yml} "$KEPT"
   put_file "$KEPT/member.json" <<<"$RECORD"
   put_file "$KEPT/give-back" <<<"$GIVE_BACK"
@@ -36,30 +49,34 @@ stop_former() {
   sync "$KEPT"
 }
 
-mount_own_disk() { # HOME
+mount_own_disk() { # HOME OPEN_HOME
   touch "$FSTAB"
   if ! grep -qF "$1 $ROOT/data " "$FSTAB"; then
     { awk 1 "$FSTAB" && echo "$1 $ROOT/data none bind,nofail,x-systemd.requires-mounts-for=$DISK 0 0"; } |
       put_file "$FSTAB"
   fi
-  mountpoint -q "$ROOT/data" || mount --bind "$1" "$ROOT/data"
+  mountpoint -q "$ROOT/data" || mount --no-canonicalize --bind "$2" "$REAL/data"
 }
 
 take_data() {
-  local home
+  local home own former
   home=$(new_home)
-  install -d -m 0700 -o etcd -g etcd "$home"
+  open_directory own "$home" create
+  chown etcd:etcd "$own"
+  chmod 0700 "$own"
+  [[ -d "$DATA" ]] || fault 66 not_mounted path="$DATA"
+  open_directory former "$DATA"
   if [[ -d "$DATA/member" ]]; then
     move_log "$LOG" "$DATA/member/wal"
-    [[ "$home" == "$DATA" ]] || mv -T "$DATA/member" "$home/member"
+    [[ "$home" == "$DATA" ]] || mv -T "$former/member" "$own/member"
   fi
   [[ -d "$home/member" ]] || fault 66 not_mounted path="$DATA"
   # On an empty directory, the former etcd would start as an empty cluster with the same IDs.
   if [[ "$home" != "$DATA" ]]; then
-    put_file "$DATA/member" <<<"The data are in $ROOT/data. This file keeps the former etcd from starting."
+    put_file "$former/member" <<<"The data are in $ROOT/data. This file keeps the former etcd from starting."
   fi
-  chown -R etcd:etcd "$home/member"
-  [[ -z "$DISK" ]] || mount_own_disk "$home"
+  chown -R etcd:etcd "$own/member"
+  [[ -z "$DISK" ]] || mount_own_disk "$home" "$own"
   sync -f "$home"
 }
 

@@ -2,6 +2,7 @@
 # Prints facts that only `status` shows, one word and its value on each line. Changes nothing; needs
 # ROOT, UNIT, HELD.
 source "$LIBRARY/etcdctl.sh"
+source "$LIBRARY/links.sh"
 source "$LIBRARY/stores.sh"
 
 # The kernel lists the locks. An attempt to take the lock could block a run.
@@ -14,8 +15,9 @@ revision=$(readlink -f "$ROOT/current" || true)
 pid=$(systemctl show -p MainPID --value etcd.service)
 [[ "$pid" == 0 ]] || stat -c 'since %Y' "/proc/$pid" || true
 sed -n 's/^quota-backend-bytes: /quota /p' "$revision/cfg/etcd.yml" || true
-for file in "$revision"/ssl/*.crt; do
-  printf 'certificate %s %s\n' "$(basename "$file" .crt)" "$(base64 -w0 "$file")"
+for file in "$(realpath -m "$revision/ssl")"/*.crt; do
+  [[ ! -L "$file" ]] || continue
+  printf 'certificate %s %s\n' "$(basename "$file" .crt)" "$(print_file "$file" | base64 -w0)"
 done
 
 for store in bin settings ssl; do

@@ -4,6 +4,7 @@
 # before it is complete.
 # Needs TOKEN, INITIAL, IDENTITY, REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART.
 source "$LIBRARY/files.sh"
+source "$LIBRARY/links.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/revisions.sh"
 
@@ -13,11 +14,12 @@ restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
 ! systemctl is-active --quiet etcd.service || fault 65 started_during_restore
 [[ -e "$restored" ]] || fault 65 restored_data_deleted path="$restored"
 if [[ -e "$restored/member" ]]; then
+  open_directory PREPARED "$(realpath "$ROOT/data")/${restored##*/}"
   if [[ -e "$ROOT/data/member" ]]; then
     [[ ! -e "$former" ]] || fault 66 former_data_exist path="$former"
     mv -T "$ROOT/data/member" "$former"
   fi
-  mv -T "$restored/member" "$ROOT/data/member"
+  mv -T "$PREPARED/member" "$ROOT/data/member"
 fi
 sync "$ROOT/data"
 put_file "$ROOT/initial.yml" <<<"$INITIAL"

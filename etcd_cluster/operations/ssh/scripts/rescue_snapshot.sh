@@ -6,6 +6,7 @@
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
+source "$LIBRARY/links.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/sandbox.sh"
 source "$LIBRARY/space.sh"
@@ -72,8 +73,9 @@ run_copy() {
 save() {
   # The database of a member that was stopped is a snapshot without its last 32 bytes, the checksum.
   # `etcdctl snapshot save` would need a user if the cluster has authentication.
-  local sum
-  mv -T member/snap/db "$file.new"
+  local sum snap
+  open_directory snap "$(realpath "$ROOT/data")/${copy##*/}/member/snap"
+  mv -T "$snap/db" "$file.new"
   # The user etcd could have left a link, and root would change the file that it leads to.
   if [[ -L "$file.new" ]] ||
     ! "$ROOT/current/bin/etcdutl" snapshot status "$file.new" >/dev/null 2>&1; then
