@@ -41,6 +41,7 @@ from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.pki.rotation import record_phase
 from etcd_cluster.components.private_files import WriteGate, cluster_folders
 from etcd_cluster.components.tracebacks import short_stack_traces
+from etcd_cluster.config.rules.compaction import compaction_warnings
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.authorities import RotationPhases
@@ -204,6 +205,8 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
     late.spec = spec = accounts.with_root_tools(spec, memory)
     warn_of_known_faults(spec)
     accounts.print_warnings(spec, memory)
+    for warning in compaction_warnings(spec):
+        pulumi.log.warn(warning)
     promotion.check_changes(spec, memory)
     adoption = Adoption(late, memory)
     phases = adoption.phases(spec)

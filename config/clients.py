@@ -69,13 +69,13 @@ class ClientConfig(Strict):
     reload: ShellCommand | None = Field(
         default=None,
         description="A command that root runs in `directory` after a file has changed.",
-        examples=["systemctl reload patroni"],
+        examples=["systemctl reload-or-restart patroni"],
     )
     check: ShellCommand | None = Field(
         default=None,
         description="A command that root repeats after `reload`, until it succeeds. "
         "If it does not, the former files come back, and no other host is changed.",
-        examples=["curl -fsS http://127.0.0.1:8008/liveness"],
+        examples=["patronictl -c /etc/patroni list"],
     )
     timeout: Seconds | None = Field(
         default=None,

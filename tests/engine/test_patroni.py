@@ -40,7 +40,7 @@ def wait_for(condition: Callable[[], object], log: Path) -> None:
 
 
 def patroni_command(stack: Stack, machines: Machines, folder: Path) -> list[object]:
-    """With the settings of docs/access.md."""
+    """With the settings of docs/patroni.md."""
     programs, files = Path(lab("patroni").strip()), access.files_of(stack, "patroni")
     etcd = {
         "hosts": [url.removeprefix("https://") for url in access.urls(machines).values()],
