@@ -16,7 +16,7 @@ def store(bundle: str, destination: Path, stdin: str) -> subprocess.CompletedPro
     credentials = destination.parent / "credentials"
     credentials.mkdir(parents=True, exist_ok=True)
     script = script_text("store.sh", SETTINGS_BUNDLE=bundle)
-    script = script.replace("chown -R", ": chown -R")  # the tests may run without root
+    script = script.replace("chown ", ": chown ")  # the tests may run without root
     script = script.replace("/opt/etcd/", f"{destination.parent}/")
     argv = ["bash", "-s", "--", str(destination), str(credentials)]
     return subprocess.run(argv, input=shell_input(script, stdin), text=True, capture_output=True)
