@@ -12,6 +12,7 @@ from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.errors import OperationError, StoppedError
 from etcd_cluster.operations.observe.client_hosts import with_client_hosts
 from etcd_cluster.operations.plan.client_hosts import config_map_reminder, plan_plain_endpoints
+from etcd_cluster.operations.plan.client_hosts_passwords import password_notes
 from etcd_cluster.operations.plan.client_hosts_restore import own_api_servers
 from etcd_cluster.operations.plan.client_hosts_steps import StartApiServers
 from etcd_cluster.operations.plan.client_hosts_updates import observed_pairs
@@ -111,6 +112,8 @@ async def finish_clients(
     started = await wait_for_api_servers(names, desired, hosts)
     notes = await _update_plain_clients(desired, hosts) if is_restored else []
     seen = await with_client_hosts(Observation(hosts=()), desired, hosts)
+    if is_restored:
+        notes += password_notes(seen, desired)
     servers = declared_servers(seen, desired)
     if servers.unreachable:
         notes.append(_unreachable_note(servers.unreachable))
