@@ -276,6 +276,7 @@ class BackupArgs(TypedDict, total=False):
     restic: Required[ResticArgs]
     every: Duration
     keep: KeepArgs
+    read_only: bool
     before_destroy: Literal["optional", "required"]
 
 

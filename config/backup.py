@@ -208,6 +208,12 @@ class BackupConfig(Strict):
         default=timedelta(hours=6), description="The time from one backup to the next."
     )
     keep: Keep = Field(default=Keep(), description="Which backups stay in the store.")
+    read_only: bool = Field(
+        default=False,
+        description="`true`: the cluster lists and restores the backups in the store, "
+        "but makes none and writes nothing there. For a stack that "
+        "[rehearses a recovery](recovery.md#rehearse-a-recovery) with the backups of another one.",
+    )
     before_destroy: Literal["optional", "required"] = Field(
         default="optional",
         description="`pulumi destroy` makes a last backup before it deletes anything. "

@@ -184,6 +184,7 @@ def backup_spec(source: BackupConfig, files: Files) -> BackupSpec:
         ),
         every=source.every,
         keep=source.keep,
+        read_only=source.read_only,
         before_destroy=source.before_destroy,
     )
 

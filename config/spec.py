@@ -136,6 +136,7 @@ class BackupSpec:
     every: timedelta
     keep: Keep
     before_destroy: Literal["optional", "required"]
+    read_only: bool = False
 
     @property
     def s3_options(self) -> list[str]:

@@ -122,6 +122,8 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         "KEEP_WITHIN": f"{backup.keep.within // timedelta(hours=1)}h",
         "FIRST": "yes" if member.name == min(spec.members) else "no",
     }
+    if backup.read_only:
+        settings["READ_ONLY"] = "yes"
     return _private_files(
         {
             "settings": settings_file(settings),

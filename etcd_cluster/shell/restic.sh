@@ -6,6 +6,7 @@
 #                         the same for a call without --no-lock, and sets ANSWER to the output
 #   require_store         fails with the cause if the store cannot be used. Call it before anything
 #                         that needs the store
+#   require_writing       fails with `backup.read_only`
 #   explain WORDS ERROR   prints the cause of this error of restic, with its fix. bin/causes has all
 #                         known ones: 'pulumi up' writes it from operations/state/store_causes.py
 #   entries               prints the backups in the store, the one made last first, one a line, with
@@ -31,10 +32,18 @@ BACKUP=$ROOT/backup
 # restic stores this path. With another path, old backups are neither found nor removed.
 SNAPSHOT=$BACKUP/snapshot
 unset "${!RESTIC_@}" "${!AWS_@}" no_proxy NO_PROXY # the login of root may have other values
+READ_ONLY=no
 # shellcheck disable=SC1091  # written by 'pulumi up'
 source "$BACKUP/settings"
 
 now() { date -u +%Y-%m-%dT%H:%M:%SZ; }
+
+is_read_only() { [[ "$READ_ONLY" == yes ]]; }
+
+require_writing() {
+  ! is_read_only ||
+    fail "backup.read_only is set, so this cluster writes nothing into the backup store"
+}
 
 store_options() { # sets OPTIONS for the kind of the store
   local repository login option
@@ -72,6 +81,7 @@ locked_restic() { # SECONDS ARGS
   # With $(...), a signal ends this script before restic. Then the closed pipe kills restic, and its
   # lock stays.
   local code=0
+  require_writing # even a lock is a file in the store
   restic "$@" >"$BACKUP/restic.log" 2>&1 || code=$?
   # shellcheck disable=SC2034  # used by the scripts
   ANSWER=$(<"$BACKUP/restic.log")
@@ -163,20 +173,23 @@ require_store() {
 
 is_restored() { [[ -e "$ROOT/identity.json" && "$(<"$ROOT/identity.json")" == *'"origin": {'* ]]; }
 
+former_clusters() { # prints the IDs that this cluster had before its restores, each in quotes
+  sed -nE 's/.*"former": \[([^]]*)\].*/\1/p' "$ROOT/identity.json" 2>/dev/null || true
+}
+
 entries() {
   # Clocks can be wrong, and revisions go back with older disks. So each backup has an order: its
   # time, but always later than the order of all backups before it. Backups of earlier releases have
   # only their time.
   # Hosts that missed a restore can go on with the former cluster. Its backups never count as newer
   # than those of this one.
-  local former answer
-  former=$(sed -nE 's/.*"former": \[([^]]*)\].*/\1/p' "$ROOT/identity.json" 2>/dev/null || true)
+  local answer
   if ! answer=$(restic 300 --no-lock snapshots --json --host "$CLUSTER" --path "$SNAPSHOT" 2>&1); then
     explain "the backup store answers, but its list of backups cannot be read" "$(last_error <<<"$answer")"
     return 1
   fi
   printf '%s\n' "$answer" | sed 's/{"time":/\n&/g' |
-    awk -v former="$former" -v own="$(json_field cluster_id 2>/dev/null <"$ROOT/identity.json")" '
+    awk -v former="$(former_clusters)" -v own="$(json_field cluster_id 2>/dev/null <"$ROOT/identity.json")" '
       function text(start, end) { return match($0, start "[^\"]*\"") ? substr($0, RSTART + end, RLENGTH - end - 1) : "" }
       function tag(name) { return text("\"" name "=", length(name) + 2) }
       tag("sha256") != "" {

@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from tests.engine.conftest import Machines, lab, made
-from tests.engine.restores import lose_and_restore_everything
+from tests.engine.restores import lose_and_restore_everything, on_all
 from tests.engine.sftp_store import CREATE_USER, STORE
 from tests.engine.stack import PROJECT, Stack
 
@@ -133,6 +133,8 @@ def test_the_commands_make_list_and_test_a_backup(stack: Stack, machines: Machin
     assert tested.stdout.startswith(f"the drill of backup {made_now['id']} on {made_now['member']} passed"), tested
     newest, *_ = json.loads(stack.attempt_operation("backups", "--json").stdout)
     assert (newest["id"], newest["drill"]["ended"]) == (made_now["id"], "passed")
+    machines.run("m1", "/opt/etcd/backup/bin/drill due")
+    assert "a drill of this cluster passed" in machines.run("m2", "/opt/etcd/backup/bin/drill due 2>&1")
 
 
 @pytest.mark.soak
@@ -156,6 +158,34 @@ def test_after_the_store_has_changed_a_file_the_damage_is_named_and_the_next_bac
 @pytest.mark.soak
 def test_the_newest_backup_is_restored(stack: Stack, machines: Machines, tmp_path: Path) -> None:
     lose_and_restore_everything(stack, machines, tmp_path)
+
+
+def test_a_second_stack_rehearses_a_recovery_and_changes_no_file_in_the_store(
+    stack: Stack, machines: Machines, backup: dict[str, Any], tmp_path: Path
+) -> None:
+    machines.run("m1", "etcdctl put written by-production")
+    newest = json.loads(machines.run("m1", "/opt/etcd/backup/bin/backup now"))["id"]
+    timers = "etcd-backup.timer etcd-drill.timer"
+    on_all(machines, f"systemctl stop {timers} etcd-backup etcd-drill")
+    files = "find /home/keeper/etcd -printf '%p %T@\\n' | sort"  # a lock changes the time of its directory
+    before = machines.run(STORE, files)
+
+    alone = replace(machines, machines=machines.machines[-1:])
+    rehearsal = Stack("rehearsal", tmp_path, alone.config("test", backup=backup | {"read_only": True}))
+    rehearsal.secret("ssh.private_key", machines.key)
+    rehearsal.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
+    rehearsal.secret("backup.password", stack.output("backup_password"))
+    assert "backup.read_only is set, so this cluster makes no backups" in rehearsal.up()
+    assert f"from backup {newest}" in rehearsal.operation("restore", "--from", "latest", "--yes").stderr
+    assert machines.run(STORE, "etcdctl get written --print-value-only") == "by-production\n"
+    machines.run(STORE, RUN_TIMER)
+    assert json.loads(machines.run(STORE, "/opt/etcd/backup/bin/drill"))["ended"] == "passed"
+    assert rehearsal.attempt_operation("backup").returncode == 3
+    assert "no last backup" not in rehearsal.pulumi("destroy", "--yes", "--skip-preview")
+    rehearsal.forget()
+
+    assert machines.run(STORE, files) == before
+    on_all(machines, f"systemctl start {timers}")
 
 
 def test_an_interrupted_backup_leaves_nothing_on_the_host(stack: Stack, machines: Machines) -> None:

@@ -49,6 +49,10 @@ case "$*" in
   *) if [[ -e empty ]]; then echo '"Count" : 0'; else echo '"Count" : 3'; fi ;;
 esac
 """
+WITHOUT_TLS = """#!/bin/bash
+for word; do [[ "$word" == --@(cacert|cert|key)=* ]] || words+=("$word"); done
+exec {} "${{words[@]}}"
+"""
 
 
 def time(age: timedelta) -> str:

@@ -60,6 +60,13 @@ def test_only_one_member_creates_the_repository(host: Host) -> None:
     assert (host.store / "config").exists()
 
 
+def test_a_cluster_that_only_reads_creates_no_repository(host: Host) -> None:
+    (host.store / "config").unlink()
+    host.settings(FIRST="yes", READ_ONLY="yes")
+    assert "with backup.read_only none is created" in host.run("check").stderr
+    assert not host.calls("init")
+
+
 @pytest.mark.parametrize(("mount", "created"), [("/", False), ("", False), ("/mnt", True)])
 def test_a_repository_is_created_only_in_a_directory_that_is_mounted(host: Host, mount: str, created: bool) -> None:
     (host.store / "config").unlink()

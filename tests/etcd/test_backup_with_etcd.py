@@ -10,17 +10,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.etcd.backup_host import Host
+from tests.etcd.backup_host import WITHOUT_TLS, Host
 from tests.etcd.cases import RELEASES
 
 pytestmark = pytest.mark.engine
 
 PROJECT = Path(__file__).parents[2]
 NAMES = ("m1", "m2", "m3")
-WITHOUT_TLS = """#!/bin/bash
-for word; do [[ "$word" == --@(cacert|cert|key)=* ]] || words+=("$word"); done
-exec {} "${{words[@]}}"
-"""
 
 
 def free_ports(count: int) -> list[int]:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.etcd.backup_host import SCRIPTS, stored, time
+from tests.etcd.backup_host import ID, SCRIPTS, stored, time
 from tests.etcd.drill_host import ETCDCTL, Drilled
 
 
@@ -169,6 +169,17 @@ def test_the_timer_reports_no_failure_before_the_first_backup_but_the_command_do
     assert host.drill("due").returncode == 0
     assert host.state()["drill"] is None
     failed(host, "the backup store has no backup of prod yet")
+
+
+@pytest.mark.slow
+def test_a_drill_tests_the_own_backup_and_counts_only_for_the_own_cluster(host: Drilled) -> None:
+    other = stored(2, timedelta(hours=1), cluster=7)
+    host.has(other)
+    assert host.drill("due").stderr.startswith("nothing to do")
+    host.has(other, stored(1, timedelta(hours=9)))
+    assert json.loads(host.drill("due").stdout)["id"] == "00000001"
+    for word in ("latest", "backup", "forget"):
+        assert f"--tag cluster_id={ID:x} " in host.calls(word)[-1]
 
 
 def test_the_timer_has_no_delay_that_begins_again_at_each_boot() -> None:

@@ -65,8 +65,38 @@ def test_a_backup_from_the_future_is_removed_when_its_turn_has_come(host: Host) 
 
 
 @pytest.mark.slow
-def test_the_backups_of_a_lost_cluster_stay_until_the_new_one_is_restored(host: Host) -> None:
-    lost = regular(12, cluster=7)[9:]
-    assert removed(host, *regular(), *lost) == [6, 7, 8]
+@pytest.mark.parametrize(("former", "more"), [((), []), ((8,), []), ((7, 8), [10, 11, 12])])
+def test_only_backups_of_this_cluster_and_of_those_that_it_replaced_are_removed(
+    host: Host, former: tuple[int, ...], more: list[int]
+) -> None:
+    host.identity(*former)
+    assert removed(host, *regular(), *regular(12, cluster=7)[9:]) == [6, 7, 8, *more]
+
+
+def test_backups_of_another_cluster_do_not_count_for_keep_last(host: Host) -> None:
+    host.settings(KEEP_LAST="3", KEEP_WITHIN="1h")
     host.identity(8)
-    assert removed(host, *regular(5), *lost) == [6, 7, 8, 10, 11, 12]
+    assert removed(host, *regular(4, cluster=7), *regular()[4:]) == [8]
+
+
+def test_a_former_cluster_that_still_runs_keeps_its_backups(host: Host) -> None:
+    host.identity(7)
+    late = stored(20, INTERVAL / 2, cluster=7)
+    assert removed(host, late, *regular(), *regular(12, cluster=7)[9:]) == [6, 7, 8]
+    assert host.state()["other"]["id"] == late["short_id"]
+
+
+def test_a_cluster_that_was_restored_by_hand_removes_its_backups(host: Host) -> None:
+    (host.root / "identity.json").write_text('{"cluster_id": "7"}\n')
+    assert removed(host, *regular(), *regular(12, cluster=7)[9:]) == [6, 7, 8, 10, 11, 12]
+
+
+@pytest.mark.slow
+def test_a_backup_that_somebody_deleted_is_not_reported_any_more(host: Host) -> None:
+    host.member(3)
+    host.has(stored(1, INTERVAL / 2))
+    host.run("backup")
+    assert host.state()["backup"]["newest"]
+    host.has(stored(2, INTERVAL / 2, cluster=7))
+    host.run("backup")
+    assert host.state()["backup"]["newest"] is None

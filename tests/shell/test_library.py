@@ -34,7 +34,7 @@ DEFINITION = re.compile(r"^(\w+)\(\) [{(]", re.MULTILINE)
 CALL = re.compile(
     r"(?:^ *|[$<]\(|[|&;!{] |\b(?:if|elif|until|while|then|else|do) |trap '?)(?=(\w+)(?:[ ;)]|$))", re.MULTILINE
 )
-FILE_BESIDE = re.compile(r'^source "(?:\$\(dirname "\$0"\)|\$HERE|\$\{0%/\*\})/(lib|upkeep)"$', re.MULTILINE)
+FILE_BESIDE = re.compile(r'^source "(?:\$\(dirname "\$0"\)|\$HERE|\$\{0%/\*\})/(lib|history|upkeep)"$', re.MULTILINE)
 
 
 def short_name(path: Path) -> str:
@@ -53,7 +53,7 @@ def whole_text(path: Path) -> str:
     """Everything that the shell on the host reads for this file."""
     if path in FIRST_PARTS:
         return library.script_text(FIRST_PARTS[path], path)
-    if path.name == "upkeep":  # its programs source `lib` first
+    if path.name in {"history", "upkeep"}:  # their programs source `lib` first
         return library.program_text(path.with_name("lib")) + library.program_text(path)
     sourced = [path.with_name(name) for name in FILE_BESIDE.findall(path.read_text())]
     return "".join(map(library.program_text, [*sourced, path]))

@@ -20,6 +20,12 @@ MAX_INTERVALS = 2  # a backup is too old after so many intervals
 DRILL_LATE = timedelta(weeks=3)  # one is due every week
 FIRST_DRILL_LATE = timedelta(days=3)  # each host tries daily
 CLOCK_TOLERANCE = timedelta(minutes=5)  # clocks of hosts may differ so much
+OTHER_ENDED = timedelta(days=1)  # without a backup, at least: then another cluster has stopped
+READ_ONLY = (
+    "backup.read_only is set, so this cluster makes no backups. "
+    "If it needs them, set a backup.store that no other cluster uses, remove backup.read_only, "
+    "and run 'pulumi up'"
+)
 UNREADABLE = (
     "the host does not report its backups. "
     "Run '/opt/etcd/backup/bin/state' on the host: it prints the reason"
@@ -83,6 +89,8 @@ class HostBackups(HostReport):
     every: int = 0  # seconds between two backups; 0: the host does not report its backups
     since: AwareDatetime | None = None  # the host has the timers since this time
     restored: bool = False  # the data of the cluster came from a restore
+    read_only: bool = False  # the host writes nothing into the store
+    other: Backup | None = None  # the newest backup of another cluster with the same name
     backup: BackupAttempt | None = None
     drill: Drill | None = None
 
@@ -143,11 +151,14 @@ def summarize_backups(
     drill_age = _age(drill.time, now) if drill else None
     warnings = [
         *_awaited_restore_warnings(reports),
+        *_shared_store_warnings(reports, now),
         *_age_warnings(backup, reports, now),
         *_unreadable_warnings(reports),
         *_problem_warnings(reports, now),
     ]
-    if drill:
+    if all(report.read_only for report in reports.values()):
+        warnings = [READ_ONLY]  # no timer runs that could end another warning
+    elif drill:
         warnings += _drill_warnings(drill_host, drill, now)
     else:
         warnings += _no_drill_warnings(reports, now)
@@ -207,6 +218,22 @@ def _awaited_restore_warnings(reports: Reports) -> list[str]:
         if report.backup and report.awaits_restore:
             reasons.add(report.backup.reason)
     return sorted(reasons)
+
+
+def _shared_store_warnings(reports: Reports, now: datetime) -> Iterator[str]:
+    """A warning if another cluster that may still run makes backups under the same name."""
+    others = [report.other for report in reports.values() if report.other]
+    other = max(others, key=lambda backup: backup.rank, default=None)
+    interval = timedelta(seconds=max(report.every for report in reports.values()))
+    ended = max(OTHER_ENDED, MAX_INTERVALS * interval)
+    if other and now - other.time < ended:
+        yield (
+            f"the store is shared: another cluster with this name, {other.cluster_id}, "
+            f"made a backup {_age_text(other.time, now)} ago. If both clusters run, "
+            "set backup.read_only or another backup.store in the stack that came later, "
+            f"and run 'pulumi up' for it. This warning ends {format_duration(ended)} "
+            "after the last backup of the other cluster"
+        )
 
 
 def _age_warnings(newest: Backup | None, reports: Reports, now: datetime) -> Iterator[str]:

@@ -158,3 +158,11 @@ def test_a_member_that_the_alarm_corrupt_names_is_asked_last() -> None:
 def test_the_backup_made_last_is_first_also_if_the_host_lists_by_revision(programs: Callable[[str, str], Path]) -> None:
     programs("list", f"echo '{json.dumps([OLD | {'revision': 31}, NEW])}'")
     assert [backup["id"] for backup in json.loads(answered("backups", "--json").text)] == [NEW["id"], OLD["id"]]
+
+
+def test_the_backups_of_another_cluster_are_listed_apart(programs) -> None:
+    programs("list", f"echo '{json.dumps([NEW | {'cluster_id': 'f0'}, OLD])}'")
+    own, other = answered("backups").text.split("backups of another cluster with this name, f0:")
+    assert (OLD["id"] in own, NEW["id"] in own, NEW["id"] in other) == (True, False, True)
+    assert "forget --cluster f0'" in other
+    assert [backup["own"] for backup in json.loads(answered("backups", "--json").text)] == [False, True]

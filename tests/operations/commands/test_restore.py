@@ -295,6 +295,15 @@ def test_a_backup_of_another_cluster_replaces_all_data(programs, capsys) -> None
     assert "The backup is of another cluster, so all data that this cluster has now are lost too." in question(capsys)
 
 
+def test_a_shared_store_is_named_before_the_question(programs, capsys) -> None:
+    listed(programs, {"id": "aa", "cluster_id": "f0", "revision": 99}, {"id": "bb"})
+    text = question(capsys)
+    assert "from backup bb" in text
+    assert "the store also has backups of cluster f0" in text
+    assert "with the higher revision" not in text
+    assert "For a rehearsal, first set backup.read_only" in question(capsys, "--from", "aa")
+
+
 @pytest.mark.engine  # a mount needs root
 @pytest.mark.parametrize(("accepted", "tried"), [("new", "new new"), ("old", "new old old")])
 def test_the_configured_login_to_the_store_is_used_first_and_the_host_keeps_its_own(

@@ -35,10 +35,11 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[Backup]:
     return known
 
 
-def chosen(asked: str) -> SnapshotSource:
+def chosen(asked: str, **facts: object) -> SnapshotSource:
     seen, desired = confirmed()
-    known = {"backups": HostBackups(every=1), "clock": NOW.timestamp()}
+    known = {"backups": HostBackups(every=1), "clock": NOW.timestamp(), **facts}
     hosts = tuple(one.model_copy(update=known) for one in seen.hosts)
+    desired = desired.model_copy(update={"known_cluster": "a"})
     source = asyncio.run(sources.choose_source(asked, desired, Observation(hosts=hosts), None))
     source.close()
     return source
@@ -66,6 +67,45 @@ def test_a_backup_is_found_as_people_type_its_id(asked: str) -> None:
 def test_an_id_that_names_no_single_backup_is_refused(asked: str, reason: str) -> None:
     with pytest.raises(RefusalError, match=reason):
         chosen(asked)
+
+
+def made_by(clusters: str) -> list[Backup]:
+    """A backup for each letter, the newest one first. The stack has recorded the cluster a."""
+    return [
+        Backup(id=f"{cluster}{age}", time=NOW - timedelta(hours=age), cluster_id=cluster)
+        for age, cluster in enumerate(clusters)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("clusters", "facts", "latest", "beside"),
+    [
+        pytest.param("bbaa", {}, "a2", ["b0"], id="a rehearsal came later"),
+        pytest.param("bab", {"identity": None}, "a1", ["b0"], id="reinstalled beside a rehearsal"),
+        pytest.param("bbdd", {}, "b0", ["d2"], id="the lost cluster was restored once"),
+    ],
+)
+def test_latest_prefers_the_own_history_and_names_the_others(
+    store: list[Backup], clusters: str, facts: dict[str, object], latest: str, beside: list[str]
+) -> None:
+    store[:] = made_by(clusters)
+    source = chosen("latest", **facts)
+    assert (source.backup, [backup.id for backup in source.beside]) == (latest, beside)
+
+
+@pytest.mark.parametrize(
+    ("clusters", "facts"),
+    [
+        pytest.param("bdbd", {}, id="two other clusters ran at the same time"),
+        pytest.param("baa", {"identity": None}, id="the stack may have missed a restore"),
+    ],
+)
+def test_latest_does_not_guess_between_clusters(store: list[Backup], clusters: str, facts: dict[str, object]) -> None:
+    store[:] = made_by(clusters)
+    with pytest.raises(RefusalError, match="backups of 2 clusters") as error:
+        chosen("latest", **facts)
+    advised = [chosen(way.actions[0].add[1], **facts).backup for way in error.value.fix]
+    assert advised == [store[0].id, store[1].id]
 
 
 def test_an_empty_store_is_refused_with_the_other_sources(store: list[Backup]) -> None:

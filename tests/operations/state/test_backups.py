@@ -130,3 +130,10 @@ def test_an_empty_cluster_that_waits_for_a_restore_says_so_once_and_only_until_t
     )
     assert warnings(waiting, waiting) == ("restore it",)
     assert not warnings(restored, restored)
+
+
+@pytest.mark.parametrize(("every", "hours", "warns"), [(1, 23, True), (1, 25, False), (24, 47, True), (24, 49, False)])
+def test_a_shared_store_is_a_warning_while_the_other_cluster_may_run(every: int, hours: int, warns: bool) -> None:
+    report = HostBackups.model_validate({"every": every * 3600, "other": {"id": "aa", "time": 0, "cluster_id": "f0"}})
+    warnings = summarize_backups({"m1": report}, hours * 3600).warnings
+    assert any("the store is shared: another cluster with this name, f0" in text for text in warnings) == warns

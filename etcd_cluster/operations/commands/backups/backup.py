@@ -7,7 +7,11 @@ from typing import Self
 
 from etcd_cluster.operations.commands.backups.listing import backup_table
 from etcd_cluster.operations.commands.backups.program import program_error, run_program
-from etcd_cluster.operations.commands.backups.store import is_healthy_voter, observe_with_backups
+from etcd_cluster.operations.commands.backups.store import (
+    is_healthy_voter,
+    is_store_read_only,
+    observe_with_backups,
+)
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -23,7 +27,7 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.backups import Backup
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, Command, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Command, way
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 
@@ -52,6 +56,12 @@ class BackupOptions(CommandOptions):
 async def make_backup(options: BackupOptions, desired: Desired, hosts: Hosts) -> Answer:
     """The new backup, as a table or as JSON."""
     seen, names = await observe_with_backups(desired, hosts)
+    if is_store_read_only(seen):
+        words = "set a backup.store that no other cluster uses, and remove backup.read_only"
+        raise RefusalError(
+            f"{desired.cluster} makes no backups, because backup.read_only is set",
+            way(ByHand(task="configure_backups", words=words), UP, AGAIN),
+        )
     name = _choose_member(options.member, names, seen, desired)
     print_progress(f"{name} makes a backup")
     result = await run_program(name, "backup", hosts, "now")

@@ -12,7 +12,11 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from etcd_cluster.operations.commands.backups.program import run_program
-from etcd_cluster.operations.commands.backups.store import is_corrupt, members_with_backups
+from etcd_cluster.operations.commands.backups.store import (
+    is_corrupt,
+    is_store_read_only,
+    members_with_backups,
+)
 from etcd_cluster.operations.commands.shared.declaration import (
     NO_RESULT,
     Answer,
@@ -101,7 +105,10 @@ async def _save_copies(
         return [], [f"no member answers. {seen.unreachable_text}".rstrip(". ")]
     saved = []
     problems = []
-    for copy in (_save_here(path, names, desired, seen, hosts), _save_in_store(names, seen, hosts)):
+    copies = [_save_here(path, names, desired, seen, hosts)]
+    if not is_store_read_only(seen):
+        copies.append(_save_in_store(names, seen, hosts))
+    for copy in copies:
         try:
             saved.append(await copy)
         except OperationError as error:

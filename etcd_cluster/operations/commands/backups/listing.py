@@ -5,7 +5,11 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import Any
 
-from etcd_cluster.operations.commands.backups.store import observe_with_backups, stored_backups
+from etcd_cluster.operations.commands.backups.store import (
+    is_store_read_only,
+    observe_with_backups,
+    stored_backups,
+)
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -15,25 +19,43 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.backup_history import own_cluster_ids, split_backups
 from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Backup, Drill
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import duration_text, size_text
 
 COLUMNS = ("backup", "age", "time (UTC)", "size", "revision", "member", "etcd", "last drill")
+DELETE_OTHERS = (
+    "backup.keep does not remove these. If that cluster is gone and nobody needs its backups,\n"
+    "run '/opt/etcd/backup/bin/forget --cluster {}' on the host of a member."
+)
 
 
 async def list_backups(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
     """All backups, as a table or as JSON."""
     seen, names = await observe_with_backups(desired, hosts)
     backups = await stored_backups(names, hosts)
+    histories = split_backups(backups, own_cluster_ids(seen, desired))
     if options.json:
-        return Answer(json.dumps([_backup_json(backup, seen) for backup in backups], indent=2))
+        entries = [
+            {**_backup_json(backup, seen), "own": backup.cluster_id not in histories.others}
+            for backup in backups
+        ]
+        return Answer(json.dumps(entries, indent=2))
     title = f"backups of {desired.cluster}:"
-    if not backups:
-        title = f"{desired.cluster} has no backup yet. The command 'backup' makes one"
+    if not histories.own:
+        title = f"{desired.cluster} has no backup yet"
+    if not backups and not is_store_read_only(seen):
+        title += ". The command 'backup' makes one"
     warnings = seen.backups.warnings if seen.backups else ()
-    return Answer(backup_table(title, backups, seen, warnings))
+    tables = [backup_table(title, histories.own, seen, warnings)]
+    can_delete = bool(histories.own) and not is_store_read_only(seen)
+    for cluster_id, others in histories.others.items():
+        title = f"backups of another cluster with this name, {cluster_id}:"
+        notes = [DELETE_OTHERS.format(cluster_id)] if can_delete else []
+        tables.append(backup_table(title, others, seen, notes))
+    return Answer("\n\n".join(tables))
 
 
 def backup_table(

@@ -43,6 +43,11 @@ async def observe_with_backups(desired: Desired, hosts: Hosts) -> tuple[Observat
     return seen, names
 
 
+def is_store_read_only(seen: Observation) -> bool:
+    """Whether a host has `backup.read_only`."""
+    return any(host.backups and host.backups.read_only for host in seen.hosts)
+
+
 def is_corrupt(host: ObservedHost) -> bool:
     """Whether etcd reports the alarm CORRUPT for this member. The alarm has the ID in decimal."""
     if host.status is None:

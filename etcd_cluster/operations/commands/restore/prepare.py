@@ -5,7 +5,7 @@ from contextlib import suppress
 from datetime import UTC, datetime
 
 from etcd_cluster.operations.apply.reconcile import follow_plan
-from etcd_cluster.operations.commands.backups.store import is_corrupt
+from etcd_cluster.operations.commands.backups.store import is_corrupt, is_store_read_only
 from etcd_cluster.operations.commands.restore.client_hosts import declared_servers
 from etcd_cluster.operations.commands.restore.clients import connected_clients
 from etcd_cluster.operations.commands.restore.finish import (
@@ -55,6 +55,7 @@ from etcd_cluster.operations.plan.restore.steps import Snapshot
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import Accounts, describe_limits
+from etcd_cluster.operations.state.backup_history import recorded_cluster_ids
 from etcd_cluster.operations.state.backups import Backup
 from etcd_cluster.operations.state.client_hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -118,7 +119,9 @@ async def prepare_restore(
         servers=servers,
         rescued=source.rescued,
         from_file=source.file is not None and not source.member,
-        other_cluster=_is_of_other_cluster(source, snapshot),
+        other_cluster=source.other_cluster,
+        shares_store=source.other_cluster and not is_store_read_only(seen),
+        beside=source.beside,
         newer=_newer_backup(seen, source, revision, disagreeing),
         disagreeing=disagreeing,
         kept=not_as_configured(restored, desired),
@@ -161,7 +164,7 @@ def describe_snapshot(
     contents: SnapshotContents,
 ) -> Snapshot:
     """What the steps of the restore need to know of the snapshot, with a new token."""
-    former_ids = _former_cluster_ids(seen, desired)
+    former_ids = recorded_cluster_ids(seen, desired)
     revisions = [status.revision for status in seen.statuses.values()]
     highest_revision = max([source.newest, *revisions])
     time = f"{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
@@ -216,23 +219,6 @@ async def _check_revisions(size: int, seen: Observation, restored: Desired, host
     if refusal := expired or refuse_full_database(size, quota, seen, restored):
         raise refusal.error()
     return quota
-
-
-def _former_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The ID of this cluster, and those that it had before earlier restores."""
-    cluster_ids = {desired.known_cluster}
-    for identity in seen.identities.values():
-        cluster_ids.add(identity.cluster_id)
-        if identity.origin:
-            cluster_ids.update(identity.origin.former)
-    return tuple(sorted(cluster_ids - {""}))
-
-
-def _is_of_other_cluster(source: SnapshotSource, snapshot: Snapshot) -> bool:
-    for backup in source.store:
-        if backup.id == source.backup:
-            return bool(backup.cluster_id) and backup.cluster_id not in snapshot.origin.former
-    return False
 
 
 def _disagreeing_backup(source: SnapshotSource) -> Backup | None:

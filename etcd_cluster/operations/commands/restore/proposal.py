@@ -27,6 +27,8 @@ class Proposal:
     rescued: bool = False
     from_file: bool = False  # so it is not known of which cluster the snapshot is
     other_cluster: bool = False  # the backup is of a cluster that this one does not come from
+    shares_store: bool = False  # this cluster will write into the store of that one
+    beside: tuple[Backup, ...] = ()  # the newest backup of each other history in the store
     # A backup with a higher revision, which was not made before the snapshot.
     newer: Backup | None = None
     # An earlier backup with a higher revision, or a later one with a lower revision.
@@ -50,6 +52,7 @@ class Proposal:
             f"Restore of {self.cluster} from {self.snapshot.source}.",
             self._loss_line(),
             *self._other_backup_lines(),
+            *self._shared_store_lines(),
             *self._content_lines(),
             self._hosts_line(),
             *self._absent_member_lines(),
@@ -129,6 +132,19 @@ class Proposal:
             yield (
                 f"The store has {_backup_name(self.newer)}, "
                 f"with the higher revision {self.newer.revision}. {_how_to_use(self.newer)}"
+            )
+
+    def _shared_store_lines(self) -> Iterator[str]:
+        for other in self.beside:
+            yield (
+                f"Warning: the store also has backups of cluster {other.cluster_id} with the same "
+                f"name. The newest is {_backup_name(other)}, at revision {other.revision}. "
+                f"{_how_to_use(other)}"
+            )
+        if self.shares_store:
+            yield (
+                "Warning: if the cluster of this backup still runs, both clusters will write into "
+                "one store. For a rehearsal, first set backup.read_only and run 'pulumi up'."
             )
 
     def _content_lines(self) -> Iterator[str]:

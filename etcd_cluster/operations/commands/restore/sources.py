@@ -33,6 +33,11 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.accounts import UNLOCK, is_denial
+from etcd_cluster.operations.state.backup_history import (
+    BackupHistories,
+    own_cluster_ids,
+    split_backups,
+)
 from etcd_cluster.operations.state.backups import CLOCK_TOLERANCE, SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, OnHost, Way, way
@@ -57,7 +62,9 @@ class SnapshotSource:
     revision: int = 0  # of the snapshot; 0 if it is not known yet
     newest: int = 0  # the highest revision of all backups in the store
     backup: str = ""  # its ID in the store
-    store: tuple[Backup, ...] = ()  # all backups, the one that was made last first
+    store: tuple[Backup, ...] = ()  # the backups of its history, the one that was made last first
+    beside: tuple[Backup, ...] = ()  # the newest backup of each other history in the store
+    other_cluster: bool = False  # the backup is not of this cluster, or of one that it replaced
     login: str = field(default="", repr=False)  # to the store; empty: that of each host
     member: str = ""  # who has just saved it
     size: int = 0  # bytes of a backup
@@ -139,7 +146,11 @@ async def _from_store(
         other_ways = _ways_without_store(seen, "the store cannot be repaired")
         record_login = [RECORD_LOGIN] if is_in_program(desired) and not seen.has_quorum else []
         raise OperationError(f"{error.problem}\n", *record_login, *error.fix, *other_ways) from None
-    backup = _choose_backup(typed, backups, desired, seen)
+    histories = split_backups(backups, own_cluster_ids(seen, desired))
+    if typed == LATEST:
+        backup = _latest_backup(histories, desired, seen)
+    else:
+        backup = _backup_by_id(typed, backups, desired)
     short_id = backup.id[:SHORT_ID_LENGTH]
     return SnapshotSource(
         words=f"backup {short_id}, which {backup.member} made at {_time_text(backup.time)}",
@@ -147,7 +158,9 @@ async def _from_store(
         revision=backup.revision or 0,
         newest=max(other.revision or 0 for other in backups),
         backup=backup.id,
-        store=tuple(backups),
+        store=tuple(histories.history_of(backup)),
+        beside=histories.newest_beside(backup),
+        other_cluster=backup.cluster_id in histories.others,
         login=login,
         size=backup.size or 0,
     )
@@ -170,15 +183,14 @@ async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[
         raise error from None
 
 
-def _choose_backup(
-    typed: str, backups: list[Backup], desired: Desired, seen: Observation
-) -> Backup:
-    if typed == LATEST:
-        return _latest_backup(backups, desired, seen)
-    return _backup_by_id(typed, backups, desired)
-
-
-def _latest_backup(backups: list[Backup], desired: Desired, seen: Observation) -> Backup:
+def _latest_backup(histories: BackupHistories, desired: Desired, seen: Observation) -> Backup:
+    backups = histories.latest_candidates(has_identity=bool(seen.identities))
+    if len(backups) > 1:
+        raise RefusalError(
+            f"the store has backups of {len(backups)} clusters with the name {desired.cluster}, "
+            "and nothing shows which one has the right data.",
+            *map(_choose_cluster_way, backups),
+        )
     if not backups:
         raise RefusalError(
             f"the store of {desired.cluster} has no backup yet.",
@@ -194,6 +206,15 @@ def _latest_backup(backups: list[Backup], desired: Desired, seen: Observation) -
             _list_backups_way(desired, f"name the right one, for example --from {short_id}"),
         )
     return backup
+
+
+def _choose_cluster_way(newest: Backup) -> Way:
+    return way(
+        Again(add=("--from", newest.id[:SHORT_ID_LENGTH])),
+        when=f"you want the data of cluster {newest.cluster_id}",
+        note=f"{newest.member} made this backup at {_time_text(newest.time)}, "
+        f"at revision {newest.revision}.",
+    )
 
 
 def _backup_by_id(typed: str, backups: list[Backup], desired: Desired) -> Backup:
