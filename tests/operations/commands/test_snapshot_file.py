@@ -49,8 +49,8 @@ def zipped(**files: bytes) -> bytes:
     return packed.getvalue()
 
 
-def zstd(content: bytes) -> bytes:
-    return subprocess.run(["zstd"], input=content, capture_output=True, check=True).stdout
+def zstd(content: bytes, command: str = "zstd") -> bytes:
+    return subprocess.run(command.split(), input=content, capture_output=True, check=True).stdout
 
 
 PACKINGS = [
@@ -58,6 +58,8 @@ PACKINGS = [
     pytest.param(lzma.compress, id="xz"),
     pytest.param(bz2.compress, id="bzip2"),
     pytest.param(zstd, id="zstd", marks=pytest.mark.engine),  # the lab installs the program
+    pytest.param(lambda snapshot: zstd(snapshot, "pzstd"), id="pzstd", marks=pytest.mark.engine),
+    pytest.param(lambda snapshot: zstd(snapshot, "zstd --long=30"), id="zstd --long", marks=pytest.mark.engine),
     pytest.param(lambda snapshot: zipped(state=b"{}", snapshot=snapshot), id="zip"),
     pytest.param(lambda snapshot: tar(snapshot=snapshot, certificates=gzip.compress(b"keys")), id="tar"),
     pytest.param(lambda snapshot: gzip.compress(tar(snapshot=lzma.compress(snapshot))), id="xz in tar.gz"),
@@ -111,6 +113,9 @@ def test_unpacking_stops_at_the_free_space_of_the_hosts(pack: Callable[[bytes], 
     ("content", "reason"),
     [
         pytest.param(tar(a=SNAPSHOT, b=SNAPSHOT), "2 files that can be the snapshot, such as '../backup/a'", id="two"),
+        pytest.param(tar(a=SNAPSHOT, b=gzip.compress(SNAPSHOT)[:20]), "2 files that can be", id="a damaged second"),
+        pytest.param(tar(a=SNAPSHOT) + tar(b=SNAPSHOT), "more data after the end", id="two archives"),
+        pytest.param(zipped(a=SNAPSHOT).replace(b"\x14\0\0\0\x08", b"\x14\0\0\0\x09"), "a method", id="deflate64"),
         pytest.param(zipped(state=b"{}"), "it has no snapshot of etcd", id="none"),
         pytest.param(b"age-encryption.org/v1\n", "If it is encrypted, or packed with another program", id="age"),
         pytest.param(b"\x28\xb5\x2f\xfd", "the program zstd is not on PATH", id="zstd"),
@@ -122,6 +127,32 @@ def test_what_cannot_be_unpacked_is_left_to_the_user(
     monkeypatch.setenv("PATH", "")
     with pytest.raises(InvalidInputError, match=f"{reason}.*npack the file yourself"):
         read(content)
+
+
+@pytest.mark.parametrize("pack", PACKINGS)
+def test_a_packed_snapshot_beside_a_plain_one_is_not_overlooked(pack: Callable[[bytes], bytes]) -> None:
+    with pytest.raises(InvalidInputError, match=r"2 files that can be the snapshot, .*january.*december"):
+        read(tar(january=SNAPSHOT, december=pack(SNAPSHOT)))
+
+
+@pytest.mark.parametrize("pack", PACKINGS)
+def test_other_packed_files_are_left_out_and_named(pack: Callable[[bytes], bytes], capsys) -> None:
+    assert read(tar(snapshot=gzip.compress(SNAPSHOT), logs=pack(b"line\n" * 100_000))) == SNAPSHOT
+    choice = "taking '../backup/snapshot' from the archive. No snapshot was recognized in '../backup/logs'"
+    assert choice in capsys.readouterr().err
+
+
+def test_a_damaged_header_does_not_hide_the_second_snapshot_of_a_tar() -> None:
+    whole = tar(january=SNAPSHOT, december=SNAPSHOT)
+    for damaged in (whole.replace(b"december", b"decemder"), whole[: whole.index(b"../backup/december")]):
+        with pytest.raises(InvalidInputError, match="damaged or its end is missing"):
+            read(damaged)
+
+
+@pytest.mark.parametrize("pack", PACKINGS)
+def test_what_is_no_snapshot_is_refused_by_its_first_bytes(pack: Callable[[bytes], bytes]) -> None:
+    with pytest.raises(InvalidInputError, match="has no snapshot of etcd"):
+        read(pack(bytes(3 << 20)), SizeLimit(1 << 20))
 
 
 def test_a_temporary_file_that_cannot_be_written_is_not_called_a_damage(monkeypatch: pytest.MonkeyPatch) -> None:

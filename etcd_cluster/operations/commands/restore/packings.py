@@ -5,32 +5,40 @@ import gzip
 import lzma
 import subprocess
 import tarfile
+import tempfile
 import zipfile
 import zlib
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
-from typing import IO, cast
+from typing import IO, Any, NamedTuple, cast
 
 from etcd_cluster.operations.observe.pages import is_database
 
 Opener = Callable[[], AbstractContextManager[IO[bytes]]]
+Files = Sequence[tuple[str, Opener]]  # of an archive, with their names
 
 START = 512  # bytes that show the kind of a file
-SIGNATURES = {  # with their offsets. tar is first, because it begins with any name
+HEAD = 32 << 20  # bytes of a packed file in an archive that are searched for a snapshot
+MOST_LAYERS = 3  # such as etcd.db.gz in a tar.gz
+# pzstd begins a file with such a frame.
+ZSTD_SKIPPABLE = tuple(bytes([first]) + b"\x2a\x4d\x18" for first in range(0x50, 0x60))
+# With their offsets. tar is first, because it begins with any name.
+SIGNATURES: dict[str, tuple[int, bytes | tuple[bytes, ...]]] = {
     "tar": (257, b"ustar"),
     "gzip": (0, b"\x1f\x8b"),
     "xz": (0, b"\xfd7zXZ\0"),
     "bzip2": (0, b"BZh"),
-    "zstd": (0, b"\x28\xb5\x2f\xfd"),
+    "zstd": (0, (b"\x28\xb5\x2f\xfd", *ZSTD_SKIPPABLE)),
     "zip": (0, b"PK\3\4"),
 }
 ZIP_ENCRYPTED = 1  # a flag of an entry
+ZIP_METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED, zipfile.ZIP_BZIP2, zipfile.ZIP_LZMA)
 MOST_NAMES = 5  # in a message
 FAULTS = (
     OSError,
     EOFError,
-    RuntimeError,  # a zip file with a password, or with a method that Python does not have
+    RuntimeError,  # a zip file with a feature that Python does not have
     zlib.error,
     lzma.LZMAError,
     tarfile.TarError,
@@ -42,6 +50,18 @@ class UnsupportedPackingError(Exception):
     """The file may be whole, but a person has to unpack it. The text says why."""
 
 
+class _NoSnapshotError(UnsupportedPackingError):
+    """No file of an archive can be a snapshot."""
+
+
+class Unpacked(NamedTuple):
+    """The bytes inside a packed file."""
+
+    content: IO[bytes]
+    name: str = ""  # of this file in an archive
+    left_out: tuple[str, ...] = ()  # the other files of that archive
+
+
 def packing_of(start: bytes) -> str:
     """The packing of a file that begins with these bytes; empty if it has none that is known."""
     for name, (offset, signature) in SIGNATURES.items():
@@ -50,27 +70,40 @@ def packing_of(start: bytes) -> str:
     return ""
 
 
-def open_packed(file: IO[bytes], kind: str) -> AbstractContextManager[IO[bytes]]:
+def names_text(names: Sequence[str]) -> str:
+    """The first names of files in an archive, for a message."""
+    more = f" and {len(names) - MOST_NAMES} more" if len(names) > MOST_NAMES else ""
+    return ", ".join(map(repr, names[:MOST_NAMES])) + more
+
+
+@contextmanager
+def open_packed(file: IO[bytes], kind: str, layers: int = MOST_LAYERS) -> Iterator[Unpacked]:
     """The unpacked bytes, or those of the one snapshot in an archive.
 
-    A damaged file raises one of FAULTS.
+    A damaged file raises one of FAULTS. `layers` limits the look into packed files of an archive.
     """
-    openers: dict[str, Callable[[IO[bytes]], object]] = {
-        "tar": _open_tar,
+    archives = {"tar": _list_tar, "zip": _list_zip}
+    streams: dict[str, Callable[[IO[bytes]], Any]] = {
         "gzip": gzip.open,
         "xz": lzma.open,
         "bzip2": bz2.open,
         "zstd": _open_zstd,
-        "zip": _open_zip,
     }
     file.seek(0)
-    return cast("AbstractContextManager[IO[bytes]]", openers[kind](file))
+    if kind in streams:
+        with streams[kind](file) as content:
+            yield Unpacked(content)
+        return
+    with archives[kind](file) as files:
+        name, opener = _find_snapshot(files, layers)
+        with opener() as content:
+            yield Unpacked(content, name, tuple(other for other, _ in files if other != name))
 
 
 @contextmanager
 def _open_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
-    """Python reads zstd only from 3.14 on."""
-    command = ["zstd", "--decompress", "--stdout", "--quiet"]
+    """Python reads zstd only from 3.14 on. Without --long, zstd refuses windows above 128 MiB."""
+    command = ["zstd", "--decompress", "--stdout", "--quiet", "--long=31"]
     try:
         process = subprocess.Popen(
             command, stdin=file, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
@@ -80,56 +113,78 @@ def _open_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
             "it is packed with zstd, and the program zstd is not on PATH"
         ) from None
     with process:
-        yield cast("IO[bytes]", process.stdout)
-    if process.returncode:
+        content = cast("IO[bytes]", process.stdout)
+        yield content
+        was_read = not content.read(1)  # otherwise, zstd fails only because the pipe closes
+    if was_read and process.returncode:
         raise EOFError(f"zstd ended with exit code {process.returncode}")
 
 
 @contextmanager
-def _open_tar(file: IO[bytes]) -> Iterator[IO[bytes]]:
+def _list_tar(file: IO[bytes]) -> Iterator[Files]:
     with tarfile.open(fileobj=file, mode="r:") as archive:
         entries = [entry for entry in archive if entry.isfile()]
-        files = [
+        _check_end_of_tar(file, archive.offset)
+        yield [
             (entry.name, cast("Opener", partial(archive.extractfile, entry))) for entry in entries
         ]
-        open_snapshot = _find_snapshot(files)
-        with open_snapshot() as snapshot:
-            yield snapshot
+
+
+def _check_end_of_tar(file: IO[bytes], offset: int) -> None:
+    """Python takes a damaged or missing header for the end. A newer snapshot can be behind it."""
+    file.seek(offset)
+    if file.read(tarfile.BLOCKSIZE) != bytes(tarfile.BLOCKSIZE):
+        raise EOFError(f"no valid header at byte {offset}")
+    while part := file.read(HEAD):
+        if part.strip(b"\0"):
+            raise UnsupportedPackingError("it has more data after the end of its tar archive")
 
 
 @contextmanager
-def _open_zip(file: IO[bytes]) -> Iterator[IO[bytes]]:
+def _list_zip(file: IO[bytes]) -> Iterator[Files]:
     with zipfile.ZipFile(file) as archive:
-        if any(entry.flag_bits & ZIP_ENCRYPTED for entry in archive.infolist()):
-            raise UnsupportedPackingError("it has a password")
         entries = [entry for entry in archive.infolist() if not entry.is_dir()]
-        files = [(entry.filename, partial(archive.open, entry)) for entry in entries]
-        open_snapshot = _find_snapshot(files)
-        with open_snapshot() as snapshot:
-            yield snapshot
+        if any(entry.flag_bits & ZIP_ENCRYPTED for entry in entries):
+            raise UnsupportedPackingError("it has a password")
+        if any(entry.compress_type not in ZIP_METHODS for entry in entries):
+            raise UnsupportedPackingError("it uses a method of zip that this program does not have")
+        yield [(entry.filename, partial(archive.open, entry)) for entry in entries]
 
 
-def _find_snapshot(files: Sequence[tuple[str, Opener]]) -> Opener:
+def _find_snapshot(files: Files, layers: int) -> tuple[str, Opener]:
     """The one file of an archive that can be the snapshot. Names in an archive are never paths.
 
     Backups often have certificates beside the snapshot, also packed ones.
     """
-    databases = []
-    packed = []
+    candidates = []
     for name, opener in files:
         with opener() as file:
-            start = file.read(START)
-        if is_database(start):
-            databases.append((name, opener))
-        elif packing_of(start):
-            packed.append((name, opener))
-    candidates = databases or packed
+            if _can_be_snapshot(file, layers):
+                candidates.append((name, opener))
     if not candidates:
-        raise UnsupportedPackingError("it has no snapshot of etcd")
+        raise _NoSnapshotError("it has no snapshot of etcd")
     if len(candidates) > 1:
-        names = ", ".join(repr(name) for name, _ in candidates[:MOST_NAMES])
+        names = names_text([name for name, _ in candidates])
         raise UnsupportedPackingError(
             f"it has {len(candidates)} files that can be the snapshot, such as {names}"
         )
-    [(_, opener)] = candidates
-    return opener
+    return candidates[0]
+
+
+def _can_be_snapshot(file: IO[bytes], layers: int) -> bool:
+    """A packed file counts unless its first bytes show that it has no snapshot."""
+    start = file.read(START)
+    kind = packing_of(start)
+    if not kind:
+        return is_database(start)
+    if not layers:
+        return True
+    try:
+        with tempfile.TemporaryFile(buffering=0) as head:
+            head.write(start + file.read(HEAD))
+            with open_packed(head, kind, layers - 1) as inner:
+                return bool(inner.name) or _can_be_snapshot(inner.content, layers - 1)
+    except _NoSnapshotError:
+        return False
+    except (UnsupportedPackingError, *FAULTS):
+        return True

@@ -24,7 +24,6 @@ from etcd_cluster.operations.state.units import size_text
 PAGE = 512  # bytes: a snapshot has whole pages
 CHECKSUM = 32  # bytes of the SHA-256 that follows them
 PART = 1 << 20  # bytes that are read at once
-MOST_LAYERS = 3  # such as etcd.db.gz in a tar.gz
 NO_CHECKSUM = "--no-checksum"
 
 
@@ -70,14 +69,16 @@ def another_source(what: str = "another file, a backup or a member", when: str =
 
 
 def _unpack_file(file: IO[bytes], path: Path, limit: SizeLimit, files: ExitStack) -> IO[bytes]:
-    for _ in range(MOST_LAYERS):
+    for _ in range(packings.MOST_LAYERS):
         kind = packings.packing_of(_first_bytes(file))
         if not kind:
             break
         print_progress(f"unpacking {path} ({kind})")
         try:
             with file, packings.open_packed(file, kind) as inner:
-                file = _write_temporary_file(_read_within_limit(inner, path, limit), files)
+                if inner.name:
+                    print_progress(_choice_text(inner))
+                file = _write_temporary_file(_read_within_limit(inner.content, path, limit), files)
         except packings.UnsupportedPackingError as error:
             problem = f"{path} cannot be unpacked: {error}."
             raise InvalidInputError(problem, _unpack_by_hand()) from None
@@ -90,9 +91,19 @@ def _unpack_file(file: IO[bytes], path: Path, limit: SizeLimit, files: ExitStack
     return file
 
 
+def _choice_text(inner: packings.Unpacked) -> str:
+    """A file that is left out can be a newer snapshot that is encrypted."""
+    text = f"taking {inner.name!r} from the archive"
+    if inner.left_out:
+        text += f". No snapshot was recognized in {packings.names_text(inner.left_out)}"
+    return text
+
+
 def _read_within_limit(inner: IO[bytes], path: Path, limit: SizeLimit) -> Iterator[bytes]:
     length = 0
     while part := inner.read(PART):
+        if not length and not is_database(part) and not packings.packing_of(part):
+            raise _unknown_content_error(f"{path} has no snapshot of etcd when it is unpacked.")
         length += len(part)
         if length > limit.free:
             raise _too_large_refusal(path, limit)
@@ -161,8 +172,12 @@ def _check_snapshot(file: IO[bytes], path: Path) -> str:
     problem = f"{path} is no complete snapshot: its checksum is wrong or missing."
     if is_database(_first_bytes(file)):
         raise InvalidInputError(problem, *_damage_fix())
+    raise _unknown_content_error(problem)
+
+
+def _unknown_content_error(problem: str) -> InvalidInputError:
     programs = ", ".join(packings.SIGNATURES)
-    raise InvalidInputError(
+    return InvalidInputError(
         problem,
         _unpack_by_hand(f"it is encrypted, or packed with another program than {programs}"),
         another_source("a file of 'etcdctl snapshot save'", "it is something else"),
