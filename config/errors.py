@@ -1,11 +1,17 @@
 """The errors of a configuration, and how they are printed."""
 
 import json
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 HIDDEN = "[secret]"
 LONGEST_VALUE = 80
+SECRETS_IN_URL = (  # each pattern ends with the secret
+    re.compile(r"(://[^:/@]*:).*(?=@)"),  # a password
+    re.compile(r"(https?://)[^:/@]+(?=@)"),  # a token in the place of a user
+    re.compile(r'(://[^?]*\?).*(?=")'),  # a query
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -39,4 +45,6 @@ def format_value(value: object) -> str | None:
     if value is None:
         return None
     line = " ".join(json.dumps(value, ensure_ascii=False).split())
+    for pattern in SECRETS_IN_URL:
+        line = pattern.sub(rf"\1{HIDDEN}", line)
     return line if len(line) <= LONGEST_VALUE else f"{line[:LONGEST_VALUE]}..."

@@ -1,15 +1,18 @@
 """Turns pydantic's errors of single values into errors with a problem and a fix."""
 
 import difflib
+import re
 from collections.abc import Container, Iterator, Sequence
+from typing import get_args
 
-from pydantic import BaseModel, ValidationError
+from pydantic import BaseModel, SecretStr, ValidationError
 from pydantic_core import ErrorDetails
 
 from etcd_cluster.config import placeholders
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.schema_walk import (
     Location,
+    is_model,
     key_path,
     keys_at,
     locate,
@@ -53,14 +56,35 @@ def value_violations(
 ) -> Iterator[Violation]:
     """All errors. Values at or below the top-level keys in `hidden_keys` are not shown."""
     for detail in error.errors(include_url=False):
-        place = locate(root, detail["loc"]).place
+        location = locate(root, detail["loc"])
+        place = location.place
+        if detail["type"] == "extra_forbidden":  # YAML reads {password:abc} as one key
+            place = (*place[:-1], re.sub(r"(?s)([:= ]).+", rf"\1{HIDDEN}", str(place[-1])))
         tag = _tag_key(detail)
         if tag:
             place = (*place, tag)
         is_hidden = bool(place) and place[0] in hidden_keys
-        value = HIDDEN if is_hidden else _wrong_value(detail, tag)
+        value = None if not tag and _may_be_secret(detail, location) else _wrong_value(detail, tag)
+        value = HIDDEN if is_hidden else value
         problem, fix = _problem_and_fix(detail, root)
         yield Violation(key=key_path(place), value=value, problem=problem, fix=fix)
+
+
+def _may_be_secret(detail: ErrorDetails, location: Location) -> bool:
+    """Only a single value of a known key is harmless. A secret can be misspelt or misplaced."""
+    last = detail["loc"][-1] if detail["loc"] else ""
+    if last == "[key]":  # the error is about a name
+        return False
+    if isinstance(detail["input"], dict | list):
+        return bool(detail["input"])
+    is_known = location.field is not None or isinstance(last, int)
+    return not is_known or _can_have_secret(location.annotation)
+
+
+def _can_have_secret(annotation: object) -> bool:
+    if is_model(annotation):
+        return any(_can_have_secret(field.annotation) for field in annotation.model_fields.values())
+    return annotation is SecretStr or any(map(_can_have_secret, get_args(annotation)))
 
 
 def _tag_key(detail: ErrorDetails) -> str:

@@ -52,3 +52,29 @@ def test_there_are_at_least_45_cases() -> None:
 
 def test_the_base_of_all_cases_is_valid() -> None:
     assert parse(base(), files=FakeFiles()).name == "dev"
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"clients": {"app": {"pasword": "8642"}}},
+        {"clients": {"app": {"password:8642": None}}},
+        {"clients": {"app": {"password": 8642}}},
+        {"clients": {"app": {"password": "8642 with blanks"}}},
+        {"clients": {"app": {"hosts": {"password": "8642"}}}},
+        {"clients": {"app": {"check": ["curl", "-u", "me:8642"]}}},
+        {"clients": {"password": "8642"}},
+        {"clients": [{"app": {"password": "8642"}}]},
+        {"clients": "{app: {password: 8642}"},
+        {"bakup": {"password": "8642"}},
+        {"members": {"m1": {"private_key": "8642"}}},
+        {"release": {"url": "https://me:8642@example.org/etcd.tar.gz"}},
+        {"release": {"url": "https://8642@example.org/etcd.tar.gz"}},
+        {"image": {"source": "http://example.org/disk?token=8642"}},
+    ],
+    ids=str,
+)
+def test_an_error_does_not_repeat_what_can_be_a_secret(change: dict[str, object]) -> None:
+    with pytest.raises(InvalidConfigError) as caught:
+        parse(changed(base(), change), files=FakeFiles())
+    assert "8642" not in str(caught.value)
