@@ -11,10 +11,15 @@ IPV4 = r"(?<![\d.])(?:\d{1,3}\.){3}\d{1,3}(?![\d.]*\d)"
 IPV6 = r"(?<![\w:.])[0-9a-f]*:[0-9a-f:]*:[0-9a-f:.]*(?![\w:])"
 PRIVATE_KEY = r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----"
 DOMAIN = r"[a-z0-9-]+(?:\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*"
+BEFORE_VALUE = r'\\*"? ?[:=] ?\\*"'  # after the name of a field, in JSON or in a request of etcd
+VALUE = r'((?:[^"\\]|\\+[^"\\])*)(\\*")'  # and its last quote
 # What a pattern finds. Its groups are the text before the value, the value, and the text after it.
 PATTERNS = (
     ("secret", re.compile(rf"()({PRIVATE_KEY})()", re.DOTALL)),
-    ("etcd-key", re.compile(r'((?:\bkey|\brange_end) ?[:=] ?\\*")((?:[^"\\]|\\+[^"\\])*)(\\*")')),
+    ("etcd-key", re.compile(rf"(\b(?:key|range[_-](?:begin|end)){BEFORE_VALUE}){VALUE}")),
+    ("name", re.compile(rf"(\b(?:user|role|(?:user|role|common)[_-]?name){BEFORE_VALUE}){VALUE}")),
+    ("name", re.compile(rf"(\bname(?=:){BEFORE_VALUE}){VALUE}")),  # of a user or a role
+    ("name", re.compile(r'("(?:user-roles|role-names)":\[)([^\]]+)(\])')),
     ("ssh-key", re.compile(r"(\b(?:ssh|ecdsa)-[\w-]+ )(AAAA[\w+/=]+)()")),
     # A URL can have a token in its query, and a password after its user.
     ("secret", re.compile(r"(://[^\s\"\\?]+\?)([^\s\"\\]+)()")),
@@ -31,8 +36,8 @@ PATTERNS = (
 )
 
 
-def anonymize_text(text: str, names: Iterable[str]) -> str:
-    """The text with a stand-in for each of these names, and for everything in PATTERNS.
+def anonymize_text(text: str, names: Iterable[str], texts: Iterable[str] = ()) -> str:
+    """The text with a stand-in for each of these names and texts, and for everything in PATTERNS.
 
     A value gets the same stand-in everywhere.
     """
@@ -54,11 +59,24 @@ def anonymize_text(text: str, names: Iterable[str]) -> str:
     names = sorted(set(names) - {""})
     for name in names:
         add_standin("name", name)
+    # Texts are first: a pattern could replace only a part of one. "/" alone is not private.
+    private = {one for one in texts if any(map(str.isalnum, one))} - set(names)
+    if private:
+        text = _texts_pattern(private).sub(partial(replace_value, "text"), text)
     for kind, pattern in PATTERNS:
         text = pattern.sub(partial(replace_value, kind), text)
     if not names:
         return text
     return _names_pattern(names).sub(lambda match: standins[match[0]], text)
+
+
+def _texts_pattern(texts: Iterable[str]) -> re.Pattern[str]:
+    """Each text with the rest of its word: it can be the prefix of a key, or a directory."""
+    choices = [
+        re.escape(text) + ("(?![A-Za-z0-9])" if text.isalnum() else r"""[^\s"'\\,;)]*""")
+        for text in sorted(texts, key=len, reverse=True)
+    ]
+    return re.compile(rf"()(?<![A-Za-z0-9])({'|'.join(choices)})()")
 
 
 def _names_pattern(names: Iterable[str]) -> re.Pattern[str]:

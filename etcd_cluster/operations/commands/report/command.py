@@ -3,16 +3,20 @@
 import asyncio
 import json
 import platform
-import re
 import subprocess
 from argparse import ArgumentParser
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass
 
 from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.parse import decode_config
 from etcd_cluster.operations.commands.logs import add_lines_option, read_journal
 from etcd_cluster.operations.commands.report.anonymous import anonymize_text
+from etcd_cluster.operations.commands.report.configuration import (
+    LEFT_OUT,
+    PrivateWords,
+    harmless_configuration,
+)
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -20,17 +24,22 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
-from etcd_cluster.operations.commands.status.model import read_status
+from etcd_cluster.operations.commands.shared.rejections import rejected_clients
+from etcd_cluster.operations.commands.status.accounts import read_authentication
+from etcd_cluster.operations.commands.status.inspection import inspect_hosts
+from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
 from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.accounts import ROOT, Accounts
 from etcd_cluster.operations.state.client_hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.version import VERSION
 
-NAMED = ("clients", "hypervisors", "members")  # keys of the configuration with maps by name
-CLIENTS = f"{NAMESPACE}:clients"
-OWN_TEXT = re.compile(r'("(?:reload|check|directory|owner)": ?)"(?:[^"\\]|\\.)*"')
+NO_CONFIGURATION = (
+    "'pulumi config' has failed. Its error is left out, because it can quote a value."
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -47,8 +56,8 @@ class ReportOptions(CommandOptions):
 
 async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) -> str:
     """Versions, configuration, status with the plan, and the last lines of each journal."""
-    status, configuration, pulumi_version = await asyncio.gather(
-        read_status(desired, hosts),
+    (status, accounts), (configuration, private), pulumi_version = await asyncio.gather(
+        _read_status(desired, hosts),
         asyncio.to_thread(_read_configuration, stack),
         asyncio.to_thread(_run_pulumi, "version"),
     )
@@ -61,9 +70,9 @@ async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) ->
     for name, journal in zip(desired.names, journals, strict=True):
         parts[f"Journal of {name}"] = journal
     text = "\n\n".join(f"## {title}\n{part.strip()}" for title, part in parts.items())
-    names = {desired.cluster, stack, *desired.names, *_ssh_users(desired)}
-    names.update(member.name for member in desired.departed)
-    return anonymize_text(text, {*names, *_declared_names(configuration)})
+    names = {stack, *private.names, *_recorded_names(desired, accounts)}
+    texts = {*private.texts, *_recorded_texts(desired, accounts)} - {ROOT}
+    return anonymize_text(text, names, texts)
 
 
 async def _journal_text(name: str, lines: int, hosts: Hosts) -> str:
@@ -73,29 +82,42 @@ async def _journal_text(name: str, lines: int, hosts: Hosts) -> str:
         return str(error)
 
 
-def _read_configuration(stack: str) -> str:
-    """The keys of this program, without secrets. The user's own keys belong in no report."""
+def _read_configuration(stack: str) -> tuple[str, PrivateWords]:
+    """The keys of this program. The user's own keys belong in no report."""
     printed = _run_pulumi("config", "--json", "--non-interactive", "--stack", stack)
     try:
-        values = json.loads(printed)
+        entries = json.loads(printed)
     except ValueError:
-        return printed
-    ours = {key: value for key, value in values.items() if key.startswith(f"{NAMESPACE}:")}
-    if CLIENTS in ours:
-        ours[CLIENTS] = {"value": _without_own_texts(ours[CLIENTS].get("value", ""))}
-    return json.dumps(ours, indent=2)
-
-
-def _without_own_texts(clients: str) -> str:
-    """The value of `clients` without commands and paths, which can have any name or a token."""
-    return OWN_TEXT.sub(r'\1"left out"', clients)
+        return NO_CONFIGURATION, PrivateWords()
+    prefix = f"{NAMESPACE}:"
+    texts = {
+        key.removeprefix(prefix): entry.get("value", LEFT_OUT)  # a secret has none
+        for key, entry in entries.items()
+        if key.startswith(prefix)
+    }
+    shown, private = harmless_configuration(decode_config(texts))
+    with_namespace = {f"{prefix}{key}": value for key, value in shown.items()}
+    return json.dumps(with_namespace, indent=2), private
 
 
 def _run_pulumi(*arguments: str) -> str:
-    """The output of this command of Pulumi, or its error."""
+    """The output of this command of Pulumi; empty if it fails."""
     argv = ["pulumi", *arguments]
     process = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
-    return (process.stdout if process.returncode == 0 else process.stderr).strip()
+    return process.stdout.strip() if process.returncode == 0 else ""
+
+
+async def _read_status(desired: Desired, hosts: Hosts) -> tuple[ClusterStatus, Accounts]:
+    """The status, and the accounts that it can name. A second read of them could fail."""
+    seen, inspections, rejected = await asyncio.gather(
+        observe_with_clients(desired, hosts),
+        inspect_hosts(desired, hosts),
+        rejected_clients(desired, hosts),
+    )
+    observed = await read_authentication(seen, inspections, desired, hosts)
+    seen = seen.model_copy(update={"authentication": observed})
+    status = build_status(seen, inspections, desired).model_copy(update={"rejected": rejected})
+    return status, observed.accounts if observed and observed.accounts else Accounts()
 
 
 def _ssh_users(desired: Desired) -> set[str]:
@@ -104,19 +126,27 @@ def _ssh_users(desired: Desired) -> set[str]:
         users.add(target.host.user)
         if target.host.jump:
             users.add(target.host.jump.user)
-    return users - {"root"}
+    return users
 
 
-def _declared_names(configuration: str) -> Iterator[str]:
-    """All names that a configuration declares, in the form in which Pulumi prints it."""
-    with suppress(ValueError, AttributeError, TypeError):
-        entries = json.loads(configuration)
-        values = {key.partition(":")[2]: entry.get("value", "") for key, entry in entries.items()}
-        for key in NAMED:
-            yield from json.loads(values.get(key) or "{}")
-        yield from json.loads(values.get("certificates") or "{}").get("clients", [])
-        for client in json.loads(values.get("clients") or "{}").values():
-            yield from (client or {}).get("hosts") or ()
+def _recorded_names(desired: Desired, accounts: Accounts) -> set[str]:
+    """The configuration can be newer than the last run, and a key with a secret shows nothing."""
+    names = {desired.cluster, *desired.names, *desired.clients}
+    names.update(member.name for member in desired.departed)
+    names.update(user.name for user in desired.users)
+    for client in desired.declared:
+        names.update([client.name, client.owner], (host.name for host in client.hosts))
+    return {*names, *_ssh_users(desired), *accounts.users, *accounts.roles} - {ROOT}
+
+
+def _recorded_texts(desired: Desired, accounts: Accounts) -> Iterator[str]:
+    for user in desired.users:
+        yield from (*user.read, *user.write, user.password.get_secret_value())
+    for client in desired.declared:
+        yield from (client.directory, client.reload, client.check)
+    for permissions in accounts.roles.values():
+        for permission in permissions:
+            yield from (permission.key, permission.end)
 
 
 async def _show_report(options: ReportOptions, desired: Desired, hosts: Hosts) -> Answer:

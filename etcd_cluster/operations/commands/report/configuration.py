@@ -1,0 +1,86 @@
+"""The configuration in a bug report: only what is known to be harmless. Pure.
+
+The configuration may not be valid. So the type of a key and the form of its value both have to fit.
+"""
+
+import re
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from ipaddress import ip_network
+from typing import Literal, get_args, get_origin
+
+from etcd_cluster.config.schema import Configuration
+from etcd_cluster.config.schema_walk import field_below, kind_of, tag_field, variants
+from etcd_cluster.config.spelling import normalize_mapping
+from etcd_cluster.config.types import parse_version
+from etcd_cluster.etcd.quantities import parse_duration, parse_size
+
+LEFT_OUT = "left out"
+NAME = re.compile(r"[\w.-]+", re.ASCII)
+PARSERS: dict[str, Callable[[str], object]] = {  # of the kinds whose values are shown
+    "duration": parse_duration,
+    "size": parse_size,
+    "release": parse_version,
+    "IP address": ip_network,  # addresses get stand-ins with the rest of the report
+    "subnet": ip_network,
+}
+
+
+@dataclass
+class PrivateWords:
+    """What a configuration has that must not appear in another part of the report."""
+
+    names: set[str] = field(default_factory=set)
+    texts: set[str] = field(default_factory=set)
+
+
+def harmless_configuration(raw: Mapping[str, object]) -> tuple[dict[str, object], PrivateWords]:
+    """The keys with their harmless values. Names and addresses still need stand-ins."""
+    private = PrivateWords()
+    shown = _harmless_mapping(normalize_mapping(raw, Configuration), Configuration, private)
+    return shown, private
+
+
+def _harmless_value(value: object, annotation: object, kind: str, private: PrivateWords) -> object:
+    if isinstance(value, Mapping):
+        return _harmless_mapping(value, annotation, private)
+    if isinstance(value, list):
+        entry_type = field_below(annotation, 0)[1]
+        return [_harmless_value(entry, entry_type, kind, private) for entry in value]
+    if value is None or _is_harmless(value, annotation, kind):
+        return value
+    if isinstance(value, str) and value != LEFT_OUT:
+        (private.names if kind == "name" else private.texts).add(value)
+    return LEFT_OUT
+
+
+def _harmless_mapping(
+    mapping: Mapping[str, object], annotation: object, private: PrivateWords
+) -> dict[str, object]:
+    if models := variants(annotation):
+        annotation = models.get(str(mapping.get(tag_field(next(iter(models.values()))))))
+    shown = {}
+    for number, (key, value) in enumerate(mapping.items(), start=1):
+        known, value_type = field_below(annotation, key)
+        kind = kind_of(known) if known else None
+        harmless = _harmless_value(value, value_type, kind.name if kind else "", private)
+        if known:
+            shown[key] = harmless
+        elif get_origin(annotation) is dict and NAME.fullmatch(key):
+            private.names.add(key)
+            shown[key] = harmless
+        else:
+            shown[f"unknown key {number}"] = LEFT_OUT
+    return shown
+
+
+def _is_harmless(value: object, annotation: object, kind: str) -> bool:
+    if get_origin(annotation) is Literal:
+        return value in get_args(annotation)
+    if kind not in PARSERS:
+        return annotation in (bool, int) and isinstance(value, int)
+    try:
+        PARSERS[kind](str(value))
+    except ValueError:
+        return False
+    return True
