@@ -57,6 +57,10 @@ def test_a_stack_without_backups_gets_only_the_script_that_removes_them(on_hosts
     assert not [name for name in on_hosts if "restic" in name]
 
 
+def test_the_hosts_of_a_rehearsal_only_read_the_store() -> None:
+    assert "READ_ONLY=yes\n" in plain(spec(store="/srv/backups", read_only=True), 0)["settings"]
+
+
 def test_one_member_creates_the_repository() -> None:
     settings = [plain(spec(store="/srv/backups"), member)["settings"] for member in range(3)]
     assert [text.splitlines()[-1] for text in settings] == ["FIRST=yes", "FIRST=no", "FIRST=no"]

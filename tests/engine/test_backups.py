@@ -81,6 +81,9 @@ def test_no_secret_is_readable_on_the_host_or_in_the_state(stack: Stack, machine
     password = stack.output("backup_password")
     assert machines.run("m1", "cat /opt/etcd/backup/password").strip() == password
     assert password not in stack.pulumi("stack", "export")
+    report = stack.operation("report").stdout
+    assert '"kind": "ssh"' in report
+    assert not [word for word in (password, "keeper", machines.machines[0]["address"]) if word in report]
     machines.run("m1", "! su admin -c 'ls /opt/etcd/backup' 2>/dev/null")
 
 
@@ -133,8 +136,6 @@ def test_the_commands_make_list_and_test_a_backup(stack: Stack, machines: Machin
     assert tested.stdout.startswith(f"the drill of backup {made_now['id']} on {made_now['member']} passed"), tested
     newest, *_ = json.loads(stack.attempt_operation("backups", "--json").stdout)
     assert (newest["id"], newest["drill"]["ended"]) == (made_now["id"], "passed")
-    machines.run("m1", "/opt/etcd/backup/bin/drill due")
-    assert "a drill of this cluster passed" in machines.run("m2", "/opt/etcd/backup/bin/drill due 2>&1")
 
 
 @pytest.mark.soak
@@ -160,11 +161,14 @@ def test_the_newest_backup_is_restored(stack: Stack, machines: Machines, tmp_pat
     lose_and_restore_everything(stack, machines, tmp_path)
 
 
+@pytest.mark.soak
 def test_a_second_stack_rehearses_a_recovery_and_changes_no_file_in_the_store(
     stack: Stack, machines: Machines, backup: dict[str, Any], tmp_path: Path
 ) -> None:
     machines.run("m1", "etcdctl put written by-production")
     newest = json.loads(machines.run("m1", "/opt/etcd/backup/bin/backup now"))["id"]
+    machines.run("m1", "/opt/etcd/backup/bin/drill due")
+    assert "a drill of this cluster passed" in machines.run("m2", "/opt/etcd/backup/bin/drill due 2>&1")
     timers = "etcd-backup.timer etcd-drill.timer"
     on_all(machines, f"systemctl stop {timers} etcd-backup etcd-drill")
     files = "find /home/keeper/etcd -printf '%p %T@\\n' | sort"  # a lock changes the time of its directory

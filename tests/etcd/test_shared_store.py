@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import shutil
 import subprocess
 import time
 from collections.abc import Iterator
@@ -21,6 +22,7 @@ from tests.etcd.real_store import RealStore
 from tests.etcd.releases import release
 from tests.operations.drawn import confirmed
 from tests.operations.ssh.real_member import PEER_URL, Running, running
+from tests.released import SECOND, THIRD, checkout
 
 pytestmark = pytest.mark.engine
 
@@ -47,9 +49,9 @@ class Cluster:
         self.host.settings(ENDPOINT=self.member.endpoint, KEEP_LAST="2", KEEP_WITHIN="0h", **settings)
         return self.host.run(*program)
 
-    def back_up(self, value: str) -> str:
+    def back_up(self, value: str, program: str = "backup") -> str:
         self.member.etcdctl("put", "key", value)
-        done = self.run("backup", "now")
+        done = self.run(program, "now")
         assert done.returncode == 0, done.stderr
         return str(json.loads(done.stdout)["id"])
 
@@ -95,11 +97,23 @@ def restored(host: RealStore, backup: str, former: tuple[str, ...], members: Exi
     return Cluster(host, members.enter_context(running(VERSION, data)), former)
 
 
+def released_programs(host: RealStore) -> list[str]:
+    """The paths of the program `backup` of 0.2.0 and of 0.3.0."""
+    second, third = host.root / "second", host.root / "third"
+    for folder, commit in ((second, SECOND), (third, THIRD)):
+        folder.mkdir()
+        checkout(folder, commit)
+    shutil.copy(second / "etcd/checksum.sh", host.root / "current/settings")
+    for file in (third / "etcd_cluster/etcd/backup").iterdir():
+        file.write_text(file.read_text().replace("\nsource ", f"\nLIBRARY={third}/etcd_cluster/shell\nsource ", 1))
+    return [str(folder / "etcd/backup/backup") for folder in (second, third / "etcd_cluster")]
+
+
 def test_each_cluster_expires_and_restores_only_its_own_backups(production: Cluster, members: ExitStack) -> None:
     host = production.host
-    real = [production.back_up("real") for _ in range(2)]
+    real = [production.back_up("real", program) for program in released_programs(host)]
     rehearsal = restored(host, real[-1], ("e0",), members)
-    played = [rehearsal.back_up("played") for _ in range(3)][1:]
+    played = [rehearsal.back_up("played") for _ in range(2)]
     assert set(host.ids()) == {*real, *played}
 
     assert (production.latest(), rehearsal.latest()) == (real[-1], played[-1])
@@ -107,12 +121,12 @@ def test_each_cluster_expires_and_restores_only_its_own_backups(production: Clus
         [warning] = cluster.observe().backups.warnings
         assert warning.startswith(f"the store is shared: another cluster with this name, {other.id},")
 
-    successor = restored(host, real[-1], (production.id,), members)
+    successor = restored(host, real[0], (production.id,), members)
     assert successor.member.etcdctl("get", "key", "--print-value-only") == "real\n"
-    kept = {real[-1], successor.back_up("later")}
+    kept = {successor.back_up("later") for _ in range(2)}
     assert set(host.ids()) == {*kept, *played}
 
-    for arguments in (kept, ("--cluster", production.id), ("--cluster",)):
+    for arguments in (kept, ("--cluster", successor.id), ("--cluster",)):
         assert "nothing was deleted" in successor.run("forget", *arguments).stderr
     assert successor.run("forget", "--cluster", rehearsal.id).returncode == 0
     assert set(host.ids()) == kept

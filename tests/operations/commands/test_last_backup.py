@@ -176,3 +176,11 @@ def test_the_page_of_a_renamed_stack_does_not_stay_under_the_former_name(end) ->
         Path(".recovery", stack).mkdir(parents=True)
         Path(".recovery", stack, "recovery.md").write_text(text)
     assert {path.parent.name for path in end(hosts()) if path.name == "recovery.md"} == {own, "other"}
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("etcdctl")
+def test_a_cluster_that_only_reads_the_store_saves_only_on_this_machine(end, programs) -> None:
+    log = programs("backup", "echo started >$0.log")
+    assert ".db" in [path.suffix for path in end(hosts(HostBackups(every=60, read_only=True)))]
+    assert not log.exists()
