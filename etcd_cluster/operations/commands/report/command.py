@@ -24,13 +24,11 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
-from etcd_cluster.operations.commands.shared.rejections import rejected_clients
-from etcd_cluster.operations.commands.status.accounts import read_authentication
-from etcd_cluster.operations.commands.status.inspection import inspect_hosts
-from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
+from etcd_cluster.operations.commands.status.model import (
+    read_status_and_accounts,
+)
 from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.observe.client_hosts import observe_with_clients
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.accounts import ROOT, Accounts
 from etcd_cluster.operations.state.client_hosts import all_logins
@@ -57,7 +55,7 @@ class ReportOptions(CommandOptions):
 async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) -> str:
     """Versions, configuration, status with the plan, and the last lines of each journal."""
     (status, accounts), (configuration, private), pulumi_version = await asyncio.gather(
-        _read_status(desired, hosts),
+        read_status_and_accounts(desired, hosts),
         asyncio.to_thread(_read_configuration, stack),
         asyncio.to_thread(_run_pulumi, "version"),
     )
@@ -105,19 +103,6 @@ def _run_pulumi(*arguments: str) -> str:
     argv = ["pulumi", *arguments]
     process = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
     return process.stdout.strip() if process.returncode == 0 else ""
-
-
-async def _read_status(desired: Desired, hosts: Hosts) -> tuple[ClusterStatus, Accounts]:
-    """The status, and the accounts that it can name. A second read of them could fail."""
-    seen, inspections, rejected = await asyncio.gather(
-        observe_with_clients(desired, hosts),
-        inspect_hosts(desired, hosts),
-        rejected_clients(desired, hosts),
-    )
-    observed = await read_authentication(seen, inspections, desired, hosts)
-    seen = seen.model_copy(update={"authentication": observed})
-    status = build_status(seen, inspections, desired).model_copy(update={"rejected": rejected})
-    return status, observed.accounts if observed and observed.accounts else Accounts()
 
 
 def _ssh_users(desired: Desired) -> set[str]:

@@ -26,7 +26,7 @@ from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, health_summary, only_voters
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state import space
-from etcd_cluster.operations.state.accounts import UNLOCK
+from etcd_cluster.operations.state.accounts import UNLOCK, Accounts
 from etcd_cluster.operations.state.alarms import reported_alarms
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.backups import BackupSummary
@@ -119,6 +119,14 @@ class ClusterStatus(Record):
 
 async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
     """Observes all hosts and returns the status."""
+    status, _ = await read_status_and_accounts(desired, hosts)
+    return status
+
+
+async def read_status_and_accounts(
+    desired: Desired, hosts: Hosts
+) -> tuple[ClusterStatus, Accounts]:
+    """The status, and the accounts that it can name. A second read of them could fail."""
     seen, inspections, rejected = await asyncio.gather(
         observe_with_clients(desired, hosts),
         inspect_hosts(desired, hosts),
@@ -126,7 +134,9 @@ async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
     )
     authentication = await read_authentication(seen, inspections, desired, hosts)
     seen = seen.model_copy(update={"authentication": authentication})
-    return build_status(seen, inspections, desired).model_copy(update={"rejected": rejected})
+    status = build_status(seen, inspections, desired).model_copy(update={"rejected": rejected})
+    accounts = authentication.accounts if authentication else None
+    return status, accounts or Accounts()
 
 
 def build_status(
