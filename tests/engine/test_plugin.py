@@ -146,6 +146,6 @@ def test_the_example_in_yaml_creates_a_cluster(clone: Path) -> None:
         project.succeed(f"{pulumi} config set --secret private_key", machines.key)
         assert f"https://{machines.machines[2]['address']}:2379" in project.succeed(f"{pulumi} up --yes")
         project.succeed(f"{pulumi} preview --expect-no-changes")
-        assert "3 of 3 members healthy" in project.succeed('etcd-cluster status --stack "$(pulumi stack --show-name)"')
+        assert "3 of 3 members healthy" in project.succeed("etcd-cluster status --stack plugin")
         project.succeed(f"{pulumi} destroy --yes --skip-preview")
         assert machines.attempt("m1", "systemctl cat etcd").returncode != 0
