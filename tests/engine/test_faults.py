@@ -80,9 +80,12 @@ def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(c
 
 def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     bad = cluster.with_changed_copy(wanted, "release", "3.6.18-torn", "truncate -s 1M etcd", restarts=True)
+    for name in cluster.names:  # as after a run that was killed before it recorded the revision
+        cluster.machines.run(name, "cd /opt/etcd && cp -a current/. revisions/older && ln -sfT revisions/older proved")
     output = expect_rollback(cluster, bad)
     assert "etcd does not answer clients (unit activating/auto-restart" in output
     assert "Failed to start etcd.service" in output
+    assert cluster.converge(wanted)[0] == 0
 
 
 @pytest.mark.soak

@@ -48,6 +48,8 @@ async def roll_member(
         await check_before_upgrade(step.first_of_minor, seen, desired, hosts)
         # The last observation is minutes old now.
         await wait_healthy(without_members(seen, desired, unhealthy), hosts, "step")
+    if name not in unhealthy:
+        host = await _record_running_revision(host, hosts)
     await hosts.run(name, switch_script(desired, name, restarted=step.restarted))
     try:
         healthy = await wait_healthy(checked, hosts, "step", partial(_issues_after_switch, target))
@@ -59,6 +61,14 @@ async def roll_member(
     if checked != desired:  # the observation does not have all members
         return None
     return healthy.with_hosts(healthy[name].model_copy(update={"last_good": target.revision.id}))
+
+
+async def _record_running_revision(host: ObservedHost, hosts: Hosts) -> ObservedHost:
+    """A killed run leaves an older last good revision, whose release may not read the data."""
+    if host.current is None or host.running != host.current or host.last_good == host.current:
+        return host
+    await hosts.run(host.name, Script("mark_last_good", {"REVISION": host.current}))
+    return host.model_copy(update={"last_good": host.current, "last_good_release": host.release})
 
 
 def _issues_after_switch(
