@@ -153,9 +153,13 @@ def _with_dead_password(seen: Observation, desired: Desired) -> set[str]:
 
 
 def _users_of(entries: Sequence[Entry], seen: Observation) -> set[str]:
-    """The hosts that have the endpoint of one of these members."""
+    """The hosts that have the endpoint of such a member, or can get it back if a check fails."""
     urls = {entry.client_url for entry in entries}
-    return {host.name for host in seen.client_hosts if not urls.isdisjoint(host.endpoints)}
+    return {
+        host.name
+        for host in seen.client_hosts
+        if host.is_unchecked or not urls.isdisjoint(host.endpoints)
+    }
 
 
 def _split_steps(steps: Plan, urgent: Collection[str], desired: Desired) -> tuple[Plan, Plan]:

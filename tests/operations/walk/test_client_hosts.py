@@ -354,3 +354,12 @@ def test_a_client_that_has_lost_its_endpoints_is_not_reloaded_for_a_certificate_
     configure(world, leaf=2)
     command(world, *UP)
     assert "db1" in working(world)
+
+
+def test_a_member_stays_until_the_new_endpoints_of_a_killed_run_have_passed_their_check() -> None:
+    world = with_clients()
+    remove_m1(world)
+    world = killed_when(lambda later: "m1" not in endpoints(later, later.nodes["db1"]), world)
+    configure(world, check="false")
+    assert "has its former files again" in command(world, *UP).words
+    assert "m1" in world.serving
