@@ -70,3 +70,24 @@ def test_the_advice_leads_out_of_a_restore_while_a_downgrade_and_a_bad_setting_a
     command(world, *UP, "--skip-preview")
     configure(world, version="3.5.35", downgrade="3.5")
     assert_leads_out(world)
+
+
+@circle("the only configured member is restarted as if it had no peer, and its error has no way to a restore")
+def test_the_advice_leads_out_when_one_of_two_members_is_lost_and_removed_and_the_other_is_down() -> None:
+    world = cluster(2)
+    reinstall(world, "m1")
+    settle(world)
+    remove_m1(world)
+    configure(world, renewals=1)
+    command(world, *UP, "--skip-preview")
+    world.machines["m2"].full = True
+    assert_leads_out(world)
+
+
+@circle("a removal comes before the rollback, and its refusal points to the journal, not to the configuration")
+def test_the_advice_leads_out_when_a_member_is_removed_after_a_killed_run_with_a_bad_setting() -> None:
+    world = cluster(4)
+    configure(world, settings="refused")
+    world = killed_when(lambda later: len(later.serving) < 4, world)
+    world.configuration = world.configuration.without("m4")
+    assert_leads_out(world)
