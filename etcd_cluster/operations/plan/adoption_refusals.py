@@ -40,7 +40,8 @@ BY_RESTORE = way(
     ByHand(task="create_other_stack", words="create another stack without `adopt`"),
     UP,
     when="that is not possible",
-    note=f"Restore a snapshot in its cluster ({manual_page('recovery')}).",
+    note=f"Restore a snapshot in its cluster ({manual_page('recovery')}). "
+    "Stop all former members before clients use the new ones.",
     loses_data=True,
 )
 WRONG_HOSTS = way(
@@ -175,11 +176,14 @@ def _refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
     if not seen.unreachable:
         return None
     names = tuple(seen.why_unreachable)
+    write = ByHand(task="write_members", words="write all its members into the configuration")
+    find_others = way(write, UP, when="the cluster still runs on other hosts")
     return refusal(
         f"these hosts are unreachable: {seen.unreachable_text}. "
         "A member is taken over only while every host answers.",
         bring_back_way(seen, desired),
         *_ways_without(seen, names, when="a host is lost"),
+        *(() if seen.has_quorum else (find_others,)),
         BY_RESTORE,
     )
 

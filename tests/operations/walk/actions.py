@@ -252,8 +252,10 @@ def _remove_by_hand(world: World, names: tuple[str, ...]) -> None:
         world.clusters[int(world.configuration.adopt, 16)].entries.pop(name, None)
 
 
-def _write_members(world: World) -> list[Work]:
+def _write_members(world: World) -> list[Work] | None:
     names = world.clusters[int(world.configuration.adopt, 16)].entries
+    if set(names) == set(world.configuration.names):
+        return None
     return [partial(_set, world, members=tuple(Declared(name, world.machines[name].key) for name in sorted(names)))]
 
 

@@ -109,3 +109,12 @@ def test_a_stack_is_lost_in_the_middle_of_an_upgrade(is_adopted: bool) -> None:
     configure(world, adopt=cluster_id if is_adopted else "")
     assert 'set adopt to "' not in command(world.copy(), *UP).words
     assert_leads_out(world)
+
+
+def test_a_new_stack_that_knows_only_a_lost_host_is_asked_for_the_other_members() -> None:
+    world = cluster()
+    cluster_id = world.stack.cluster_id
+    lose_host(world, "m3")
+    lose_state(world)
+    configure(world, adopt=cluster_id, members=(Declared("m3"),))
+    assert_leads_out(world)
