@@ -49,6 +49,11 @@ WRONG_HOSTS = way(
     UP,
     when="these are the wrong hosts",
 )
+OTHER_MEMBERS = way(
+    ByHand(task="write_members", words="write all its members into the configuration"),
+    UP,
+    when="the cluster still runs on other hosts",
+)
 ONLY_TAKEN_OVER = (
     "members still use the certificates of the adopted cluster, "
     "and only the hosts that were taken over have such a certificate"
@@ -176,14 +181,12 @@ def _refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
     if not seen.unreachable:
         return None
     names = tuple(seen.why_unreachable)
-    write = ByHand(task="write_members", words="write all its members into the configuration")
-    find_others = way(write, UP, when="the cluster still runs on other hosts")
     return refusal(
         f"these hosts are unreachable: {seen.unreachable_text}. "
         "A member is taken over only while every host answers.",
         bring_back_way(seen, desired),
         *_ways_without(seen, names, when="a host is lost"),
-        *(() if seen.has_quorum else (find_others,)),
+        *(() if seen.has_quorum else (OTHER_MEMBERS,)),
         BY_RESTORE,
     )
 
@@ -207,6 +210,7 @@ def _refuse_nothing(seen: Observation, desired: Desired, formers: Formers) -> Re
         f"{desired.peer_port} of {comma_list(desired.names)}.",
         WRONG_HOSTS,
         way(start, UP, when="the cluster is on these hosts"),
+        OTHER_MEMBERS,
         way(RemoveKey(key="adopt"), UP, when="you need a new, empty cluster"),
     )
 

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from tests.operations.walk.world import World
 
-READING = {"accounts", "accounts_served", "try_tools", "tools_certificate"}
+READING = {"accounts", "adoption_accounts", "accounts_served", "try_tools", "tools_certificate"}
 DENIED = "etcdserver: permission denied"
 KINDS = {"read": 0, "write": 1, "readwrite": 2}
 
@@ -75,6 +75,8 @@ class AccountScripts:
                 error = "authentication failed" + ("" if present else ", password was given for no password user")
                 lines.append(("login", "", name) if present == password else ("login failed", error, name))
         return "".join("\t".join(line) + "\n" for line in lines)
+
+    _adoption_accounts = _accounts
 
     def _accounts_served(self: Any) -> str:
         return f"gateway on\nserver {_encoded(_certificate(self.name))}\n" if self.machine.current else ""

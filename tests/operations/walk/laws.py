@@ -105,9 +105,7 @@ def success_means_the_configured_rights(before: World, after: World, outcome: "O
     desired = newest_desired(find_cluster(stack_resources(after.stack.exported()), "c"))
     if desired.authentication is None:
         return
-    # The cluster of a lost stack can still serve on other hosts.
-    own = next(name for name in after.serving if name in desired.names)
-    users = after.machines[own].data.users
+    users = after.machines[after.serving[0]].data.users
     if users.is_enabled != desired.authentication:
         yield f"law 2: the command has succeeded, but authentication is {'on' if users.is_enabled else 'off'}"
     for user in desired.users:

@@ -111,10 +111,11 @@ def test_a_stack_is_lost_in_the_middle_of_an_upgrade(is_adopted: bool) -> None:
     assert_leads_out(world)
 
 
-def test_a_new_stack_that_knows_only_a_lost_host_is_asked_for_the_other_members() -> None:
+@pytest.mark.parametrize("power", ["lost", "on"])
+def test_a_new_stack_that_knows_only_a_lost_or_empty_host_is_asked_for_the_other_members(power: str) -> None:
     world = cluster()
     cluster_id = world.stack.cluster_id
-    lose_host(world, "m3")
+    world.machines["m3"] = Machine(power=power)
     lose_state(world)
     configure(world, adopt=cluster_id, members=(Declared("m3"),))
     assert_leads_out(world)

@@ -91,3 +91,16 @@ def test_the_advice_leads_out_when_a_member_is_removed_after_a_killed_run_with_a
     world = killed_when(lambda later: len(later.serving) < 4, world)
     world.configuration = world.configuration.without("m4")
     assert_leads_out(world)
+
+
+@circle("a run without preview forgets a removed member whose host is off, and no other host knows of it")
+def test_the_advice_leads_out_when_the_only_member_with_data_is_off_and_removed() -> None:
+    world = cluster()
+    reinstall(world, "m2")
+    reinstall(world, "m3")
+    world.machines["m1"].power = "off"
+    world.machines["m1"].stop()
+    settle(world)
+    remove_m1(world)
+    command(world, *UP, "--skip-preview")
+    assert_leads_out(world)
