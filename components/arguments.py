@@ -50,6 +50,8 @@ class SshMemberArgs(TypedDict, total=False):
     user: str
     host_key: Required[Input[str]]
     former_host_key: str
+    names: Sequence[str]
+    endpoint_name: str
     machine_id: Input[str]
     jump: JumpArgs
 
@@ -64,6 +66,8 @@ class LibvirtMemberArgs(TypedDict):
     rebuild: NotRequired[int]
     vcpus: NotRequired[int]
     memory: NotRequired[Size]
+    names: NotRequired[Sequence[str]]
+    endpoint_name: NotRequired[str]
 
 
 class HypervisorArgs(TypedDict, total=False):
@@ -184,6 +188,7 @@ class CertificatesArgs(TypedDict, total=False):
     authority: AuthorityArgs
     leaf: LeafArgs
     clients: Sequence[str]
+    names: Sequence[str]
     copied: Mapping[str, str]
 
 

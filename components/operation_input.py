@@ -82,6 +82,8 @@ class MemberInput(InputRecord):
     revision: RevisionInput | None = None
     rebuild: int | None = None
     first_rebuild: int | None = None
+    names: Sequence[str] | None = None
+    endpoint_name: str | None = None
 
     def without_identity(self) -> "MemberInput":
         """The member for a command that must not wait until its machine exists."""

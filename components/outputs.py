@@ -20,7 +20,7 @@ ROTATION_PAGE = manual_page("certificates")
 
 def endpoints(members: Sequence[Member]) -> list[str]:
     """The client URLs."""
-    return [member.client_url for member in members]
+    return [member.endpoint for member in members]
 
 
 def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
@@ -29,7 +29,7 @@ def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
         member.name: {
             "address": member.address,
             "peer_url": member.peer_url,
-            "client_url": member.client_url,
+            "client_url": member.endpoint,
         }
         for member in members
     }

@@ -7,6 +7,7 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
 
+from etcd_cluster.config.served_names import ServedName
 from etcd_cluster.config.types import Label
 from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Days
@@ -102,6 +103,12 @@ class Certificates(Strict):
     clients: tuple[Label, ...] = Field(
         default=("apiserver",),
         description="The clients that get their own certificate. `admin` always gets one.",
+    )
+    names: tuple[ServedName, ...] = Field(
+        default=(),
+        description="Further DNS names and IP addresses in the server certificates of all members, "
+        "for example of a load balancer ([names.md](names.md)). A change restarts no member.",
+        examples=[["etcd.example.org", "192.0.2.100"]],
     )
     copied: Annotated[dict[Label, Day], Kind("mapping of dates")] = Field(
         default={},

@@ -4,6 +4,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from etcd_cluster.config.served_names import ENDPOINT_HELP, NAMES_HELP, EndpointName, ServedName
 from etcd_cluster.config.types import (
     CHECKSUM_HELP,
     HOST_KEY_HELP,
@@ -156,6 +157,10 @@ class LibvirtMember(Strict):
         description="The memory of this VM. If not set, `machine.memory` applies.",
         examples=["8GiB"],
     )
+    names: tuple[ServedName, ...] = Field(default=(), description=NAMES_HELP)
+    endpoint_name: EndpointName | None = Field(
+        default=None, description=ENDPOINT_HELP, examples=["etcd1.example.org"]
+    )
 
 
 class Jump(Strict):
@@ -211,6 +216,10 @@ class SshMember(Strict):
         "if only the key was replaced and not the machine. If not set, "
         "another `host_key` means another machine, and the member joins again there without data.",
         examples=[EXAMPLE_KEY],
+    )
+    names: tuple[ServedName, ...] = Field(default=(), description=NAMES_HELP)
+    endpoint_name: EndpointName | None = Field(
+        default=None, description=ENDPOINT_HELP, examples=["etcd1.example.org"]
     )
     machine_id: Text | None = Field(
         default=None,

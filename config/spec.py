@@ -209,7 +209,19 @@ class ClusterSpec:
 
     def etcd_member(self, name: str) -> Member:
         """The member of etcd with this name."""
-        return Member(name=name, address=str(self.members[name].address), ports=self.ports)
+        member = self.members[name]
+        return Member(
+            name=name,
+            address=str(member.address),
+            ports=self.ports,
+            endpoint_name=member.endpoint_name or "",
+        )
+
+    def further_names(self, name: str) -> list[str]:
+        """The configured names and addresses for the server certificate of this member, sorted."""
+        member = self.members[name]
+        names = {*self.certificates.names, *member.names, member.endpoint_name}
+        return sorted(filter(None, names))
 
     @property
     def used_hypervisors(self) -> tuple[str, ...]:

@@ -228,7 +228,7 @@ def _rollout_input(
     desired = replace(
         common,
         members=[
-            _with_rebuild(_member_input(members[name], rotation), spec, memory)
+            _with_rebuild(_with_names(_member_input(members[name], rotation), spec), spec, memory)
             for name in sorted(members)
         ],
         client_networks=list(spec.networks.client),
@@ -251,6 +251,14 @@ def _member_input(files: MemberFiles, rotation: Rotation) -> MemberInput:
         return files.desired
     credentials = pulumi.Output.concat(revision.credentials, WITH_FORMER)
     return replace(files.desired, revision=replace(revision, credentials=credentials))
+
+
+def _with_names(member: MemberInput, spec: ClusterSpec) -> MemberInput:
+    return replace(
+        member,
+        names=spec.further_names(member.name) or None,
+        endpoint_name=spec.members[member.name].endpoint_name,
+    )
 
 
 def _with_rebuild(member: MemberInput, spec: ClusterSpec, memory: Memory) -> MemberInput:

@@ -1,7 +1,7 @@
 """Keys, certificates and trust bundles of one member."""
 
 import hashlib
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 import pulumi
 
@@ -17,6 +17,7 @@ from etcd_cluster.components.pki.certificates import (
     bundle,
 )
 from etcd_cluster.config.certificates import ADMIN, LeafLifetime
+from etcd_cluster.config.served_names import is_address
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK
 from etcd_cluster.operations.state.accounts import ROOT, tools_user
@@ -45,6 +46,7 @@ class Credentials(Component):
         issuers: Issuers,
         lifetime: LeafLifetime,
         *,
+        further_names: Sequence[str],
         root_tools: bool,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -56,7 +58,7 @@ class Credentials(Component):
             )
             return leaf.pair
 
-        server = issue("server", _server_holder(member, address), issuers.client)
+        server = issue("server", _server_holder(member, address, further_names), issuers.client)
         peer = issue("peer", _peer_holder(member, address), issuers.peer)
         tools = issue("tools", _tools_holder(member, is_root=root_tools), issuers.client)
         self.not_after = {
@@ -90,12 +92,14 @@ def served_name(member: str) -> str:
     return f"member {member}" if member in {ROOT, ADMIN} else member
 
 
-def _server_holder(member: str, address: pulumi.Input[str]) -> CertificateHolder:
+def _server_holder(
+    member: str, address: pulumi.Input[str], further: Sequence[str]
+) -> CertificateHolder:
     return CertificateHolder(
         common_name=served_name(member),
         uses=SERVER_AND_CLIENT,
-        names=["localhost", member],
-        addresses=[LOOPBACK, address],
+        names=["localhost", member, *(name for name in further if not is_address(name))],
+        addresses=[LOOPBACK, address, *filter(is_address, further)],
     )
 
 

@@ -80,6 +80,7 @@ class MemberFiles(Component):
             member_input(host).address,
             shared.issuers,
             spec.certificates.leaf,
+            further_names=spec.further_names(host.name),
             root_tools=spec.root_tools,
             opts=self.child(),
         )

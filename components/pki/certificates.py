@@ -136,8 +136,8 @@ class Leaf(Component):
             subject=tls.CertRequestSubjectArgs(
                 common_name=holder.common_name, organization=holder.organization
             ),
-            dns_names=sorted(holder.names),
-            ip_addresses=pulumi.Output.all(*holder.addresses).apply(sorted),
+            dns_names=sorted(set(holder.names)),
+            ip_addresses=pulumi.Output.all(*holder.addresses).apply(lambda all_: sorted(set(all_))),
             opts=self.child(),
         )
         certificate = tls.LocallySignedCert(

@@ -3,13 +3,15 @@
 Members trust these two, and never the authority of the company.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
+from ipaddress import ip_address, ip_network
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pulumi
 
+from etcd_cluster.config.served_names import is_address
 from etcd_cluster.operations.state.authorities import PLANES, Plane
 
 if TYPE_CHECKING:
@@ -24,8 +26,13 @@ def authority_file(folder: str, plane: Plane, generation: int, ending: str) -> P
     return Path(folder, f"{plane}-g{generation}.{ending}")
 
 
-def signature(folder: str | None, plane: Plane, generation: int) -> Signature | None:
-    """The company's certificate for a request; None if the authority has to sign its own."""
+def signature(
+    folder: str | None, plane: Plane, generation: int, names: Sequence[str] = ()
+) -> Signature | None:
+    """The company's certificate for a request; None if the authority has to sign its own.
+
+    The certificate must allow these `names` of members.
+    """
     if not folder:
         return None
     path = authority_file(folder, plane, generation, "crt")
@@ -39,7 +46,7 @@ def signature(folder: str | None, plane: Plane, generation: int) -> Signature | 
     def checked_certificate(request: str) -> str:
         if not request:  # with --target, Pulumi can leave out the request
             return certificate
-        if fault := certificate_fault(certificate, request):
+        if fault := certificate_fault(certificate, request) or names_fault(certificate, names):
             # The authority may be another one than before.
             write_request(folder, plane, generation, request)
             raise pulumi.RunError(f"{path} {fault}")
@@ -163,6 +170,40 @@ def _extension_fault(certificate: "x509.Certificate") -> str:
             f"{SIGN_AGAIN}, without a path length"
         )
     return ""
+
+
+def names_fault(signed: str, names: Sequence[str]) -> str:
+    """Empty if the name constraints allow all names. One other name spoils a whole certificate."""
+    from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
+
+    extensions = x509.load_pem_x509_certificate(signed.encode()).extensions
+    try:
+        constraints = extensions.get_extension_for_class(x509.NameConstraints).value
+    except x509.ExtensionNotFound:
+        return ""
+
+    def matches(name: str, subtrees: Sequence[x509.GeneralName] | None) -> list[bool]:
+        kind = x509.IPAddress if is_address(name) else x509.DNSName
+        return [_is_below(name, str(one.value)) for one in subtrees or () if isinstance(one, kind)]
+
+    def is_allowed(name: str) -> bool:
+        is_permitted = any(matches(name, constraints.permitted_subtrees) or [True])
+        return is_permitted and not any(matches(name, constraints.excluded_subtrees))
+
+    if refused := [name for name in names if not is_allowed(name)]:
+        return (
+            f"has name constraints that do not allow {', '.join(refused)}, "
+            "so clients would refuse the members. Remove these names from the configuration. "
+            f"Or: {SIGN_AGAIN}, with constraints that allow them"
+        )
+    return ""
+
+
+def _is_below(name: str, subtree: str) -> bool:
+    if is_address(name):
+        return ip_address(name) in ip_network(subtree)
+    domain = subtree.lower()
+    return domain in {"", name} or name.endswith(f".{domain.removeprefix('.')}")
 
 
 def expiry(signed: str) -> str:

@@ -136,12 +136,21 @@ class Pki(Component):
         self, plane: Plane, generation: int, signed: company.Signature | None = None
     ) -> Authority:
         configured = self._spec.certificates.authority
+        names = self._names_to_sign(plane, generation)
         return Authority(
             f"{self._spec.name}-{plane}-authority-g{generation}",
             common_name=authority_name(self._spec.name, plane, generation),
             validity_days=configured.validity_days,
-            signed=signed or company.signature(configured.company_folder, plane, generation),
+            signed=signed or company.signature(configured.company_folder, plane, generation, names),
             opts=self.child(),
+        )
+
+    def _names_to_sign(self, plane: Plane, generation: int) -> list[str]:
+        """The further names of members, if this authority signs them now or in a later phase."""
+        if plane != "client" or generation < self.rotation.trust(plane).signs:
+            return []
+        return sorted(
+            {name for one in self._spec.members for name in self._spec.further_names(one)}
         )
 
     def _issuer(self, plane: Plane) -> Issuer:

@@ -66,9 +66,23 @@ def check_distinct_names(draft: Draft) -> Iterator[Violation]:
             yield _name_violation(name, problem)
 
 
+def check_endpoint_names(draft: Draft) -> Iterator[Violation]:
+    """Clients lose the endpoint of one member before it leaves, so each needs its own."""
+    owners = {name.lower(): name for name in draft.member_names}
+    for name, member in draft.members.items():
+        if member.endpoint_name and owners.setdefault(member.endpoint_name, name) != name:
+            yield Violation(
+                key=key_path(("members", name, "endpoint_name")),
+                value=format_value(member.endpoint_name),
+                problem=f"is also a name of {owners[member.endpoint_name]}",
+                fix=f"write a name of {name} alone. "
+                "A name for all members belongs in certificates.names",
+            )
+
+
 def _name_violation(name: str, problem: str) -> Violation:
     key = key_path(("members", name))
     return Violation(key=key, value=None, problem=problem, fix="give the member another name")
 
 
-RULES = (check_valid_names, check_reserved_names, check_distinct_names)
+RULES = (check_valid_names, check_reserved_names, check_distinct_names, check_endpoint_names)

@@ -1,7 +1,7 @@
 """A member: one etcd process, identified by its declared name and address."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 LOOPBACK = "127.0.0.1"
 
@@ -28,10 +28,16 @@ class Member:
     name: str
     address: str
     ports: Ports = Ports()
+    endpoint_name: str = field(default="", compare=False)  # etcd itself never uses it
+
+    @property
+    def endpoint(self) -> str:
+        """The URL in outputs, and on the hosts of clients."""
+        return url("https", self.endpoint_name or self.address, self.ports.client)
 
     @property
     def client_url(self) -> str:
-        """The URL for clients."""
+        """The URL on which etcd listens for clients."""
         return url("https", self.address, self.ports.client)
 
     @property

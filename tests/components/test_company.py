@@ -18,6 +18,7 @@ EXTENSIONS = {
     "long": ",pathlen:1",
     "signature": "\nkeyUsage=digitalSignature",
     "server": "\nextendedKeyUsage=serverAuth",
+    "names": "\nnameConstraints=permitted;DNS:example.org,excluded;DNS:.lab.example.org,excluded;IP:10.0.0.0/255.0.0.0",
     "both": "\nkeyUsage=keyCertSign\nextendedKeyUsage=serverAuth,clientAuth",
 }
 
@@ -137,3 +138,14 @@ def test_a_folder_that_cannot_be_used_is_named_without_a_traceback(tmp_path: Pat
     (tmp_path / "peer-g2.crt").mkdir()
     with pytest.raises(pulumi.RunError, match=r"company_folder: .*peer-g2\.crt cannot be read: Is a directory"):
         company.has_signed(str(tmp_path), 2)
+
+
+def test_names_that_the_constraints_of_the_company_do_not_allow_are_refused(signed: Path, tmp_path: Path) -> None:
+    allowed = ["example.org", "*.etcd.example.org", "lab.example.org", "192.0.2.1", "2001:db8::1"]
+    refused = ["badexample.org", "a.lab.example.org", "10.0.0.1"]
+    certificate, request = (signed / "names.crt").read_text(), (signed / "own.csr").read_text()
+    (tmp_path / "client-g2.crt").write_text(certificate)
+    assert company.signature(str(tmp_path), "client", 2, allowed)(request) == certificate
+    with pytest.raises(pulumi.RunError, match=f"do not allow {', '.join(refused)}, so"):
+        company.signature(str(tmp_path), "client", 2, allowed + refused)(request)
+    assert not company.names_fault((signed / "own.crt").read_text(), refused)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.operations.apply import client_hosts_checks as checks
 from etcd_cluster.operations.apply.client_hosts_checks import ClientFailedError
+from etcd_cluster.operations.apply.client_hosts_names import require_names
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
 from etcd_cluster.operations.plan.client_hosts_problems import remove_host_way, repair_action
 from etcd_cluster.operations.plan.client_hosts_steps import (
@@ -110,6 +111,8 @@ class _ClientChange:
     restore_password: Callable[[], Awaitable[None]] | None
 
     async def apply(self) -> None:
+        added = set(self.step.endpoints).difference(self.before.endpoints)
+        await require_names(self.target, added, self.desired, self.hosts)
         if self.before.api_server and self.target.texts and self.step.files:
             await self._try_files()
         try:

@@ -46,6 +46,7 @@ from etcd_cluster.operations.ssh.script import CHANGED
 from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.client_hosts import DELIVERED, delivered_hosts
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.endpoints import missing_name_warnings
 from etcd_cluster.operations.state.fixes import Command, way
 from etcd_cluster.operations.state.observed import Observation
 
@@ -90,6 +91,7 @@ async def converge(
     ]
     reminders = (
         *endpoint_reminders(done, seen, desired),
+        *missing_name_warnings(seen, desired),
         *config_map_reminders(done, desired),
         *(() if is_new else watch_reminders(done)),
         *([left_out_warning(seen, desired)] if seen.unreachable else ()),

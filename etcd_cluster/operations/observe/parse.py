@@ -7,6 +7,7 @@ from functools import cache
 from typing import Any
 
 import yaml
+from cryptography import x509
 
 from etcd_cluster.etcd.firewall import files_digest, members_in
 from etcd_cluster.etcd.members import Member
@@ -86,6 +87,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         entries=parse_member_list(values["members"]),
         complaint=_complaint(values),
         served=tuple(map(ServedCertificate.read, values.get("served", "").splitlines())),
+        names=_certificate_names(values["certificate"]),
         clock=float(values["clock"]),
         disk_size=_number_or_zero(disk_size),
         disk_free=_number_or_zero(disk_free),
@@ -105,6 +107,17 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         has_other_etcd=bool(values["other_etcd"]),
         takeover=_parse_takeover(values["takeover"], values["takeover_record"]),
     )
+
+
+@cache
+def _certificate_names(text: str) -> tuple[str, ...]:
+    """Those of the first certificate; none if it is missing or damaged."""
+    try:
+        extensions = x509.load_pem_x509_certificate(text.encode()).extensions
+        names = extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    except (ValueError, x509.ExtensionNotFound):
+        return ()
+    return tuple(name.lower() for name in names.get_values_for_type(x509.DNSName))
 
 
 def _parse_takeover(stage_and_token: str, record: str) -> Takeover | None:

@@ -10,6 +10,7 @@ from etcd_cluster.etcd import kubeadm
 from etcd_cluster.operations.plan.client_hosts_problems import (
     ClientProblem,
     refuse_lock_out,
+    refuse_lost_names,
 )
 from etcd_cluster.operations.plan.client_hosts_restore import plan_start
 from etcd_cluster.operations.plan.client_hosts_steps import UpdateClient
@@ -41,6 +42,14 @@ from etcd_cluster.operations.state.client_hosts import (
 )
 from etcd_cluster.operations.state.client_texts import CA
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.endpoints import (
+    ending_endpoints,
+    endpoints_of,
+    has_ending_names,
+    host_in,
+    named_endpoints,
+    with_next_names,
+)
 from etcd_cluster.operations.state.member_list import find_entry
 from etcd_cluster.operations.state.observed import Entry, Observation
 
@@ -60,9 +69,15 @@ def with_client_steps(
     steps = _client_steps(seen, desired, _configured_endpoints(desired))
     if desired.revokes_clients or members_to_take_over(seen, desired):
         return (*planned, *steps)  # before that, members do not accept the files
-    urgent = _with_other_trust(seen, desired) | _with_dead_password(seen, desired)
-    first, last = _split_steps(steps, urgent, desired)
     pause = first_place(planned, lambda step: isinstance(step, Pause))
+    if change < pause and (refusal := _refuse_lost_names(seen, desired)):
+        return planned[:change] or refusal
+    urgent = _with_other_trust(seen, desired) | _with_dead_password(seen, desired)
+    first, _ = _split_steps(steps, urgent | _with_ending_names(seen, desired), desired)
+    changed = {name for step in planned[:pause] for name in step.members}
+    if (expected := with_next_names(seen, desired, changed)) is not seen:
+        steps = _client_steps(expected, desired, _configured_endpoints(desired))
+    last = [step for step in steps if step not in first]
     return (*planned[:change], *first, *planned[change:pause], *last, *planned[pause:])
 
 
@@ -77,7 +92,7 @@ def with_endpoint_steps(
     updates = plan_updates(seen, with_only_endpoints(desired), endpoints)
     if refusal := _refuse_removal(leaving, endpoints, updates.problems, seen, desired):
         return refusal
-    users = _users_of(leaving, seen)
+    users = _users_of(leaving, seen, desired)
     return (*(step for step in updates.steps if step.members[0] in users), *planned)
 
 
@@ -115,7 +130,7 @@ def config_map_reminder(desired: Desired) -> str:
         f"Make sure that the ConfigMap {kubeadm.CONFIG_MAP} has the endpoints of the API servers, "
         "or 'kubeadm upgrade' and 'kubeadm join' use the former ones. "
         f"Run:\n  {kubeadm.EDIT_CONFIG_MAP}\nIn ClusterConfiguration, etcd.external needs:\n"
-        f"  endpoints: [{', '.join(_configured_endpoints(desired))}]\n"
+        f"  endpoints: [{', '.join(member.endpoint for member in desired.voters)}]\n"
         f"  caFile: {kubeadm.CA_FILE}\n  certFile: {kubeadm.CERT_FILE}\n"
         f"  keyFile: {kubeadm.KEY_FILE}"
     )
@@ -152,9 +167,33 @@ def _with_dead_password(seen: Observation, desired: Desired) -> set[str]:
     }
 
 
-def _users_of(entries: Sequence[Entry], seen: Observation) -> set[str]:
+def _with_ending_names(seen: Observation, desired: Desired) -> set[str]:
+    """The hosts that need the address of a member, before its certificate loses a name.
+
+    After an unfinished change, a client can still use the endpoints of its former files.
+    """
+    if not has_ending_names(seen, desired):
+        return set()
+    return {
+        host.name
+        for host in seen.client_hosts
+        if host.is_unchecked or ending_endpoints(host.endpoints, seen, desired)
+    }
+
+
+def _refuse_lost_names(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a host keeps its endpoints, and has none that works with new certificates."""
+    for problem in client_problems(seen, desired):
+        known = _last_endpoints(problem.name, seen, desired)
+        ending = ending_endpoints(known, seen, desired)
+        if ending and len(ending) == len(known) and problem.kind != "foreign":
+            return refuse_lost_names([*map(host_in, ending)], problem)
+    return None
+
+
+def _users_of(entries: Sequence[Entry], seen: Observation, desired: Desired) -> set[str]:
     """The hosts that have the endpoint of such a member, or can get it back if a check fails."""
-    urls = {entry.client_url for entry in entries}
+    urls = {url for entry in entries for url in endpoints_of(entry, seen, desired)}
     return {
         host.name
         for host in seen.client_hosts
@@ -201,7 +240,7 @@ def _with_steps_before_removal(
     if refusal := _refuse_removal(leaving, endpoints, problems, seen, desired):
         return planned[:place] or refusal
     steps = _client_steps(seen, usable, endpoints) if endpoints else ()
-    first, last = _split_steps(steps, _users_of(leaving, seen), desired)
+    first, last = _split_steps(steps, _users_of(leaving, seen, desired), desired)
     return (*planned[:place], *first, *planned[place:], *last)
 
 
@@ -237,8 +276,9 @@ def _refuse_removal(
         return None
     for problem in problems:
         known = set(_last_endpoints(problem.name, seen, desired))
-        needed = [entry.name for entry in leaving if entry.client_url in known]
-        if needed and known.isdisjoint(staying) and problem.kind != "foreign":
+        needed = [entry.name for entry in leaving if known & endpoints_of(entry, seen, desired)]
+        working = {*staying, *named_endpoints(staying, known, seen, desired)}
+        if needed and known.isdisjoint(working) and problem.kind != "foreign":
             return refuse_lock_out(needed, problem)
     return None
 

@@ -10,6 +10,7 @@ from etcd_cluster.operations.plan.client_hosts import (
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Plan, Refusal, RemoveMember
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.endpoints import endpoints_of
 from etcd_cluster.operations.state.observed import Entry, Observation
 
 
@@ -17,7 +18,8 @@ def describe_leaving(seen: Observation, desired: Desired, joining: Collection[st
     """What `leave` does for clients. The `joining` members leave first, if they are members."""
     texts = []
     for entry in _leaving_entries(seen, desired, joining):
-        users = [host.name for host in seen.client_hosts if entry.client_url in host.endpoints]
+        urls = endpoints_of(entry, seen, desired)
+        users = [host.name for host in seen.client_hosts if urls.intersection(host.endpoints)]
         if users:
             texts.append(f"take {entry.name} from the endpoints of {comma_list(users)}")
     return texts
@@ -32,7 +34,7 @@ def with_steps_after_leaving(
         removal = RemoveMember(members=(entry.name,), peer_url=entry.peer_url)
         if isinstance(refusal := with_endpoint_steps((removal,), seen, desired), Refusal):
             return refusal
-    gone = {entry.client_url for entry in leaving}
+    gone = {url for entry in leaving for url in endpoints_of(entry, seen, desired)}
     hosts = []
     for host in seen.client_hosts:
         endpoints = tuple(url for url in host.endpoints if url not in gone)

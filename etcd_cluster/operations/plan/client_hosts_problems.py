@@ -165,6 +165,17 @@ def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal
     )
 
 
+def refuse_lost_names(names: Collection[str], problem: ClientProblem) -> Refusal:
+    """The refusal if the client knows only names that the next certificates do not have."""
+    keep = ByHand(task="keep_names", words="add each of these names to `names` of its member")
+    return refusal(
+        f"the certificates cannot lose {comma_list(names)}: {problem.name} has no other endpoint, "
+        f"and cannot get new ones now.\n{problem.name}: {problem.words}.",
+        *problem.fix,
+        way(keep, UP, when="the certificates can keep the names for now"),
+    )
+
+
 def refuse_missing_password(problem: ClientProblem) -> Refusal:
     """The refusal if a client of the gateway cannot get the files with which it logs in."""
     return refusal(

@@ -13,6 +13,7 @@ from etcd_cluster.operations.plan.restore.steps import BeginRestore, FinishAbort
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.state.client_hosts import ApiServer, uses_this_cluster
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.endpoints import named_endpoints
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -39,18 +40,21 @@ def plan_start(
             stopped.append(host.name)
     if not stopped:
         return ()
-    return (_start_step(stopped, endpoints, seen),)
+    return (_start_step(stopped, endpoints, seen, desired),)
 
 
 def _start_step(
-    names: Iterable[str], endpoints: Sequence[str], seen: Observation
+    names: Iterable[str], client_urls: Sequence[str], seen: Observation, desired: Desired
 ) -> StartApiServers:
     members = tuple(names)
     known = [set(host.endpoints) for host in seen.client_hosts if host.name in members]
+    # This step has no way back, so it gives no host a name that is new there.
+    common = set.intersection(*known)
+    endpoints = named_endpoints(client_urls, common, seen, desired, adds_names=False)
     changes_endpoints = bool(endpoints) and any(urls != set(endpoints) for urls in known)
     return StartApiServers(
         members=members,
-        endpoints=tuple(endpoints),
+        endpoints=endpoints,
         changes_endpoints=changes_endpoints,
         reason="with other endpoints" if changes_endpoints else "",
     )
@@ -73,4 +77,4 @@ def with_api_server_steps(
     if running:
         begun = [place for place, step in enumerate(earlier, 1) if isinstance(step, BeginRestore)]
         earlier.insert(max(begun, default=0), StopApiServers(members=running))
-    return (*earlier, _start_step(servers, endpoints, seen), last)
+    return (*earlier, _start_step(servers, endpoints, seen, desired), last)

@@ -23,6 +23,7 @@ from etcd_cluster.operations.state.client_hosts import (
 )
 from etcd_cluster.operations.state.client_texts import CA
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.endpoints import named_endpoints
 from etcd_cluster.operations.state.observed import Observation
 
 Pair = tuple[ClientTarget, ObservedClientHost]
@@ -42,11 +43,14 @@ def observed_pairs(seen: Observation, desired: Desired) -> list[Pair]:
     return [(targets[host.name], host) for host in seen.client_hosts if host.name in targets]
 
 
-def plan_updates(seen: Observation, desired: Desired, endpoints: Sequence[str]) -> ClientUpdates:
-    """What makes all hosts current with these endpoints."""
+def plan_updates(seen: Observation, desired: Desired, urls: Sequence[str]) -> ClientUpdates:
+    """What makes all hosts current with the endpoints for these client URLs."""
     updates = ClientUpdates()
     pairs = sorted(observed_pairs(seen, desired), key=lambda pair: _turn(pair[1]))
     for target, host in pairs:
+        endpoints = named_endpoints(
+            urls, host.endpoints, seen, desired, adds_names=bool(target.texts)
+        )
         planned = _why_left_alone(target, host, seen, desired) or _update(target, host, endpoints)
         if isinstance(planned, UpdateClient) and planned.reload == "restart":
             obstacle = _restart_obstacle(target, host, pairs, updates.steps)
@@ -233,5 +237,6 @@ def _endpoint_changes(
     names = {entry.client_url: entry.name for entry in seen.member_list}
     names |= {member.client_url: member.name for member in desired.voters}
     added = [f"with {names.get(url, url)}" for url in after if url not in before]
-    removed = [f"without {names.get(url, url)}" for url in before if url not in after]
+    renamed = {member.client_url for member in desired.voters if member.endpoint in after}
+    removed = [f"without {names.get(url, url)}" for url in before if url not in {*after, *renamed}]
     return [f"endpoints {' and '.join([*added, *removed])}"]

@@ -99,6 +99,8 @@ class DesiredMember(Record):
     # Only on existing hosts: its `rebuild` now, and when its membership was created.
     rebuild: int = 0
     first_rebuild: int = 0
+    names: tuple[str, ...] = ()  # the configured names and addresses of its server certificate
+    endpoint_name: str = ""  # the one of them that clients get in place of the address
 
 
 class DesiredUser(Record):
@@ -288,6 +290,11 @@ class Desired(Record):
     def _members(self) -> dict[str, Member]:
         ports = self.ports
         return {
-            target.name: Member(name=target.name, address=target.address, ports=ports)
+            target.name: Member(
+                name=target.name,
+                address=target.address,
+                ports=ports,
+                endpoint_name=target.endpoint_name,
+            )
             for target in self.members
         }

@@ -162,6 +162,8 @@ class ObservedHost(Record):
     complaint: str  # the error of etcdctl if one of these two is None
     # Read only if its certificates are new, or etcd does not answer clients.
     served: tuple[ServedCertificate, ...] = ()
+    # The DNS names in its current server certificate, in lower case.
+    names: tuple[str, ...] = Field(default=(), exclude=True)
 
     clock: float  # seconds since 1970
     disk_size: int  # bytes of the file system that holds the data

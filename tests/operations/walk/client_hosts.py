@@ -2,16 +2,17 @@
 
 import base64
 import hashlib
+import re
 from dataclasses import dataclass
 
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.script import CHANGED, Script
 from tests.operations.walk.observed import CLOCK
-from tests.operations.walk.stack import address, pem_names
+from tests.operations.walk.stack import address, pem_names, served_names
 from tests.operations.walk.world import Cluster, Node, World
 
-READING = {"client_hosts_observe", "client_hosts_try"}
+READING = {"client_hosts_observe", "client_hosts_try", "client_hosts_names"}
 MANIFEST = """\
 spec:
   containers:
@@ -35,7 +36,7 @@ def host_of(name: str) -> str:
 
 
 def members_in(world: World, text: str) -> tuple[str, ...]:
-    return tuple(name for name in world.machines if url(name) in text)
+    return tuple(name for name in world.machines if url(name) in text or f"//{name}." in text)
 
 
 def endpoints(world: World, node: Node) -> tuple[str, ...]:
@@ -45,6 +46,7 @@ def endpoints(world: World, node: Node) -> tuple[str, ...]:
 def start(world: World, node: Node) -> None:
     """A new process reads the authorities and the endpoints. It reads its certificate for each connection."""
     node.loaded = node.files.get("ca.crt", ""), endpoints(world, node)
+    node.names = tuple(re.findall(r"//(m\d\.\w+)", node.manifest or node.files.get("endpoints", "")))
     node.process += 1
 
 
@@ -68,10 +70,17 @@ def accepts(world: World, member: str, authorities: str, certificate: str) -> bo
     return bool({*chain} & {*pem_names(authorities)}) and certificate.partition(" ")[0] in trusted
 
 
+def _finds(world: World, node: Node, member: str) -> bool:
+    current = world.machines[member].current
+    served = served_names(member, current) if current and node.has_dns else ()
+    return all(name in served for name in node.names if name.startswith(member))
+
+
 def works(world: World, node: Node) -> bool:
     if node.loaded is None or node.is_broken or node.power == "lost":
         return False
     authorities, members = node.loaded
+    members = [member for member in members if _finds(world, node, member)]
     return any(accepts(world, member, authorities, node.files.get("client.crt", "")) for member in members)
 
 
@@ -123,6 +132,9 @@ class ClientShell:
     def _try(self) -> str:
         members = members_in(self.world, self["URLS"])
         return "ok" if any(accepts(self.world, one, self["CA"], self["CERTIFICATE"]) for one in members) else "refused"
+
+    def _names(self) -> str:
+        return "\n".join(f"{name} {'open' if self.node.has_dns else 'closed'} " for name in self["NAMES"].split())
 
     def _write(self) -> None:
         node, known = self.node, endpoints(self.world, self.node)

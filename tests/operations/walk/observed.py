@@ -1,13 +1,19 @@
 """What observe.sh prints on a simulated host."""
 
 import json
+from datetime import UTC, datetime
+from functools import cache
+
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import ed25519
+from cryptography.hazmat.primitives.serialization import Encoding
 
 from etcd_cluster.operations.state.desired import Revision
 from etcd_cluster.operations.state.inventory import MISSING_USER
 from tests.operations.machines import printed
 from tests.operations.targets import etcd
 from tests.operations.walk.etcd import awaits_restore, minor
-from tests.operations.walk.stack import GIB
+from tests.operations.walk.stack import GIB, served_names
 from tests.operations.walk.world import Cluster, Machine, World
 
 CLOCK = 1_800_000_000
@@ -32,6 +38,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "restart": machine.running.restart if machine.running else "",
         "identity": machine.identity,
         "initial": machine.initial,
+        "certificate": _server_certificate(served_names(name, machine.current)) if machine.current else "",
         "rebuild": machine.rebuild,
         "prepared": restore.prepared,
         "begun": restore.begun,
@@ -59,6 +66,14 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         else:
             values["members"] = members_json(cluster)
     return printed(values)
+
+
+@cache
+def _server_certificate(names: tuple[str, ...]) -> str:
+    key, now, subject = ed25519.Ed25519PrivateKey.generate(), datetime.fromtimestamp(CLOCK, UTC), x509.Name([])
+    builder = x509.CertificateBuilder(subject, subject, key.public_key(), 1, now, now)
+    builder = builder.add_extension(x509.SubjectAlternativeName(map(x509.DNSName, names)), critical=True)
+    return builder.sign(key, None).public_bytes(Encoding.PEM).decode()
 
 
 def has_lost_former_data(machine: Machine) -> bool:

@@ -54,12 +54,18 @@ class Configuration(NamedTuple):
     leaf: int = 1  # another number renews the certificates of clients
     check: str = "check"  # of the plain client. Any other command fails
     switch_to: str = ""
+    domain: str = ""  # each member has the endpoint_name MEMBER.DOMAIN
+    kept_domain: str = ""  # and this one in `names`
     renewals: int = 0  # of the certificates of members. Time causes them, so no edit takes one back
     vms: Hardware | None = None  # None: the members are on existing hosts
 
     @property
     def names(self) -> list[str]:
         return [member.name for member in self.members]
+
+    @property
+    def domains(self) -> list[str]:
+        return sorted({self.domain, self.kept_domain} - {""})
 
     def member(self, name: str) -> Declared | None:
         return next((member for member in self.members if member.name == name), None)
@@ -151,6 +157,7 @@ def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> R
     trusted += "-revoked" * bool(renewal.revoked and configuration.clients)
     settings = f"{configuration.settings}-{configuration.quota}"
     leaves = "-root" * stack.root_tools + f"-leaf{configuration.renewals}" * bool(configuration.renewals)
+    leaves += "".join(f"-in.{domain}" for domain in configuration.domains)
     return Revision(
         release=configuration.version,
         settings=settings,
@@ -193,10 +200,21 @@ def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dic
         "members": [
             target(member, is_vm=bool(configuration.vms))
             | {"revision": made}
+            | _names(member, configuration)
             | ({} if configuration.vms else _rebuilds(member, stack))
             for member in configuration.members
         ],
     }
+
+
+def _names(member: Declared, configuration: Configuration) -> dict[str, Any]:
+    names = [f"{member.name}.{domain}" for domain in configuration.domains]
+    return {"names": names, "endpoint_name": configuration.domain and f"{member.name}.{configuration.domain}"}
+
+
+def served_names(member: str, revision: Revision) -> tuple[str, ...]:
+    domains = re.findall(r"-in\.(\w+)", revision.credentials)
+    return (member, *(f"{member}.{domain}" for domain in domains if WITH_FORMER not in revision.credentials))
 
 
 def _rebuilds(member: Declared, stack: Stack) -> dict[str, int]:

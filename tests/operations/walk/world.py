@@ -140,6 +140,8 @@ class Node:
     needs_reload: bool = False
     process: int = 0
     loaded: tuple[str, tuple[str, ...]] | None = None  # the authorities and the members that the process has read
+    names: tuple[str, ...] = ()  # the DNS names in the endpoints that the process has read
+    has_dns: bool = True
     is_broken: bool = False  # for a reason of its own
 
     def __str__(self) -> str:

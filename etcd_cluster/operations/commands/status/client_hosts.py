@@ -94,7 +94,7 @@ def _has_current_endpoints(
         return None
     if host.api_server and has_other_paths(host.api_server):
         return False
-    return set(host.endpoints) == {member.client_url for member in desired.voters}
+    return set(host.endpoints) == {member.endpoint for member in desired.voters}
 
 
 def _api_server_state(host: ObservedClientHost) -> str:

@@ -22,7 +22,7 @@ def endpoint_reminders(done: Iterable[Step], seen: Observation, desired: Desired
     has_other_name = bool(lost - voters)
     if not has_returned and not has_other_name:
         return []
-    urls = ",".join(member.client_url for member in desired.voters)
+    urls = ",".join(member.endpoint for member in desired.voters)
     reminder = (
         f"{desired.cluster} has grown again after the restore without {comma_list(lost)}. "
         "API servers use only the members that they know. "

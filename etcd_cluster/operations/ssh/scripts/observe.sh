@@ -164,6 +164,7 @@ report missing "$missing"
 compgen -G "$ROOT/releases/*/etcd" >/dev/null || report installed no
 from_file restart "$ROOT/revisions/${running:-none}/restart"
 from_file identity "$ROOT/identity.json"
+from_file certificate "$ROOT/current/ssl/server.crt"
 from_file rebuild "$ROOT/rebuild"
 from_file boot /proc/sys/kernel/random/boot_id
 from_file defrag_problem "$ROOT/defrag/problem"

@@ -1,0 +1,112 @@
+"""The endpoints of clients that have the DNS name of a member. Pure.
+
+Plans know a member by its client URL, which has its address and works with every certificate.
+A client gets the name in its place only while the certificate of the member has that name.
+"""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.etcd.members import url
+from etcd_cluster.operations.state.desired import WITH_FORMER, Desired, DesiredMember
+from etcd_cluster.operations.state.observed import Entry, Observation
+
+
+def host_in(endpoint: str) -> str:
+    """The name or the address in an endpoint. The file of a client can have any text."""
+    return endpoint.removeprefix("https://").rpartition(":")[0].strip("[]").lower()
+
+
+def has_name(names: Collection[str], name: str) -> bool:
+    """Whether a client accepts a certificate with these names for this one."""
+    return name in names or f"*.{name.partition('.')[2]}" in names
+
+
+def named_endpoints(
+    urls: Iterable[str],
+    known: Collection[str],
+    seen: Observation,
+    desired: Desired,
+    *,
+    adds_names: bool = True,
+) -> tuple[str, ...]:
+    """These client URLs for a client that has the `known` endpoints now."""
+    # DNS may still lead to the member that leaves.
+    listed = {entry.name for entry in seen.member_list}
+    taken = {target.endpoint_name for target in desired.departed if target.name in listed}
+    named = {}
+    for member in desired.voters:
+        if not member.endpoint_name or member.endpoint_name in taken:
+            continue
+        served = _served_names(member.name, seen)
+        works = has_name(served, member.endpoint_name)
+        stays = member.endpoint in known and (works or not served)
+        if stays or (works and adds_names):
+            named[member.client_url] = member.endpoint
+    return tuple(named.get(one, one) for one in urls)
+
+
+def endpoints_of(entry: Entry, seen: Observation, desired: Desired) -> set[str]:
+    """The endpoints with which a client can reach this member."""
+    roster = (*desired.members, *desired.departed)
+    names = set(_served_names(entry.name, seen)) - {target.endpoint_name for target in roster}
+    names |= {target.endpoint_name for target in roster if target.name == entry.name}
+    urls = (url("https", name, desired.client_port) for name in names - {"", "localhost"})
+    return {entry.client_url, *urls}
+
+
+def ending_endpoints(known: Collection[str], seen: Observation, desired: Desired) -> list[str]:
+    """Those of a client's endpoints whose names the next certificates do not have any more."""
+    staying = named_endpoints([one.client_url for one in desired.voters], known, seen, desired)
+    others = [endpoint for endpoint in known if endpoint not in staying]
+    return [endpoint for endpoint in others if _is_ending(host_in(endpoint), seen, desired)]
+
+
+def has_ending_names(seen: Observation, desired: Desired) -> bool:
+    """Whether the next certificate of a member lacks a name of its current one."""
+    return any(_is_ending(name, seen, desired) for host in seen.hosts for name in host.names)
+
+
+def _is_ending(name: str, seen: Observation, desired: Desired) -> bool:
+    serving = [one for one in desired.members if has_name(_served_names(one.name, seen), name)]
+    return not all(has_name(_next_names(target, seen), name) for target in serving)
+
+
+def with_next_names(seen: Observation, desired: Desired, members: Collection[str]) -> Observation:
+    """The observation after these members have got their desired certificates."""
+    named = {one.name for one in desired.members if one.endpoint_name and one.name in members}
+    if not named:
+        return seen
+    hosts = [
+        host.model_copy(update={"names": _next_names(desired.target(host.name), seen)})
+        if host.name in named
+        else host
+        for host in seen.hosts
+    ]
+    return seen.model_copy(update={"hosts": tuple(hosts)})
+
+
+def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:
+    """The outputs have each name at once, also during a pause or an adoption."""
+    missing = [
+        member.endpoint
+        for member in desired.voters
+        if member.endpoint_name and (served := _served_names(member.name, seen))
+        if not has_name(served, member.endpoint_name)
+    ]
+    change = "the adoption" if desired.adopt else "the paused change"
+    warning = (
+        f"these endpoints do not work yet, because their members have former certificates: "
+        f"{', '.join(missing)}. Use the addresses until {change} has ended"
+    )
+    return [warning] if missing else []
+
+
+def _served_names(member: str, seen: Observation) -> tuple[str, ...]:
+    """Empty if the host is unreachable, or has no certificate."""
+    return seen[member].names if member in seen.reached else ()
+
+
+def _next_names(target: DesiredMember, seen: Observation) -> tuple[str, ...]:
+    if target.revision.credentials.endswith(WITH_FORMER):
+        return _served_names(target.name, seen)
+    return ("localhost", target.name.lower(), *target.names)
