@@ -298,6 +298,7 @@ class OptionalArgs(TypedDict, total=False):
     ssh: SshArgs
     client_networks: Sequence[str]
     metrics_networks: Sequence[str]
+    open_firewall: bool
     metrics_textfile: str | None
     on_leave: Literal["keep_data", "delete_data"]
     time: TimeArgs

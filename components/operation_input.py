@@ -178,6 +178,7 @@ class DesiredInput(InputRecord):
     preflight: PreflightInput | None = None
     client_networks: Sequence[str] | None = None
     metrics_networks: Sequence[str] | None = None
+    open_firewall: bool | None = None
     downgrade: str | None = None
     pause_after: int | None = None
     known_cluster: pulumi.Input[str] | None = None
@@ -233,6 +234,16 @@ def common_input(spec: ClusterSpec) -> DesiredInput:
             step=spec.limits.step,
             whole=spec.limits.whole,
         ),
+    )
+
+
+def input_with_networks(spec: ClusterSpec) -> DesiredInput:
+    """The same for a preflight, which compares the networks with the rules of the hosts."""
+    return replace(
+        common_input(spec),
+        client_networks=spec.networks.client or None,
+        metrics_networks=spec.networks.metrics or None,
+        open_firewall=spec.networks.opens_host or None,
     )
 
 

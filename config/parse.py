@@ -125,6 +125,7 @@ def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
         networks=Networks(
             client=tuple(map(str, configuration.client_networks)),
             metrics=tuple(map(str, configuration.metrics_networks)),
+            opens_host=configuration.open_firewall,
         ),
         time_servers=configuration.time.servers,
         on_leave=configuration.on_leave,

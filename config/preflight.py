@@ -14,6 +14,7 @@ Check = Literal[
     "name",
     "address",
     "ports",
+    "firewall",
     "reach",
     "clock",
     "release",

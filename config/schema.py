@@ -99,6 +99,13 @@ class Configuration(Strict):
         "If not set, no network can.",
         examples=[["10.20.9.0/24"]],
     )
+    open_firewall: bool = Field(
+        default=False,
+        description="If `true`, `pulumi up` keeps rules in firewalld and ufw that let members, "
+        "clients and `metrics_networks` reach etcd ([firewall.md](firewall.md)). "
+        "It changes no other rule, and `pulumi destroy` removes these. "
+        "A change restarts no member.",
+    )
     metrics_textfile: Directory | None = Field(
         default=None,
         description="The directory on each host from which node_exporter reads metrics "

@@ -233,6 +233,7 @@ def _rollout_input(
         ],
         client_networks=list(spec.networks.client),
         metrics_networks=list(spec.networks.metrics),
+        open_firewall=spec.networks.opens_host or None,
         downgrade=spec.release.downgrade,
         pause_after=spec.pause_after,
         restored_cluster=spec.restored_cluster or None,

@@ -10,7 +10,11 @@ from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member,
 from etcd_cluster.components.late_spec import AWAITED_ALONE, LateSpec
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.neighbours import own_advice
-from etcd_cluster.components.operation_input import common_input, preflight_input, resolve_member
+from etcd_cluster.components.operation_input import (
+    input_with_networks,
+    preflight_input,
+    resolve_member,
+)
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.errors import OperationError
@@ -88,7 +92,7 @@ class Departures:
         machines = [recorded[name].target(name) for name in sorted(recorded)]
         members = with_configured_logins(machines, spec, self.replaced)
         common = replace(
-            common_input(self._late.spec),
+            input_with_networks(self._late.spec),
             founder=next(iter(recorded.values())).token_prefix,
             known_cluster=self._memory.cluster_id,
             adopt=self._late.spec.adopt,

@@ -10,7 +10,7 @@ from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import (
     DesiredInput,
-    common_input,
+    input_with_networks,
     member_input,
     preflight_input,
 )
@@ -36,7 +36,10 @@ class Preflight(Component):
         # the guard of this one.
         members = [member_input(hosts[name]).without_identity() for name in sorted(hosts)]
         desired = replace(
-            common_input(spec), members=members, preflight=preflight_input(spec), adopt=spec.adopt
+            input_with_networks(spec),
+            members=members,
+            preflight=preflight_input(spec),
+            adopt=spec.adopt,
         )
         self.hosts = {}
         for name, host in hosts.items():

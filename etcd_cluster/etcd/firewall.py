@@ -5,16 +5,18 @@ hosts, but no member restarts.
 """
 
 import hashlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from ipaddress import IPv4Network, IPv6Network, ip_network
+from itertools import product
 from pathlib import Path
 
 from etcd_cluster.etcd.members import LOOPBACK, Member
 
 Network = IPv4Network | IPv6Network
 TABLE = "inet etcd"
+EVERY_ADDRESS = ("0.0.0.0/0", "::/0")
 HEADER = (
     "# Put here by etcd-cluster; what is edited by hand is overwritten. "
     "Loaded by etcd-firewall.service."
@@ -34,6 +36,7 @@ class Networks:
     # Only 127.0.0.1 reaches the client port.
     # An API server on the host of a member uses the address of the host.
     closed: bool = False
+    opens_host: bool = False  # firewalld and ufw get rules for the members and these networks
 
 
 def firewall_table(members: Iterable[Member], networks: Networks) -> str:
@@ -42,19 +45,36 @@ def firewall_table(members: Iterable[Member], networks: Networks) -> str:
     The rules apply to every packet, so an open connection is cut off when its peer is no longer
     allowed.
     """
+    members = sorted(members)
     return "\n".join(
         [
             HEADER,
+            *(_openings(members, networks) if networks.opens_host else ()),
             f"table {TABLE}",
             f"delete table {TABLE}",
             f"table {TABLE} {{",
             "\tchain input {",
             "\t\ttype filter hook input priority filter; policy accept;",
-            *(f"\t\t{rule}" for rule in _rules(sorted(members), networks)),
+            *(f"\t\t{rule}" for rule in _rules(members, networks)),
             "\t}",
             "}",
         ]
     )
+
+
+def _openings(members: list[Member], networks: Networks) -> Iterator[str]:
+    """Comments that shell/host_firewall.sh reads. A restore closes only the table."""
+    ports = members[0].ports
+    addresses = [member.address for member in members]
+    # etcd listens on no other IP version, and ufw can have IPv6 turned off.
+    versions = sorted({ip_network(address).version for address in addresses})
+    sources = {
+        ports.client: [*addresses, *(networks.client or EVERY_ADDRESS)],
+        ports.peer: addresses,
+        ports.metrics: list(networks.metrics),
+    }
+    for port, version in product(sources, versions):
+        yield from (f"# open {port} {source}" for source in _widest(sources[port], version))
 
 
 def _rules(members: list[Member], networks: Networks) -> Iterator[str]:
@@ -75,16 +95,17 @@ def _rules(members: list[Member], networks: Networks) -> Iterator[str]:
     yield f"tcp dport {{ {ports.client}, {ports.peer}, {ports.metrics} }} counter drop"
 
 
-def _accept_rules(sources: Iterable[str], ports: str) -> Iterator[str]:
+def _accept_rules(sources: Sequence[str], ports: str) -> Iterator[str]:
     """One rule for IPv4 and one for IPv6, if there are such addresses or CIDRs."""
-    networks = dict.fromkeys(map(ip_network, sources))
     for family, version in (("ip", 4), ("ip6", 6)):
-        ranges = [network for network in networks if network.version == version]
-        # nft refuses ranges that overlap.
-        widest = [network for network in ranges if not _is_inside_another(network, ranges)]
-        if widest:
-            addresses = ", ".join(map(_format_network, widest))
+        if addresses := ", ".join(_widest(sources, version)):
             yield f"{family} saddr {{ {addresses} }} tcp dport {ports} accept"
+
+
+def _widest(sources: Iterable[str], version: int) -> list[str]:
+    """Those of this IP version that are not inside another: nft refuses ranges that overlap."""
+    ranges = [one for one in dict.fromkeys(map(ip_network, sources)) if one.version == version]
+    return [_format_network(one) for one in ranges if not _is_inside_another(one, ranges)]
 
 
 def _is_inside_another(network: Network, ranges: list[Network]) -> bool:

@@ -2,6 +2,7 @@
 # Everything on this host that depends on the list of members: a block in HOSTS, the endpoints, and
 # a firewall table with its unit. Needs HOSTS_BLOCK, ENDPOINTS, FIREWALL, FIREWALL_SERVICE.
 source "$LIBRARY/files.sh"
+source "$LIBRARY/host_firewall.sh"
 
 update_firewall() {
   command -v nft >/dev/null || fault 66 no_nft
@@ -17,6 +18,7 @@ update_firewall() {
   # moment.
   systemctl reload-or-restart "${FIREWALL_UNIT##*/}"
   nft --stateless list table inet etcd | put_file "$ROOT/firewall.loaded"
+  update_host_firewall
 }
 
 # Debian's nftables.service empties the whole ruleset whenever it starts, stops or reloads.

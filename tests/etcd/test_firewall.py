@@ -46,3 +46,14 @@ def test_the_digest_is_empty_without_files_and_changes_with_the_members() -> Non
     assert files_digest("\n") == ""
     assert cluster_files(THREE, Networks()).digest == cluster_files(reversed(THREE), Networks()).digest
     assert cluster_files(THREE[:2], Networks()).digest != CASES["open"].digest
+
+
+def test_firewalld_and_ufw_get_the_sources_of_the_table_also_during_a_restore() -> None:
+    def openings(**keys: object) -> list[str]:
+        table = cluster_files([Member(name="m1", address="192.0.2.1")], Networks(**keys)).firewall
+        return [line.removeprefix("# open ") for line in table.splitlines() if line.startswith("# open ")]
+
+    assert openings() == []
+    assert openings(opens_host=True) == openings(opens_host=True, closed=True) == ["2379 0.0.0.0/0", "2380 192.0.2.1"]
+    narrow = openings(opens_host=True, client=("10.0.0.0/8", "2001:db8::/32"), metrics=("10.0.0.9/32",))
+    assert narrow == ["2379 192.0.2.1", "2379 10.0.0.0/8", "2380 192.0.2.1", "2381 10.0.0.9"]

@@ -68,6 +68,7 @@ def _values(spec: ClusterSpec) -> dict[str, object]:
         "certificates": dict(spec.certificates) | {"clients": other_clients},
         "client_networks": spec.networks.client,
         "metrics_networks": spec.networks.metrics,
+        "open_firewall": spec.networks.opens_host,
         "time": spec.time_servers,
     }
 

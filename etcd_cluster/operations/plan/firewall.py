@@ -29,7 +29,11 @@ def restore_firewall(desired: Desired, *, closed: bool) -> ClusterFiles:
 
 
 def _networks(desired: Desired) -> Networks:
-    return Networks(client=desired.client_networks, metrics=desired.metrics_networks)
+    return Networks(
+        client=desired.client_networks,
+        metrics=desired.metrics_networks,
+        opens_host=desired.open_firewall,
+    )
 
 
 def with_firewall_step(plan: Plan | Refusal, seen: Observation, desired: Desired) -> Plan | Refusal:

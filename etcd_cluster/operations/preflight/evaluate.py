@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.preflight import adoption, host_checks, network_checks
+from etcd_cluster.operations.preflight import adoption, firewall_checks, host_checks, network_checks
 from etcd_cluster.operations.preflight.facts import HostVisit, UnreachableHost
 from etcd_cluster.operations.preflight.finding import Finding, error, findings_table
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
@@ -45,7 +45,8 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from host_checks.check_architecture(facts, visit.hosts)
     yield from host_checks.check_name_and_address(target, facts)
     yield from network_checks.check_ports(facts, desired.ports)
-    yield from network_checks.check_connections(name, visit)
+    yield from firewall_checks.check_firewalls(name, desired, visit)
+    yield from network_checks.check_connections(name, desired, visit)
     yield from network_checks.check_large_packets(name, visit)
     yield from network_checks.check_source_address(name, target.address, visit)
     yield from network_checks.check_clock(name, visit)

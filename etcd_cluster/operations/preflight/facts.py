@@ -1,6 +1,7 @@
 """The facts that the preflight gathers from hosts."""
 
 from etcd_cluster.etcd.model import Strict
+from etcd_cluster.operations.preflight.firewall_facts import HostFirewall, parse_firewalls
 from etcd_cluster.operations.state.lines import values_by_word
 from etcd_cluster.operations.state.packets import PacketLoss
 
@@ -47,6 +48,7 @@ class Facts(Strict):
     lacks: tuple[str, ...]  # programs that are not installed
     no_firewall: str  # why nft fails, if it is installed
     table: str  # the firewall table `inet etcd`, if it is loaded
+    firewalls: tuple[HostFirewall, ...] = ()
     ours: tuple[str, ...]  # process IDs of the member's etcd
     foreign: tuple[str, ...]  # "PID PROGRAM" of every other etcd
     holders: tuple[PortHolder, ...]
@@ -129,6 +131,7 @@ def parse_facts(printed: str) -> Facts:
         lacks=tuple(lines["lacks"]),
         no_firewall="".join(lines["no_firewall"][:1]),
         table="\n".join(lines["table"]),
+        firewalls=parse_firewalls(lines),
         ours=tuple(lines["ours"]),
         foreign=tuple(lines["foreign"]),
         holders=tuple(map(_parse_holder, lines["holder"])),

@@ -5,7 +5,9 @@ from collections.abc import Iterator
 from etcd_cluster.etcd.members import Ports
 from etcd_cluster.operations.preflight.facts import Facts, HostVisit
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.preflight.firewall_checks import is_explained
 from etcd_cluster.operations.state import packets
+from etcd_cluster.operations.state.desired import Desired
 
 SKEW = 1.0  # seconds
 
@@ -23,16 +25,22 @@ def check_ports(facts: Facts, ports: Ports) -> Iterator[Finding]:
             )
 
 
-def check_connections(host: str, visit: HostVisit) -> Iterator[Finding]:
+def check_connections(host: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
     """Every other host must be able to connect to this one."""
     for reach in visit.reaches:
-        if reach.target == host and reach.failure:
+        if reach.target == host and reach.failure and not is_explained(reach, desired, visit):
+            places = [_with_firewalls(name, visit) for name in (host, reach.source)]
             yield error(
                 "reach",
                 f"{reach.source} cannot connect to port {reach.port}: {reach.failure}",
                 f"allow connections from {reach.source} to this port, "
-                f"in the firewalls on {host}, on {reach.source}, and between them",
+                f"in the firewalls on {', on '.join(places)}, and between them",
             )
+
+
+def _with_firewalls(host: str, visit: HostVisit) -> str:
+    programs = [firewall.program for firewall in visit.hosts[host].firewalls]
+    return f"{host} ({', '.join(programs)})" if programs else host
 
 
 def check_large_packets(host: str, visit: HostVisit) -> Iterator[Finding]:

@@ -198,6 +198,7 @@ class Desired(Record):
     metrics_port: int = 2381
     client_networks: tuple[str, ...] = ()  # CIDRs for the client port; none: all addresses
     metrics_networks: tuple[str, ...] = ()  # CIDRs for the metrics port; none: no address
+    open_firewall: bool = False  # firewalld and ufw get rules for etcd
     on_leave: Literal["keep_data", "delete_data"] = "keep_data"  # what `vacate` does
     members: tuple[DesiredMember, ...]
     downgrade: str = ""  # `release.downgrade`: the minor version to which etcd may downgrade

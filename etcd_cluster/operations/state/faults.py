@@ -70,6 +70,9 @@ SENTENCES = {
     # The firewall
     "no_nft": Sentence(f"nft is not installed: install the package nftables, {_AGAIN}"),
     "firewall_rejected": Sentence("nft rejects {path}", f"Repair nftables on this host, {_AGAIN}"),
+    "host_firewall_failed": Sentence(
+        "{program} cannot change the rules for etcd ({output})", f"Repair it on this host, {_AGAIN}"
+    ),
     "half_a_hosts_block": Sentence(
         "{path} has only one of the lines '{begin}' and '{end}'",
         f"Delete the rest of this block, {_AGAIN}",

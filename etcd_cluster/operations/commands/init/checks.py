@@ -74,6 +74,7 @@ def desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
         stack=spec.name,
         members=tuple(members),
         preflight=preflight,
+        open_firewall=spec.networks.opens_host,
         adopt=spec.adopt or "",
     )
 

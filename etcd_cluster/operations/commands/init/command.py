@@ -39,6 +39,8 @@ class InitOptions(InitRequest):
         parser.add_argument("--restic", type=str.strip, metavar=SOURCE, help=restic)
         network = "the network for etcd, if hosts have several addresses"
         parser.add_argument("--network", type=_parse_network, metavar="SUBNET", help=network)
+        firewall = "let 'pulumi up' keep the rules for etcd in firewalld and ufw"
+        parser.add_argument("--open-firewall", action="store_true", help=firewall)
         more = "write nothing, and print the lines that add these hosts to the members of a stack"
         parser.add_argument("--add", action="store_true", help=more)
         yes = "ask nothing: trust the keys of hosts that known_hosts does not have"
@@ -52,6 +54,8 @@ class InitOptions(InitRequest):
             return "name at least one host"
         if self.add and (self.release or self.backup or self.restic):
             return "--add prints only members: leave out --release, --backup and --restic"
+        if self.add and self.open_firewall:
+            return "--add prints only members: set `open_firewall: true` in the stack instead"
         if self.restic and not self.backup:
             return "--restic needs --backup"
         return ""

@@ -14,6 +14,7 @@ from etcd_cluster.operations.commands.init.checks import (
     preflight_findings,
     valid_spec,
 )
+from etcd_cluster.operations.commands.init.firewall import agrees_to_open
 from etcd_cluster.operations.commands.init.identities import LoginKey, candidate_keys
 from etcd_cluster.operations.commands.init.members import Keys, SurveyedHost
 from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination, resolve_destination
@@ -71,10 +72,15 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
         config["backup"] = {"store": store, "restic": with_delivery(restic)}
         if store_host:
             config["backup"]["host_key"] = survey.trusted[store_host]
+    if request.open_firewall:
+        config["open_firewall"] = True
     config["settings"] = KUBERNETES_SETTINGS
     spec = valid_spec(config)
     print_progress("checking the hosts")
     findings = asyncio.run(preflight_findings(spec, key))
+    if not request.open_firewall and agrees_to_open(findings, yes=request.yes):
+        config["open_firewall"] = True
+        findings = [finding for finding in findings if finding.check != "firewall"]
     proposal = StackProposal(config=config, hosts=by_name, key=key, findings=findings)
     has_other_etcd = any(one.check == "leftovers" and one.level == "error" for one in findings)
     cluster = asyncio.run(find_cluster(desired_state(spec, key))) if has_other_etcd else None

@@ -105,6 +105,8 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
         yield "restic", _source_text(backup["restic"])
     else:
         yield "backups", f"none; {manual_page('backup')} shows how to add them"
+    if config.get("open_firewall"):
+        yield "firewall", "'pulumi up' keeps the rules for etcd in firewalld and ufw"
     key = result.proposal.key
     if key.private_key:
         yield "SSH key", f"{key.name}; {result.folder.stack_file} has an encrypted copy"

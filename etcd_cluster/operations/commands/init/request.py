@@ -18,6 +18,7 @@ class InitRequest(CommandOptions):
     backup: str | None
     restic: str | None
     network: Subnet | None
+    open_firewall: bool
     add: bool
     yes: bool
 

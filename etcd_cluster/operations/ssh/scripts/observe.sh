@@ -6,6 +6,7 @@
 source "$LIBRARY/data.sh"
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/frozen.sh"
+source "$LIBRARY/host_firewall_state.sh"
 source "$LIBRARY/restores.sh"
 source "$LIBRARY/served_certificates.sh"
 source "$LIBRARY/service.sh"
@@ -78,6 +79,7 @@ firewall_state() {
   read_file endpoints "$ROOT/endpoints"
   read_file firewall "$ROOT/firewall.nft"
   read_file service "$FIREWALL_UNIT"
+  is_host_firewall_current "$firewall" || firewall+=" but not opened"
   report files "$block$endpoints"$'\n'"$firewall"$'\n'"$service"
 }
 

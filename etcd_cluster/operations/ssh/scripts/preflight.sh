@@ -4,6 +4,7 @@
 # ROOT, UNIT, PORTS, ADDRESS.
 source "$LIBRARY/download.sh"
 source "$LIBRARY/files.sh"
+source "$LIBRARY/host_firewall_facts.sh"
 source "$LIBRARY/login.sh"
 source "$LIBRARY/packets.sh"
 
@@ -145,6 +146,7 @@ facts() {
   programs
   synchronised
   holders
+  print_host_firewalls "$ADDRESS"
   leftovers
   print_free_space upload "$(login_home)"
   print_free_space release "$ROOT/releases"

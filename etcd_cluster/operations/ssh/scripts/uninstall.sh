@@ -6,6 +6,7 @@
 source "$LIBRARY/data.sh"
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/frozen.sh"
+source "$LIBRARY/host_firewall.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/login.sh"
 source "$LIBRARY/time_servers.sh"
@@ -75,6 +76,7 @@ for file in "${UNIT%/*}"/etcd-{backup,defrag,drill,metrics}.{timer,service}; do
 done
 if is_ours "$UNIT"; then stop_if_frozen; fi
 remove_unit "$UNIT"
+close_host_firewall
 remove_unit "$FIREWALL_UNIT"
 rm -f "$AFTER_FLUSH"
 rmdir "${AFTER_FLUSH%/*}" 2>/dev/null || true
