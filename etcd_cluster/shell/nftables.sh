@@ -4,17 +4,18 @@ source "$LIBRARY/errors.sh"
 source "$LIBRARY/packages.sh"
 
 install_nftables() {
-  local reason other_image="set 'image' to an image that has nftables"
+  local manager reason other_image="set 'image' to an image that has nftables"
   if command -v nft >/dev/null; then return; fi
-  command -v apt-get >/dev/null ||
-    fail "nftables is not installed, and this VM has no apt: $other_image. \
+  manager=$(package_manager) ||
+    fail "nftables is not installed, and this VM has no apt or dnf: $other_image. \
 Then run 'pulumi up' again"
-  # sshd starts before cloud-init has configured apt.
+  # sshd starts before cloud-init has configured the mirrors.
   timeout 300 cloud-init status --wait </dev/null &>/dev/null || true
   # apt installs nothing after a killed installation.
-  DEBIAN_FRONTEND=noninteractive dpkg --configure --pending </dev/null &>/dev/null || true
+  [[ "$manager" != apt ]] ||
+    DEBIAN_FRONTEND=noninteractive dpkg --configure --pending </dev/null &>/dev/null || true
   reason=$(install_package nftables) ||
-    fail "apt could not install nftables: $reason. Make the package mirror reachable: \
+    fail "$manager could not install nftables: $reason. Make the package mirror reachable: \
 the VM needs 'gateway' and 'nameservers' in its entry of 'hypervisors'. \
 If there is no mirror, $other_image. Then run 'pulumi up' again"
 }

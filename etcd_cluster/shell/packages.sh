@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Installs packages with apt, from the mirrors that the host has.
+# Installs packages with apt or dnf, from the mirrors that the host has.
 
 APT_LOCK_SECONDS=300
 
@@ -19,7 +19,7 @@ run_apt() { # ARGUMENTS...: prints the messages of apt-get
   return "$code"
 }
 
-install_package() { # NAME: if it fails, it prints the reason
+install_with_apt() { # NAME
   local update install
   if run_apt install "$1" >/dev/null; then return 0; fi
   # One unreachable mirror is no reason to stop: another one can have the package.
@@ -28,4 +28,30 @@ install_package() { # NAME: if it fails, it prints the reason
   grep -m 1 -oP '^(E: |W: (?=Failed to fetch))\K.*[^.]' <<<"$update"$'\n'"$install" ||
     echo "apt-get printed no reason"
   return 1
+}
+
+run_dnf() { # ARGUMENTS...: prints the messages of dnf, which waits for its locks
+  (umask 022 && LC_ALL=C dnf --quiet --assumeyes "$@" </dev/null 2>&1)
+}
+
+install_with_dnf() { # NAME
+  local output
+  if output=$(run_dnf install "$1"); then return 0; fi
+  # Another repository can have the package. But only the first attempt prints which one failed.
+  if run_dnf '--setopt=*.skip_if_unavailable=1' install "$1" >/dev/null; then return 0; fi
+  grep -m 1 -oP '^(Error: | Problem: |(?=Failed to ))\K.*[^.: ]' <<<"$output" ||
+    echo "dnf printed no reason"
+  return 1
+}
+
+package_manager() { # prints apt or dnf; fails if the host has neither
+  if command -v apt-get >/dev/null; then
+    echo apt
+  else
+    command -v dnf >/dev/null && echo dnf
+  fi
+}
+
+install_package() { # NAME: if it fails, it prints the reason
+  if [[ "$(package_manager)" == dnf ]]; then install_with_dnf "$1"; else install_with_apt "$1"; fi
 }

@@ -1,4 +1,4 @@
-"""A VM installs nftables, with a fake apt. tests/vm/test_cloud_image.py has the real one."""
+"""A VM installs nftables, with a fake apt or dnf. tests/vm/test_cloud_image.py has the real apt."""
 
 import shutil
 import subprocess
@@ -15,6 +15,13 @@ case $* in
   *update) [[ -e offline ]] && echo "W: Failed to fetch http://mirror.test/InRelease  No route" >&2 || : >lists ;;
   *) [[ -e lists ]] || {{ echo 'E: Unable to locate package nftables' >&2; exit 100; }} ;;
 esac
+"""
+# With the messages of dnf 4.14.
+NO_METADATA = "Failed to download metadata for repo 'extras': Cannot download repomd.xml"
+DNF = f"""{LOG}cd "${{0%/*}}"
+[[ $* == *--assumeyes* ]] || exit 1
+if [[ -e offline && $* != *skip_if_unavailable=1* ]]; then echo "Error: {NO_METADATA}" >&2; exit 1; fi
+[[ -e lists ]] || {{ echo 'Error: Unable to find a match: nftables' >&2; exit 1; }}
 """
 
 
@@ -63,8 +70,30 @@ def test_without_a_mirror_the_error_has_the_reason_of_apt_and_both_ways(vm: Path
     assert "an image that has nftables" in done.stderr
 
 
-def test_without_apt_the_error_asks_for_another_image(vm: Path) -> None:
+def test_without_apt_and_dnf_the_error_asks_for_another_image(vm: Path) -> None:
     (vm / "apt-get").unlink()
     done = install(vm)
     assert done.returncode == 1
-    assert "has no apt: set 'image' to an image that has nftables" in done.stderr
+    assert "has no apt or dnf: set 'image' to an image that has nftables" in done.stderr
+
+
+def with_dnf(vm: Path, *files: str) -> Path:
+    (vm / "apt-get").rename(vm / "dnf").write_text(DNF)
+    for name in files:
+        (vm / name).touch()
+    return vm
+
+
+def test_a_vm_without_apt_installs_nftables_with_dnf_after_cloud_init(vm: Path) -> None:
+    assert install(with_dnf(vm, "lists")).returncode == 0
+    assert (vm / "log").read_text().splitlines() == ["cloud-init --wait", "dnf nftables"]
+
+
+def test_one_unreachable_repository_does_not_stop_dnf(vm: Path) -> None:
+    assert install(with_dnf(vm, "lists", "offline")).returncode == 0
+
+
+def test_without_a_mirror_the_error_has_the_repository_that_dnf_does_not_reach(vm: Path) -> None:
+    done = install(with_dnf(vm, "offline"))
+    assert done.returncode == 1
+    assert f"dnf could not install nftables: {NO_METADATA}. Make the package mirror reachable" in done.stderr
