@@ -9,6 +9,7 @@ source "$LIBRARY/files.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/revisions.sh"
 source "$LIBRARY/service.sh"
+source "$LIBRARY/sync.sh"
 source "$LIBRARY/units.sh"
 
 KEPT=$ROOT/former
@@ -16,7 +17,7 @@ FSTAB=${HOSTS%/*}/fstab
 
 set_stage() { # STAGE
   put_file "$KEPT/stage" <<<"$1 $TOKEN"
-  sync "$KEPT"
+  sync_files "$KEPT"
 }
 
 is_there() { [[ -e "$1" || -L "$1" ]]; } # PATH
@@ -33,7 +34,7 @@ move_safely() ( # SOURCE DESTINATION
     cp -aT "$from/$name" copy
     sync -f .
     mv -T copy "$to/${2##*/}"
-    sync "$to"
+    sync_files "$to"
   fi
   rm -rf "$to/.moving" "${from:?}/$name"
 )
@@ -51,7 +52,7 @@ move_log() { # FROM TO
   chmod go-rwx "$to"
   find "$from/" -maxdepth 1 -name '*.wal' -exec mv -t "$to" {} +
   find "$from/" -maxdepth 1 -name '[01].tmp' -delete
-  sync "$from" "$to"
+  sync_files "$from" "$to"
 }
 
 # etcd has this lock for as long as its database is open.
@@ -106,7 +107,7 @@ return_to_starter() {
     remove_own_unit
     return_member_data
     rm "$KEPT/stopped"
-    sync "$KEPT"
+    sync_files "$KEPT"
   fi
   for path in $FILES; do move_safely "$KEPT/files$path" "$path"; done
   systemctl daemon-reload
@@ -131,6 +132,6 @@ give_back() {
   set_stage returning
   if [[ "$STARTER" == stack ]]; then return_to_stack; else return_to_starter; fi
   rm "$KEPT/stage"
-  sync "$KEPT"
+  sync_files "$KEPT"
   rm -rf "$KEPT"
 }

@@ -4,6 +4,7 @@
 
 source "$LIBRARY/files.sh"
 source "$LIBRARY/links.sh"
+source "$LIBRARY/sync.sh"
 
 # It has the files from before a change, until the client was checked or they are back. For a file
 # that the client did not have, its directory `added` has the first one that the client got.
@@ -30,7 +31,7 @@ put_manifest() { # MODEL < text: MODEL has the owner and the mode
   local fresh=${MANIFEST%/*}/.${MANIFEST##*/}.new
   cp --attributes-only --preserve=mode,ownership "$1" "$fresh"
   cat >"$fresh"
-  sync "$fresh"
+  sync_files "$fresh"
   mv -fT "$fresh" "$MANIFEST"
 }
 

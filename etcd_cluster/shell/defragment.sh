@@ -2,11 +2,12 @@
 # Shared by the timer and by the commands `defrag` and `free-space`. Needs ROOT, and the functions
 # `fault` and `here`, which runs etcdctl for the member of this host.
 source "$LIBRARY/space.sh"
+source "$LIBRARY/sync.sh"
 
 sync_database_directory() {
   # etcd before 3.5.37, 3.6.18 and 3.7.5 does not do this after it has replaced the file. Then a
   # crash can bring the former file back, without the writes since.
-  sync "$ROOT/data/member/snap"
+  sync_files "$ROOT/data/member/snap"
 }
 
 defragment() { # BYTES_IN_USE SECONDS

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The record of a restore, in restore/.
 source "$LIBRARY/json.sh"
+source "$LIBRARY/sync.sh"
 
 restore_token() { # prepared.json or begun.json: prints nothing if the file does not exist
   json_field token 2>/dev/null <"$ROOT/restore/$1" || true
@@ -12,5 +13,5 @@ delete_restore() {
   # Without undo/, a record would be that of a restore to finish.
   rm -f "$ROOT"/restore/{prepared,begun}.json
   rm -rf "$ROOT/restore"
-  sync "$ROOT"
+  sync_files "$ROOT"
 }

@@ -2,6 +2,7 @@
 # Snapshots that stay on this host. A snapshot contains all secrets of the cluster.
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/space.sh"
+source "$LIBRARY/sync.sh"
 
 # Saves a snapshot, verifies it, and prints its path. Needs NAME, SIZE in bytes, and a function
 # `save`, which runs etcdctl with its arguments.
@@ -19,6 +20,6 @@ keep_snapshot() { # ETCDUTL
   undamaged "$file.new" || fault 66 new_snapshot_damaged
   "$1" snapshot status "$file.new" >/dev/null
   mv -fT "$file.new" "$file"
-  sync "$file"
+  sync_files "$file"
   echo "$file"
 }

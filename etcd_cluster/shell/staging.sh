@@ -2,6 +2,7 @@
 # Installs a directory completely or not at all.
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/space.sh"
+source "$LIBRARY/sync.sh"
 
 # Creates STAGING, an empty directory beside DESTINATION. If it is not renamed, it is deleted when
 # the script ends.
@@ -55,7 +56,7 @@ add_missing_files() { # STORE
     [ -e "$1/$file" ] || [ ! -e "$STAGING/$file" ] || mv -T "$STAGING/$file" "$1/$file"
   done <<<"$(find "$STAGING" -mindepth 1 -printf '%P\n')"
   rm -rf "$STAGING"
-  find "$1" -type d -exec sync {} +
+  sync_found "$1" -type d
 }
 
 # Renames STAGING to DESTINATION. The files and then the new name are written to the disk, so that a
@@ -68,7 +69,7 @@ publish_store() { # DESTINATION [SUMS, if they are known] [OWNER of the director
   # Only after the last write: the owner can put links there.
   [ -z "${3:-}" ] || [ -d "$1" ] || chown "$3" "$STAGING"
   # Not the whole file system: the running member would wait for the disk.
-  find "$STAGING" -exec sync {} +
+  sync_found "$STAGING"
   if [ -d "$1" ]; then add_missing_files "$1"; else mv -T "$STAGING" "$1"; fi
-  sync "$PLACE"
+  sync_files "$PLACE"
 }

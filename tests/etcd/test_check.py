@@ -102,7 +102,7 @@ def test_snapshot_does_not_write_through_a_link_beside_its_file(root: Path) -> N
 def test_defrag_syncs_the_directory_of_the_new_database(root: Path) -> None:
     (root / "data/member/snap").mkdir(parents=True)
     (root / "path").mkdir()
-    (root / "path/sync").write_text(f'#!/bin/bash\necho "sync $*" >>{root}/log\n')
+    (root / "path/sync").write_text(f'#!/bin/bash\n[ "$1" != --version ] || exit 0\necho "sync $*" >>{root}/log\n')
     (root / "path/sync").chmod(0o755)
     etcdctl(root, f'[[ "$*" != *defrag ]] || echo defrag >>{root}/log')
     assert check(root, "defrag").returncode == 0

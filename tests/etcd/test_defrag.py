@@ -40,7 +40,7 @@ def test_every_minor_version_reports_what_the_rule_needs(version, tmp_path):
 
 def defragment(place, sync):
     place.upload("current/bin/etcdctl", f'#!/bin/bash\necho "${{@: -1}}" >>{place.root}/log\n')
-    (place.bin / "sync").write_text(f"#!/bin/bash\n{sync}\n")
+    (place.bin / "sync").write_text(f'#!/bin/bash\n[ "$1" != --version ] || exit 0\n{sync}\n')
     for program in (place.root / "current/bin/etcdctl", place.bin / "sync"):
         program.chmod(0o755)
     return place.run("defrag", MAINTENANCE=f"{place.root}/lock", ENDPOINT="", USED="1", SECONDS_EACH="9")

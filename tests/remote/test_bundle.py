@@ -64,7 +64,7 @@ def test_a_store_survives_a_power_cut_after_it_was_created(tmp_path: Path, monke
     """A test cannot cut the power. It checks which files exist at each call of `sync`."""
     sync, waited = tmp_path / "bin/sync", tmp_path / "waited"
     sync.parent.mkdir()
-    sync.write_text(f'#!/bin/sh\necho "$@" : $(ls "$1") >>{waited}\n')
+    sync.write_text(f'#!/bin/sh\n[ "$1" != --version ] || exit 0\necho "$@" : $(ls "$1") >>{waited}\n')
     sync.chmod(0o755)
     monkeypatch.setenv("PATH", f"{sync.parent}:{os.environ['PATH']}")
     unpacked(pack({"a": File(content="one\n")}), tmp_path / "there/settings")

@@ -107,3 +107,18 @@ def test_a_script_names_only_parts_that_it_uses(path: Path) -> None:
 def test_a_file_has_the_same_commands_without_its_comments(path: Path) -> None:
     """A line in a quoted text can look like a comment."""
     assert parsed(library.without_comments(path.read_text())) == parsed(path.read_text())
+
+
+def test_no_script_gives_a_file_to_sync_itself() -> None:
+    direct = re.compile(r"(?<![\w/-])sync +[\"$./{]")
+    texts = {short_name(path): library.without_comments(path.read_text()) for path in [*FIRST_PARTS, *PROGRAMS, *PARTS]}
+    assert [name for name, text in texts.items() if direct.search(text)] == []
+
+
+@pytest.mark.parametrize(("maker", "option"), [("GNU", ""), ("uutils", "--data ")])
+def test_only_the_sync_of_uutils_gets_an_option(tmp_path: Path, maker: str, option: str) -> None:
+    sync = tmp_path / "sync"
+    sync.write_text(f'#!/bin/sh\nif [ "$1" = --version ]; then echo "sync ({maker} coreutils)"; else echo "$*"; fi\n')
+    sync.chmod(0o755)
+    text = library.with_parts(f"PATH={tmp_path}:$PATH\n{library.source_line('sync')}sync_files a b; sync_found {sync}")
+    assert subprocess.check_output(["bash", "-euc", text], text=True) == f"{option}a b\n{option}{sync}\n"

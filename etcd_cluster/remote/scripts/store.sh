@@ -4,13 +4,14 @@
 # the name of the directory for the credentials, then their bundle. Runs last.
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/stores.sh"
+source "$LIBRARY/sync.sh"
 
 # store DESTINATION MODE OWNER < bundle. The name of a destination is a digest of its content, so a
 # complete one stays.
 store() {
   if is_complete "$1"; then
     cat >/dev/null
-    sync "${1%/*}" # the run that created it may have been killed before this
+    sync_files "${1%/*}" # the run that created it may have been killed before this
     return
   fi
   begin_staging "$1"

@@ -6,6 +6,7 @@ source "$LIBRARY/adoption.sh"
 source "$LIBRARY/adoption_reports.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/locks.sh"
+source "$LIBRARY/sync.sh"
 
 # A link that is found only after the stop would cost the member a restart.
 require_no_foreign_links() {
@@ -46,7 +47,7 @@ stop_former() {
   await_closed_database "$DATA"
   for path in $FILES; do move_safely "$path" "$KEPT/files$path"; done
   put_file "$KEPT/stopped" </dev/null
-  sync "$KEPT"
+  sync_files "$KEPT"
 }
 
 mount_own_disk() { # HOME OPEN_HOME

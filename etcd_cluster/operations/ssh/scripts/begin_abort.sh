@@ -4,6 +4,7 @@ source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/service.sh"
+source "$LIBRARY/sync.sh"
 
 undo="$ROOT/restore/undo"
 lock
@@ -13,6 +14,6 @@ if [[ "$(<"$undo/state")" == possible ]]; then
   # Somebody has deleted the former data. The restored ones must not start with the former identity.
   if has_lost_former_data "$TOKEN"; then rm "$undo/had_data"; fi
   put_file "$undo/state" <<<begun
-  sync "$undo"
+  sync_files "$undo"
 fi
 halt_etcd

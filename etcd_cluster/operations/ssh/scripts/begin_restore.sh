@@ -6,6 +6,7 @@ source "$LIBRARY/files.sh"
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/service.sh"
+source "$LIBRARY/sync.sh"
 
 undo="$ROOT/restore/undo"
 
@@ -19,16 +20,16 @@ save_former_state() { # everything that the restore changes, except the data
   sed -n '/^# BEGIN etcd-cluster$/,/^# END etcd-cluster$/p' "$HOSTS" >"$undo/hosts" 2>/dev/null || true
   systemctl show -p UnitFileState -p ActiveState etcd.service >"$undo/unit"
   [[ ! -e "$ROOT/data/member" ]] || : >"$undo/had_data"
-  find "$undo" ! -type l -exec sync {} +
+  sync_found "$undo" ! -type l
   put_file "$undo/state" <<<possible
-  sync "$undo"
+  sync_files "$undo"
 }
 
 lock
 if [[ -e "$ROOT/restore/prepared.json" ]]; then
   [[ -e "$ROOT/restore/begun.json" ]] || save_former_state
   mv -fT "$ROOT/restore/prepared.json" "$ROOT/restore/begun.json"
-  sync "$ROOT/restore"
+  sync_files "$ROOT/restore"
 fi
 [[ -e "$ROOT/restore/begun.json" ]] || fault 65 restore_not_prepared
 update_firewall

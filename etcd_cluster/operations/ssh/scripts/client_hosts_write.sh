@@ -6,6 +6,7 @@
 # Needs OWNER, RECORD, RELOAD, KEEP; NEW_MANIFEST or nothing, and the digest OLD_MANIFEST.
 source "$LIBRARY/client_hosts.sh"
 source "$LIBRARY/locks.sh"
+source "$LIBRARY/sync.sh"
 
 prepare_files() {
   local name mode text index=0
@@ -14,7 +15,7 @@ prepare_files() {
     printf %s "${!text}" >"$name"
     chmod "$mode" "$name"
     chown "$OWNER" "$name" 2>/dev/null || fault 66 no_owner user="$OWNER"
-    sync "$name"
+    sync_files "$name"
   done < <(printf %s "$WRITE")
 }
 

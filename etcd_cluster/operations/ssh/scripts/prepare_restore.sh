@@ -11,6 +11,7 @@ source "$LIBRARY/json.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/restores.sh"
 source "$LIBRARY/space.sh"
+source "$LIBRARY/sync.sh"
 
 snapshot="$ROOT/restore/etcd.db"
 restored="$ROOT/data/restored-$TOKEN"
@@ -72,9 +73,9 @@ record_ids() { # writes prepared.json
     fault 66 no_restored_ids output="$(tail -n 1 <<<"$LOG")"
   revision=$(json_field latest-revision <<<"$LOG" | head -n 1)
   echo "${RECORD%\}}, \"revision\": ${revision:-0}, \"cluster_id\": \"$cluster\", \"member_id\": \"$member\"}" >"$file.new"
-  sync "$file.new"
+  sync_files "$file.new"
   mv -T "$restored.new" "$restored"
-  sync "$ROOT/data"
+  sync_files "$ROOT/data"
   mv -fT "$file.new" "$file"
 }
 
@@ -92,7 +93,7 @@ require_space
 trap 'rm -rf "$restored.new" "$ROOT/restore/prepared.json.new"; switch_authentication 1' EXIT
 enter_new_directory "$restored.new"
 restore
-find . -exec sync {} +
+sync_found .
 chown -R etcd:etcd .
-sync .
+sync_files .
 record_ids

@@ -5,6 +5,7 @@
 # after SILENCE seconds without a line. Needs SIZE.
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/space.sh"
+source "$LIBRARY/sync.sh"
 
 umask 077
 directory=${FILE%/*}
@@ -43,6 +44,6 @@ require_space
 trap 'rm -f "$FILE.part"' EXIT
 receive
 has_checksum "$FILE.part" "$SHA256" || fault 66 upload_damaged path="$FILE"
-sync "$FILE.part"
+sync_files "$FILE.part"
 mv -fT "$FILE.part" "$FILE"
 printf 'done\n.\n'

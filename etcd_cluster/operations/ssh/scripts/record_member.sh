@@ -5,6 +5,7 @@
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/revisions.sh"
+source "$LIBRARY/sync.sh"
 
 lock
 put_file "$ROOT/initial.yml" <<<"$INITIAL"
@@ -12,4 +13,4 @@ current=$(readlink "$ROOT/current")
 compose_configuration "${current##*/}"
 [[ -z "$LAST_GOOD" ]] || put_link "revisions/$LAST_GOOD" "$ROOT/proved"
 put_file "$ROOT/identity.json" <<<"$IDENTITY"
-sync "$ROOT"
+sync_files "$ROOT"

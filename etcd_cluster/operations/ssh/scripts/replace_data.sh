@@ -7,6 +7,7 @@ source "$LIBRARY/files.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/revisions.sh"
+source "$LIBRARY/sync.sh"
 
 lock
 restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
@@ -21,9 +22,9 @@ if [[ -e "$restored/member" ]]; then
   fi
   mv -T "$PREPARED/member" "$ROOT/data/member"
 fi
-sync "$ROOT/data"
+sync_files "$ROOT/data"
 put_file "$ROOT/initial.yml" <<<"$INITIAL"
 activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
 put_file "$ROOT/identity.json" <<<"$IDENTITY"
-sync "$ROOT"
+sync_files "$ROOT"
 rm -rf "$restored"

@@ -10,6 +10,7 @@ source "$LIBRARY/links.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/sandbox.sh"
 source "$LIBRARY/space.sh"
+source "$LIBRARY/sync.sh"
 
 copy="$REAL/data/rescue"
 file="$ROOT/snapshots/rescued.db"
@@ -86,7 +87,7 @@ save() {
   printf %b "$(sed 's/../\\x&/g' <<<"$sum")" >>"$file.new"
   chown root:root "$file.new"
   chmod 0600 "$file.new"
-  sync "$file.new"
+  sync_files "$file.new"
   mv -fT "$file.new" "$file"
 }
 

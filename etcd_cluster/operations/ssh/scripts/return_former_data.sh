@@ -5,6 +5,7 @@ source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/revisions.sh"
+source "$LIBRARY/sync.sh"
 
 undo="$ROOT/restore/undo" restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
 
@@ -14,7 +15,7 @@ return_data() {
   [[ -e "$former" || ! -e "$undo/had_data" ]] || return 0
   [[ -e "$restored/member" ]] || rm -rf "$ROOT/data/member"
   [[ ! -e "$former" ]] || mv -T "$former" "$ROOT/data/member"
-  sync "$ROOT/data"
+  sync_files "$ROOT/data"
 }
 
 # Prints the revision that it named; nothing if there was none, or if it is deleted.
@@ -43,7 +44,7 @@ return_files() {
   if [[ -n "$current$last_good" && -e "$ROOT/initial.yml" ]]; then
     activate_existing "${current:-$last_good}"
   fi
-  sync "$ROOT"
+  sync_files "$ROOT"
 }
 
 lock
@@ -54,4 +55,4 @@ mount_data
 return_data
 return_files
 put_file "$undo/state" <<<returned
-sync "$undo"
+sync_files "$undo"
