@@ -78,6 +78,7 @@ test-vm: venv ## run the tests of the dev stack on VMs (root)
 # This only saves time. The engine tests build what is missing, for example if the end of the lab has stopped a build.
 engine-builds: without-machines
 	-./lab/release 3.5.37 && ./lab/release 3.7.5 && ./tests/writer/build && ./lab/s3/build && ./lab/restic 13 && nice ./lab/image 13
+	-nice ./lab/stand-in el && nice ./lab/stand-in ubuntu
 
 # A VM that boots uses one core, so unit tests and builds run at the same time. The tests on VMs end with `make down`.
 test: lint ## run all tests, as CI does

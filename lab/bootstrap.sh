@@ -27,3 +27,16 @@ bootstrap() {
     --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/info/*' \
     "$@" "$codename" "$root" "$([[ -s $sources ]] && printf '%s' "$sources")"
 }
+
+# apt_of CODENAME ROOT ARGUMENT...: apt-get for the packages that ROOT has. Its lists and its downloads (archives/) are
+# in the working directory, so that the apt of this machine does not change.
+apt_of() {
+  mkdir -p lists/partial archives/partial
+  # shellcheck disable=SC2016 # variables of apt, not of the shell
+  apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' 'Created-By: Packages' |
+    awk -v to="$1" '$2 ~ /^(bookworm|trixie)$/ && !seen++ {
+      print "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg target=Packages]", $1, to, "main" }' >sources.list
+  apt-get -qq -o "Dir::State::Lists=$PWD/lists" -o "Dir::Cache=$PWD" -o Dir::Etc::SourceParts=/dev/null \
+    -o "Dir::Etc::SourceList=$PWD/sources.list" -o "Dir::State::Status=$2/var/lib/dpkg/status" \
+    -o APT::Sandbox::User=root "${@:3}"
+}

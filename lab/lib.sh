@@ -23,6 +23,8 @@ refuse() {
 # image_directory RELEASE: prints the directory of a Debian image. That of the default release, 12, has no number.
 image_directory() { if [[ $1 == 12 ]]; then printf '%s/image' "$cache"; else printf '%s/image-%s' "$cache" "$1"; fi; }
 
+is_stand_in() { [[ -f $lab_directory/stand-ins/$1 ]]; } # NAME
+
 need_root() {
   ((EUID == 0)) || refuse "this command needs root for namespaces and mounts: run it with sudo"
   unshare --mount true 2>/dev/null || refuse "this machine is a container that may not create namespaces and mounts:" \

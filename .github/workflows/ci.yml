@@ -17,6 +17,7 @@ jobs:
         with:
           go-version: "1.26"
           cache: false # the tests run as root, with another cache
+      - uses: mamba-org/setup-micromamba@v2 # for the old programs of a stand-in
       - name: Remove the Pulumi of the image, which can be older than the tests need
         run: sudo rm -f /usr/local/bin/pulumi*
       - name: Run all tests, as root for the namespaces and mounts of the lab

@@ -2,14 +2,18 @@
 # Functions that create, boot, power off and remove one machine of a set.
 : "${here:?}" "${all:?}" "${set:?}" "${debian:?}" "${name:?}" # set by lab/machines, which sources this file
 
-root_of() { printf '%s/root-%s' "$(image_directory "$1")" "$1"; }
+# Prints the directories of a system for an overlay. A stand-in has only what differs from Debian 12.
+root_of() {
+  printf '%s/root-%s' "$(image_directory "$1")" "$1"
+  ! is_stand_in "$1" || printf ':%s' "$(root_of 12)"
+}
 
 # The layer has changed copies of files from the image. So the layer is valid only for images of the same recipe.
 layer_of() {
   printf '%s/layer-%s-%s' "$all" "$1" "$(head --bytes=8 "$(image_directory "$1")/recipe-$1" 2>/dev/null || true)"
 }
 
-# The Debian release that a machine was created from.
+# The Debian release or the stand-in that a machine was created from.
 release_of() { cat "$here/$1/debian"; }
 
 alive() {

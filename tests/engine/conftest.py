@@ -116,9 +116,14 @@ def start_lab() -> None:
 
 
 @contextmanager
-def made(name: str, count: int = MEMBERS, *, newer: int = 0) -> Iterator[Machines]:
-    """A new set of machines, of which `newer` have a newer Debian. The name has at most eight letters and digits."""
+def made(name: str, count: int = MEMBERS, *, newer: int = 0, stand_ins: tuple[str, ...] = ()) -> Iterator[Machines]:
+    """A new set of machines. The first are the stand-ins, and the last `newer` have a newer Debian.
+
+    The name has at most eight letters and digits.
+    """
     lab("machines", "down", "--set", name)
+    for number, system in enumerate(stand_ins, 1):
+        lab("machines", "up", str(number), "--set", name, "--stand-in", system)
     lab("machines", "up", str(count - newer), "--set", name)
     if newer:
         lab("image", NEWER)

@@ -136,11 +136,10 @@ measure() { # DIRECTORY
 
 # Prints one fact on each line: a word, then its value.
 facts() {
-  local measuring=""
   processes
   # The measurement mostly waits for the disk, so the other facts are gathered at the same time.
   if [[ -z "$running" ]]; then
-    exec 4< <(measure "$(nearest_directory "$ROOT/data")") && measuring=$!
+    exec 4< <(measure "$(nearest_directory "$ROOT/data")")
   fi
   system
   programs
@@ -151,7 +150,8 @@ facts() {
   print_free_space upload "$(login_home)"
   print_free_space release "$ROOT/releases"
   directory
-  if [[ -n "$measuring" ]]; then cat <&4 && wait "$measuring"; fi
+  # No `wait`: bash 4.4 knows only the latest process substitution.
+  if [[ -z "$running" ]]; then cat <&4; fi
 }
 
 # Listens on all free ports of PORTS..., for at most two minutes, and prints these ports.
