@@ -27,6 +27,7 @@ from etcd_cluster.components.default_profile import with_default_profile
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.installed import installations
+from etcd_cluster.components.hosts.libvirt.connection import refuse_unreachable_hypervisors
 from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
@@ -231,6 +232,7 @@ def _after_checks(
     async def check() -> list[pulumi.Resource]:
         await neighbours.refuse_shared_hosts(late, earlier, memory)
         await refuse_blocked_replacements(late, memory)
+        await refuse_unreachable_hypervisors(late.spec)
         await adoption.check()
         await departures.check()
         return []

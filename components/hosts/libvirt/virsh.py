@@ -9,6 +9,18 @@ class HypervisorError(Exception):
     """A request to a hypervisor failed."""
 
 
+def is_over_ssh(uri: str) -> bool:
+    """Whether connections to this hypervisor use SSH."""
+    return uri.startswith("qemu+ssh:")
+
+
+def _without_questions(uri: str) -> str:
+    """Otherwise ssh asks for a password or about a host key, on the terminal that Pulumi uses."""
+    if not is_over_ssh(uri):
+        return uri
+    return f"{uri}{'&' if '?' in uri else '?'}no_tty=1"
+
+
 async def virsh(uri: str, *arguments: str) -> tuple[int, str, str]:
     """The exit code, standard output and standard error, which can have warnings on success."""
     try:
@@ -16,7 +28,7 @@ async def virsh(uri: str, *arguments: str) -> tuple[int, str, str]:
             "virsh",
             "--quiet",
             "--connect",
-            uri,
+            _without_questions(uri),
             *arguments,
             stdout=asyncio.subprocess.PIPE,
             stderr=asyncio.subprocess.PIPE,
