@@ -125,7 +125,7 @@ class ClusterOutputs:
         self.control_plane = when_healthy(with_addresses.apply(parts.control_plane))
         self.etcdctl = addresses_when_healthy(parts.etcdctl)
         self.monitoring = addresses_when_healthy(prometheus_outputs)
-        self.operator_key = when_healthy(parts.hosts.operator.private_key_openssh)
+        self.operator_key = when_healthy(parts.hosts.vm_key.private_key_openssh)
         self.backup_password = when_healthy(parts.password)
         self.waiting = parts.running.waiting
         self.healthy_since = pulumi.Output.from_input(memory.outputs[history.OUTPUT])

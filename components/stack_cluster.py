@@ -89,7 +89,7 @@ class EtcdCluster:
         self.members = outputs.member_outputs(spec.etcd_members)
         self.ca_certificate = parts.pki.issuers.client.trusted
         self.clients = dict(parts.pki.clients)
-        self.operator_key = parts.hosts.operator.private_key_openssh
+        self.operator_key = parts.hosts.vm_key.private_key_openssh
         self.kubeadm_external_etcd = parts.kubeadm_external_etcd(spec)
         self.control_plane = parts.control_plane(spec)
         self.etcdctl = etcdctl_output(spec, parts.client_directories[ADMIN])

@@ -31,6 +31,7 @@ class ClusterHosts(Component):
     hosts: dict[str, SshTarget]
     lifecycles: dict[str, Lifecycle]
     operator: tls.PrivateKey
+    vm_key: tls.PrivateKey  # opens all VMs
     # This component, when it has all its resources: a seed of an earlier release is registered
     # after its VM is known.
     complete: pulumi.Output[pulumi.Resource]
@@ -62,6 +63,7 @@ class ClusterHosts(Component):
         prefix = fingerprint.apply(partial(token_prefix, spec.name))
         self.common_input = replace(common_input(spec), founder=prefix)
         self._machines = self._create_hypervisors(prefix) if spec.used_hypervisors else None
+        self.vm_key = self._machines.common_key if self._machines else self.operator
         for member in sorted(spec.members):
             self._add_host(member)
         finished = self._machines.finish() if self._machines else pulumi.Output.from_input(None)
@@ -72,7 +74,9 @@ class ClusterHosts(Component):
         # Pulumi's package for libvirt is slow to import.
         from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines  # noqa: PLC0415
 
-        return VirtualMachines(self._spec, self, prefix=prefix, operator=self.operator)
+        return VirtualMachines(
+            self._spec, self._memory, self, prefix=prefix, operator=self.operator
+        )
 
     def _add_host(self, member: str) -> None:
         match self._spec.members[member]:

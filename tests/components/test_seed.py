@@ -36,6 +36,22 @@ def test_a_new_vm_reads_an_ordinary_volume(on_vms) -> None:
 def test_a_vm_of_the_first_release_keeps_its_seed() -> None:
     program = run(VIRTUAL | {"members": virtual("m1")}, FORMER)
     assert program["c-m1-seed"].type == CLOUD_INIT_DISK
+    assert "c-login-key" not in program
+
+
+@pytest.mark.slow
+def test_only_a_new_member_gets_keys_for_fips_and_a_name_for_its_interface() -> None:
+    ecdsa = {"public_key_openssh": "ecdsa-sha2-nistp256 AAAA", "private_key_openssh": "for FIPS"}
+    # With FORMER, the documents of every VM are inputs.
+    program = run(VIRTUAL | {"members": virtual("m1", "m2", "m4")}, FORMER | {"c-login-key": ecdsa})
+    assert [program[f"c-{name}-host-key"].inputs["algorithm"] for name in ("m1", "m4")] == ["ED25519", "ECDSA"]
+    for resource, text in [
+        ("seed", "set-name: eth0"),
+        ("seed", "ecdsa_private"),
+        ("seed", "ecdsa-sha2-nistp256 AAAA"),
+        ("lifecycle-guard", "for FIPS"),
+    ]:
+        assert [text in str(program[f"c-{name}-{resource}"].inputs) for name in ("m1", "m4")] == [False, True]
 
 
 def test_the_image_of_a_seed_exists_only_during_the_upload_and_only_for_its_owner(tmp_path, monkeypatch) -> None:

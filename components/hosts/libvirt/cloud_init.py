@@ -14,10 +14,10 @@ DIGITS = 8
 
 @dataclass(frozen=True, kw_only=True)
 class Login:
-    """The user of a VM, and the public key for logins."""
+    """The user of a VM, and the public keys for logins."""
 
     user: str
-    authorized_key: str
+    authorized_keys: Sequence[str]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -26,6 +26,7 @@ class HostKey:
 
     private: str
     public: str
+    kind: str  # as cloud-init names it: "ecdsa" or "ed25519"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -36,6 +37,7 @@ class Interface:
     address: str  # with the prefix length: "10.0.0.11/24"
     gateway: str | None
     nameservers: Sequence[str]
+    name: str | None = None
 
 
 def user_data(login: Login, host_key: HostKey) -> str:
@@ -44,7 +46,7 @@ def user_data(login: Login, host_key: HostKey) -> str:
         "users": [
             {
                 "name": login.user,
-                "ssh_authorized_keys": [login.authorized_key],
+                "ssh_authorized_keys": list(login.authorized_keys),
                 "sudo": "ALL=(ALL) NOPASSWD:ALL",
                 "shell": "/bin/bash",
                 "lock_passwd": True,
@@ -53,7 +55,10 @@ def user_data(login: Login, host_key: HostKey) -> str:
         "disable_root": True,
         "ssh_pwauth": False,
         "ssh_deletekeys": True,
-        "ssh_keys": {"ed25519_private": host_key.private, "ed25519_public": host_key.public},
+        "ssh_keys": {
+            f"{host_key.kind}_private": host_key.private,
+            f"{host_key.kind}_public": host_key.public,
+        },
     }
     return "#cloud-config\n" + yaml.safe_dump(document, sort_keys=True, width=1000)
 
@@ -77,6 +82,9 @@ def network_config(interface: Interface) -> str:
         "dhcp6": False,
         "addresses": [interface.address],
     }
+    if interface.name:
+        # Without it, cloud-init before 22.2 configures a device `primary`, unless netplan is used.
+        ethernet["set-name"] = interface.name
     if interface.gateway and ":" in interface.gateway:
         # cloud-init of Debian 12 writes a wrong route to ::/0.
         ethernet["gateway6"] = interface.gateway

@@ -7,6 +7,7 @@ import pulumi_tls as tls
 from etcd_cluster.components.component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
+from etcd_cluster.components.hosts.libvirt.keys import LoginKeys, create_ecdsa_key
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.remote.host import SshTarget
@@ -32,7 +33,7 @@ class Machine(Component):
         spec: ClusterSpec,
         hypervisor: Hypervisor,
         *,
-        operator: tls.PrivateKey,
+        logins: LoginKeys,
         after: list[pulumi.Resource],
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -43,8 +44,9 @@ class Machine(Component):
         self.declared = declared
         self.spec = spec
         self.hypervisor = hypervisor
-        self.operator = operator
-        host_key = tls.PrivateKey(f"{name}-host-key", algorithm="ED25519", opts=self.child())
+        self.logins = logins
+        self.is_from_earlier_release = logins.ecdsa is None
+        host_key = self._create_host_key()
         # The volumes of a pool are created one at a time: for each new volume, libvirt reads all
         # files again, and a file that is still being written looks shorter than it is
         # ("corrupted-image: EOF", seen with three seeds at once). The first volume waits for the
@@ -62,7 +64,7 @@ class Machine(Component):
             address=str(declared.address),
             user=spec.machine.user,
             host_key=host_key.public_key_openssh.apply(str.strip),
-            private_key=operator.private_key_openssh,
+            private_key=logins.used.private_key_openssh,
             identity=domain.id,
             data_identity=self._data_identity(root, data),
             data_device=DATA_DEVICE,
@@ -70,6 +72,12 @@ class Machine(Component):
             resources=(domain,),
         )
         self.register_outputs({"identity": domain.id})
+
+    def _create_host_key(self) -> tls.PrivateKey:
+        name = f"{self.name}-host-key"
+        if self.is_from_earlier_release:
+            return tls.PrivateKey(name, algorithm="ED25519", opts=self.child())
+        return create_ecdsa_key(name, self.child())
 
     def _data_identity(self, root: libvirt.Volume, data: libvirt.Volume) -> pulumi.Output[str]:
         """The IDs of the data volume and of the root volume, which has the identity of the member.
@@ -123,18 +131,18 @@ class Machine(Component):
 
     def _seed_documents(self, host_key: tls.PrivateKey) -> seed.SeedDocuments:
         def user_data(keys: list[str]) -> str:
-            operator_public, host_private, host_public = keys
+            host_private, host_public, *authorized = keys
+            kind = "ed25519" if self.is_from_earlier_release else "ecdsa"
             return cloud_init.user_data(
                 cloud_init.Login(
-                    user=self.spec.machine.user, authorized_key=operator_public.strip()
+                    user=self.spec.machine.user, authorized_keys=[key.strip() for key in authorized]
                 ),
-                cloud_init.HostKey(private=host_private, public=host_public.strip()),
+                cloud_init.HostKey(private=host_private, public=host_public.strip(), kind=kind),
             )
 
-        operator_key = self.operator.public_key_openssh
-        public_keys = pulumi.Output.all(host_key.public_key_openssh, operator_key)
+        public_keys = pulumi.Output.all(host_key.public_key_openssh, *self.logins.authorized)
         all_keys = pulumi.Output.all(
-            operator_key, host_key.private_key_openssh, host_key.public_key_openssh
+            host_key.private_key_openssh, host_key.public_key_openssh, *self.logins.authorized
         )
         return seed.SeedDocuments(
             digest=public_keys.apply(lambda keys: seed.digest(self._instance_id, keys)),
@@ -177,6 +185,7 @@ class Machine(Component):
             address=f"{self.declared.address}/{network.subnet.prefixlen}",
             gateway=gateway,
             nameservers=[str(server) for server in network.nameservers],
+            name=None if self.is_from_earlier_release else "eth0",
         )
 
     @property

@@ -1,15 +1,16 @@
 """All VMs of a cluster, and their hypervisors."""
 
-from functools import partial
+from functools import cached_property, partial
 from itertools import chain
 
 import pulumi
 import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.hosts.libvirt import seed, volumes
+from etcd_cluster.components.hosts.libvirt import keys, seed, volumes
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
+from etcd_cluster.components.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 
 
@@ -19,6 +20,7 @@ class VirtualMachines:
     def __init__(
         self,
         spec: ClusterSpec,
+        memory: Memory,
         parent: Component,
         *,
         prefix: pulumi.Output[str],
@@ -28,19 +30,34 @@ class VirtualMachines:
         self._parent = parent
         self._prefix = prefix
         self._operator = operator
+        self._earlier_members = {
+            name
+            for name, declared in spec.members.items()
+            if declared.kind == "libvirt" and keys.is_from_earlier_release(name, memory)
+        }
         self._hypervisors = {name: self._create_hypervisor(name) for name in spec.used_hypervisors}
         self._machines: dict[str, list[Machine]] = {name: [] for name in self._hypervisors}
+
+    @property
+    def common_key(self) -> tls.PrivateKey:
+        """The key that opens all VMs."""
+        return self._operator if self._earlier_members else self._ecdsa_key
+
+    @cached_property
+    def _ecdsa_key(self) -> tls.PrivateKey:
+        return keys.create_ecdsa_key(f"{self._spec.name}-login-key", self._parent.child())
 
     def create(
         self, member: str, declared: LibvirtMember, *, after: list[pulumi.Resource]
     ) -> Machine:
         """The VM of this member. It waits for these guards."""
+        ecdsa_key = None if member in self._earlier_members else self._ecdsa_key
         machine = Machine(
             member,
             declared,
             self._spec,
             self._hypervisors[declared.hypervisor],
-            operator=self._operator,
+            logins=keys.LoginKeys(operator=self._operator, ecdsa=ecdsa_key),
             after=after,
             opts=self._parent.child(),
         )
