@@ -14,8 +14,11 @@ import urllib.request
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from threading import Lock
+from typing import NamedTuple
 
 import pulumi
+
+from etcd_cluster.remote.unpacking import unpacked_content
 
 SECONDS = 60  # without data from a server
 FASTEST = 1  # level of gzip, which already halves the upload
@@ -25,6 +28,13 @@ _DOWNLOADING = Lock()
 
 class ArtifactError(Exception):
     """A file that is not available, with the reason."""
+
+
+class Upload(NamedTuple):
+    """A file for hosts, and the checksum that they compare; empty if each program has one."""
+
+    file: Path
+    sha256: str
 
 
 def file_sha256(path: Path) -> str:
@@ -90,6 +100,23 @@ def pack_directory(directory: Path, checksums: Mapping[str, str], target: Path) 
     return _create_atomically(target, pack)
 
 
+def unpack_for_hosts(checked: Upload, cache: Path) -> Upload:
+    """The file in a form that every host can read; ArtifactError if it is damaged."""
+    folder = cache / f"unpacked-{checked.sha256}"
+    for file in folder.glob("[0-9a-f]*"):
+        if file_sha256(file) == file.name:
+            return Upload(file, file.name)
+    try:
+        content = unpacked_content(checked.file)
+    except ValueError as error:
+        problem = f"could not unpack {checked.file}: {error}; nothing was changed"
+        raise ArtifactError(problem) from None
+    if not content:
+        return checked
+    sha256 = hashlib.sha256(content).hexdigest()
+    return Upload(_create_atomically(folder / sha256, lambda new: new.write_bytes(content)), sha256)
+
+
 def _require_checksum(path: Path, sha256: str, source: str) -> None:
     actual = file_sha256(path)
     if actual != sha256:
@@ -107,7 +134,7 @@ def _add_executable(archive: tarfile.TarFile, path: Path) -> None:
         archive.addfile(entry, file)
 
 
-def _create_atomically(target: Path, create: Callable[[Path], None]) -> Path:
+def _create_atomically(target: Path, create: Callable[[Path], object]) -> Path:
     """Creates the target under another name first: two runs may create it at the same time."""
     target.parent.mkdir(parents=True, exist_ok=True)
     new = target.with_name(f".{target.name}.{os.getpid()}")

@@ -6,7 +6,7 @@ source "$LIBRARY/no_proxy.sh"
 # shellcheck disable=SC2034  # used by `fail`
 ERROR_PREFIX="${0##*/}: "
 [[ -r "$ROOT/ssl/tools.key" ]] || fail "only root and the group etcd can run this command: use \
-sudo, or add your user to the group etcd"
+'sudo $0', or add your user to the group etcd"
 [[ -r "$ROOT/endpoints" ]] || fail "$ROOT/endpoints does not exist, so this host belongs to no \
 cluster yet. Run 'pulumi up' first"
 

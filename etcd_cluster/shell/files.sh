@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Writes that are complete or absent.
+source "$LIBRARY/labels.sh"
 
 # It follows no link in the place of FILE or FILE.new. For its directory, see links.sh.
 put_file() { # FILE < content
@@ -7,6 +8,7 @@ put_file() { # FILE < content
   [[ ! -e "$fresh" && ! -L "$fresh" ]] || rm -f "$fresh"
   (umask 022 && exec dd of="$fresh" bs=64K conv=excl,fsync status=none)
   mv -fT "$fresh" "$1"
+  [[ "$1" != /etc/* ]] || restore_labels "$1" # there, the label can depend on the name
 }
 
 put_link() { # TARGET NAME

@@ -62,7 +62,9 @@ run_sandbox() ( # UNIT SECONDS SCRIPT PROPERTY... -- ARGUMENTS < INPUT
   trap "kill $! 2>/dev/null || true" EXIT
   trap 'exit 130' INT TERM
   code=0
-  answer=$(systemd-run --quiet --unit="$unit" "${options[@]}" bash "$files/script" "${@:2}" </dev/null 2>&1) || code=$?
+  # SELinux runs a unit that starts with a shell as initrc_t, and systemd may not delete the private
+  # /var/tmp of that domain. `env` avoids it.
+  answer=$(systemd-run --quiet --unit="$unit" "${options[@]}" env bash "$files/script" "${@:2}" </dev/null 2>&1) || code=$?
   # An upgrade of systemd ends systemd-run, but not the unit.
   while ((code)) && [[ "$(unit_property "$unit" SubState)" == start ]]; do
     sleep 1

@@ -230,3 +230,10 @@ def test_a_path_is_taken_as_written_unless_an_earlier_release_has_put_the_backup
     assert done.returncode == 0, done.stderr
     assert files(host)["repository"] == f"{used}\n"
     assert ("The backups stay at that path" in done.stderr) == (used == "a#1")
+
+
+def test_units_get_the_selinux_label_of_their_place(host: Path) -> None:
+    (host / "bin/restorecon").write_text(f'#!/bin/sh\nls "$@" >>{host}/labelled\n')
+    (host / "bin/restorecon").chmod(0o755)
+    assert install(host).returncode == 0
+    assert (host / "labelled").read_text().split() == [f"{host}/units/{unit}" for unit in UNITS]

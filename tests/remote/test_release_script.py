@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.remote.artifacts import pack_directory
+from etcd_cluster.remote.artifacts import ArtifactError, Upload, file_sha256, pack_directory, unpack_for_hosts
 from etcd_cluster.remote.commands import script_text
+from tests.minimal_host import path_without
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 
@@ -145,3 +146,69 @@ def test_a_url_with_a_token_is_in_no_argument_and_no_message(tmp_path: Path, sto
     assert "secret" not in (tmp_path / "arguments").read_text() + done.stderr
     escaped = url.replace("\\", "\\\\").replace('"', '\\"')
     assert (tmp_path / "configuration").read_text() == f'url = "{escaped}"\n'
+
+
+@pytest.fixture(scope="module")
+def minimal(tmp_path_factory: pytest.TempPathFactory) -> str:
+    return path_without(tmp_path_factory.mktemp("minimal") / "bin", "tar", "bzip2", "xz", "dpkg-deb", "python3")
+
+
+def packed(built: Path, packing: str) -> Upload:
+    file = built.with_name("archive")
+    for name, text in {"z/etcdctl": "complete", "empty": "", "größe": "x" * 512, "long" * 40: "x" * 513}.items():
+        (built / name).parent.mkdir(exist_ok=True)
+        (built / name).write_text(text)
+    if packing.startswith("-Z"):
+        (built / "DEBIAN").mkdir(mode=0o755)
+        (built / "DEBIAN/control").write_text("Package: etcd\nVersion: 1\nArchitecture: all\n")
+        subprocess.run(["dpkg-deb", packing, "--build", built, file], check=True, capture_output=True)
+    else:
+        with tarfile.open(file, packing) as archive:
+            archive.add(built, "etcd")
+    return Upload(file, file_sha256(file))
+
+
+@pytest.mark.parametrize("packing", ["w", "w:gz", "w:xz", "w:bz2", "-Zxz", "-Zgzip"])
+def test_a_host_needs_only_gzip_for_an_upload(built: Path, store: Path, minimal: str, packing: str) -> None:
+    upload = unpack_for_hosts(packed(built, packing), built.with_name("cache"))
+    done = run([str(store), str(upload.file), upload.sha256, "3.6.16"], url="", path=minimal)
+    assert (done.returncode, done.stderr) == (0, "")
+    assert sums(store) == sums(built)
+
+
+@pytest.mark.parametrize(("packing", "length"), [("w", 5130), ("w:gz", -4)])
+def test_without_tar_an_incomplete_archive_is_not_installed(
+    built: Path, store: Path, minimal: str, packing: str, length: int
+) -> None:
+    file = packed(built, packing).file
+    file.write_bytes(file.read_bytes()[:length])
+    assert "could not unpack" in run([str(store), str(file), "", "3.6.16"], url="", path=minimal).stderr
+    assert list(store.parent.iterdir()) == []
+
+
+@pytest.mark.parametrize(("packing", "program"), [("w:xz", "tar"), ("-Zxz", "dpkg-deb")])
+def test_a_download_that_the_host_cannot_unpack_names_both_ways(
+    built: Path, store: Path, minimal: str, packing: str, program: str
+) -> None:
+    done = run([str(store), "", "", "3.6.16"], url=packed(built, packing).file.as_uri(), path=minimal)
+    assert f"Install {program}, or write delivery: push" in done.stderr
+
+
+def test_the_archive_of_the_etcd_project_is_uploaded_as_it_is(built: Path, tmp_path: Path) -> None:
+    archive = packed(built, "w:gz")
+    assert unpack_for_hosts(archive, tmp_path) == archive
+
+
+def test_a_damaged_copy_in_the_cache_is_unpacked_again(built: Path, tmp_path: Path) -> None:
+    archive = packed(built, "w:bz2")
+    upload = unpack_for_hosts(archive, tmp_path)
+    upload.file.write_text("damaged")
+    assert unpack_for_hosts(archive, tmp_path) == upload
+    assert file_sha256(upload.file) == upload.sha256
+
+
+@pytest.mark.parametrize("content", [b"BZh9damaged data", b"\xfd7zXZ\0", b"!<arch>\nshort"])
+def test_a_damaged_archive_is_not_uploaded(tmp_path: Path, content: bytes) -> None:
+    (tmp_path / "archive").write_bytes(content)
+    with pytest.raises(ArtifactError, match="could not unpack"):
+        unpack_for_hosts(Upload(tmp_path / "archive", "a"), tmp_path)

@@ -6,6 +6,11 @@ import pytest
 from etcd_cluster.remote.commands import script_text
 
 FAKE = '#!/bin/bash\necho "${0##*/} $*" >>"${0%/*}/log"\n[[ ! -e "${0%/*}/idle" || "$*" != is-active* ]]\n'
+SOURCES = r"""#!/bin/bash
+cd "${0%/*}"
+[[ $1 == -c ]] || { echo "chronyc $*" >>log; exit; }
+[[ -e stale ]] || sed -E 's/server (.*) iburst/^,?,\1,0/' ../chrony/sources.d/*
+"""
 
 
 @pytest.fixture
@@ -13,7 +18,7 @@ def host(tmp_path: Path) -> Path:
     """The configuration of chrony, and fake programs that only log their arguments."""
     (tmp_path / "bin").mkdir()
     for program in ("chronyd", "chronyc", "systemctl"):
-        (tmp_path / "bin" / program).write_text(FAKE)
+        (tmp_path / "bin" / program).write_text(SOURCES if program == "chronyc" else FAKE)
         (tmp_path / "bin" / program).chmod(0o755)
     (tmp_path / "chrony").mkdir()
     (tmp_path / "chrony/chrony.conf").write_text(f"pool debian iburst\nsourcedir {tmp_path}/chrony/sources.d\n")
@@ -68,3 +73,17 @@ def test_chrony_of_other_systems_than_debian_has_another_unit_and_file(host: Pat
     assert "systemctl enable --now --quiet chronyd.service" in (host / "bin/log").read_text()
     (host / "chrony.conf").write_text("pool centos iburst\n")
     assert f"{host}/chrony.conf does not read" in follow(host, "192.0.2.1").stderr
+
+
+def test_a_chrony_that_has_not_read_the_servers_is_no_success(host: Path) -> None:
+    (host / "bin/stale").touch()
+    done = follow(host, "192.0.2.1")
+    assert done.returncode == 1
+    assert "chrony does not use 192.0.2.1" in done.stderr
+    assert "Run 'systemctl restart chrony'" in done.stderr
+
+
+def test_a_chrony_that_would_not_start_with_sourcedir_gets_other_advice(host: Path) -> None:
+    (host / "chrony/chrony.conf").write_text("pool centos iburst\n")
+    (host / "bin/chronyd").write_text("#!/bin/sh\necho 'chronyd (chrony) version 3.5 (+NTP)'\n")
+    assert "needs chrony 4.0 or later" in follow(host, "192.0.2.1").stderr

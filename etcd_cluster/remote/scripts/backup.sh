@@ -3,9 +3,11 @@
 # and the bundle of the files that are not secret. SCRIPTS is the bundle of the scripts and units.
 # On standard input the URL of restic, then the bundle of the secret files in base64, each on one
 # line. Runs after release.sh, with its functions. Safe to run again.
+source "$LIBRARY/labels.sh"
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/stores.sh"
 source "$LIBRARY/units.sh"
+source "$LIBRARY/unpack.sh"
 
 destination=$1 uploaded=$2 wanted=$3 plain=$4
 shift 4
@@ -15,17 +17,16 @@ IFS= read -r secrets ||
 backup=/opt/etcd/backup units=/etc/systemd/system
 optional="credentials ca.crt known_hosts options proxy"
 
-# The program, the file in which the restic project publishes it, or a Debian package.
+# The program, the file in which the restic project publishes it, or a Debian package or its files.
 pick_restic() {
-  case "$(head --bytes=7 "$archive" | tr -d '\0')" in
-    '!<arch>')
-      extract_archive "$archive" "$STAGING/unpacked"
-      mv "$STAGING/unpacked/usr/bin/restic" "$STAGING/restic"
+  case $(packing_of "$archive") in
+    deb | gzip | tar)
+      extract_archive "$archive" "$STAGING/unpacked" &&
+        mv "$(find "$STAGING/unpacked" -type f -perm -0100 -name restic -print -quit)" "$STAGING/restic"
       ;;
-    BZh*)
-      if command -v bzip2 >/dev/null; then bzip2 -dc; else
-        python3 -c 'import bz2, shutil, sys; shutil.copyfileobj(bz2.open(sys.stdin.buffer), sys.stdout.buffer)'
-      fi <"$archive" >"$STAGING/restic"
+    bzip2)
+      bzip2_reader >/dev/null || fail_without bzip2
+      read_bzip2 <"$archive" >"$STAGING/restic"
       ;;
     *) cp "$archive" "$STAGING/restic" ;;
   esac
@@ -132,6 +133,7 @@ replace_files() {
     touch -r "$backup/settings" "$STAGING/since"
   find "$STAGING" -maxdepth 1 ! -type d ! -name backup -exec mv -ft "$backup" {} +
   mv -f "$STAGING"/units/* "$units/"
+  restore_labels "$units"/etcd-{backup,drill}.{service,timer}
 }
 
 is_complete "$destination" || install_restic

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # DEVICE: the block device of the data directory, which only VMs have. Safe to run again.
+source "$LIBRARY/labels.sh"
 source "$LIBRARY/nftables.sh"
 
 device=$1
@@ -45,4 +46,5 @@ erase it with wipefs, then run 'pulumi up' again"
 
 if [ -n "$device" ]; then prepare_volume; fi
 install -d -m 0700 -o etcd -g etcd /opt/etcd/data
+restore_labels /opt/etcd/data
 INSTALLED+=(/opt/etcd/data)

@@ -7,6 +7,7 @@ source "$LIBRARY/checksums.sh"
 source "$LIBRARY/download.sh"
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/stores.sh"
+source "$LIBRARY/unpack.sh"
 
 destination=$1 uploaded=$2 wanted=$3 version=$4
 shift 4
@@ -47,15 +48,24 @@ then run 'pulumi up' again"
   [ -z "$wanted" ] || require_checksum "$archive"
 }
 
-extract_archive() {
-  if [ "$(head --bytes=7 "$1" | tr -d '\0')" = '!<arch>' ]; then
-    command -v dpkg-deb >/dev/null ||
-      fail "$source is a Debian package, but this host has no dpkg-deb. \
-Configure a tar archive instead"
-    dpkg-deb --extract "$1" "$2"
-  else
-    tar --extract --no-same-owner --directory "$2" --file "$1"
-  fi
+fail_without() { # PROGRAM
+  local other="write delivery: push"
+  [ -z "$uploaded" ] || other="configure the file that its project publishes"
+  fail "this host needs $1 to unpack $source; nothing was changed. Install $1, or $other"
+}
+
+extract_archive() { # ARCHIVE DIRECTORY
+  case $(packing_of "$1") in
+    deb)
+      command -v dpkg-deb >/dev/null || fail_without dpkg-deb
+      dpkg-deb --extract "$1" "$2"
+      ;;
+    gzip | tar) extract_tar "$1" "$2" ;;
+    *)
+      command -v tar >/dev/null || fail_without tar
+      extract_tar "$1" "$2"
+      ;;
+  esac
 }
 
 # pick DIRECTORY: moves the programs from anywhere below DIRECTORY into STAGING. etcdutl is

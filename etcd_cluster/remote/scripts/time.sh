@@ -10,23 +10,44 @@ configuration=/etc/chrony/chrony.conf unit=chrony.service
 TIME_SOURCES=/etc/chrony/sources.d/etcd-cluster.sources
 
 install_chrony() {
-  command -v apt-get >/dev/null ||
-    fail "chrony is not installed, and this host has no apt. Install chrony, \
+  local manager reason
+  manager=$(package_manager) ||
+    fail "chrony is not installed, and this host has neither apt nor dnf. Install chrony, \
 or remove 'time' from the configuration"
-  local reason
   reason=$(install_package chrony) ||
-    fail "apt could not install chrony: $reason. Make the package mirror reachable, \
+    fail "$manager could not install chrony: $reason. Make the package mirror reachable, \
 install chrony yourself, or remove 'time' from the configuration"
+}
+
+require_sourcedir() {
+  ! grep -qsE "^\s*sourcedir\s+${TIME_SOURCES%/*}/?\s*\$" "$configuration" || return 0
+  # Such a chrony would not start with the line.
+  [[ "$(chronyd --version)" != *"version "[1-3].* ]] ||
+    fail "time.servers needs chrony 4.0 or later. Upgrade chrony, or write the servers into \
+$configuration and remove 'time' from the configuration"
+  fail "$configuration does not read ${TIME_SOURCES%/*}: add the line 'sourcedir \
+${TIME_SOURCES%/*}' and run 'systemctl restart ${unit%.service}', or remove 'time' from the configuration"
+}
+
+# chrony reads `sourcedir` only when it starts. The restart is left to the administrator, because
+# chrony may then step the clock.
+require_sources() { # SERVERS
+  local known server
+  # An address that chrony already has from a name is listed only with -n.
+  known=$(chronyc -c -N sources -a && chronyc -c -n sources -a)
+  for server in $1; do
+    [[ "$known" == *",$server,"* ]] ||
+      fail "chrony does not use $server, which is in $TIME_SOURCES. \
+Run 'systemctl restart ${unit%.service}', then run 'pulumi up' again"
+  done
 }
 
 add_time_servers() { # SERVERS
   command -v chronyd >/dev/null || install_chrony
   # Systems other than Debian have these names.
   if [ ! -e "$configuration" ]; then configuration=/etc/chrony.conf unit=chronyd.service; fi
-  grep -qs "^sourcedir ${TIME_SOURCES%/*}\$" "$configuration" ||
-    fail "$configuration does not read ${TIME_SOURCES%/*}: add the line 'sourcedir \
-${TIME_SOURCES%/*}', or remove 'time' from the configuration"
-  install -d -m 0755 "${TIME_SOURCES%/*}"
+  require_sourcedir
+  (umask 022 && mkdir -p "${TIME_SOURCES%/*}")
   # shellcheck disable=SC2086  # a line for each
   printf 'server %s iburst\n' $1 >"$TIME_SOURCES.new"
   chmod 0644 "$TIME_SOURCES.new"
@@ -38,6 +59,7 @@ ${TIME_SOURCES%/*}', or remove 'time' from the configuration"
     fail "chrony does not run: 'systemctl status ${unit%.service}' shows why. \
 A container uses the clock of its host: there, remove 'time' from the configuration"
   chronyc reload sources >/dev/null
+  require_sources "$1"
 }
 
 if [ -n "$servers" ]; then add_time_servers "$servers"; else remove_time_servers; fi

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # TEXTFILE and DEFRAG: each is the bundle of a program and of the units that run it regularly. An
 # empty bundle removes them. Safe to run again.
+source "$LIBRARY/labels.sh"
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/units.sh"
 
@@ -24,6 +25,7 @@ install_timer() { # UNIT DIRECTORY BUNDLE
   remove_program "$2"
   mv -T "$STAGING" "$2"
   mv -f "$2/$1".* "$units/"
+  restore_labels "$units/$1".{service,timer}
   systemctl enable --now --quiet --no-reload "$1.timer"
   [ -z "$known" ] || systemctl daemon-reload # on a new host, the start of etcd does this
   printf %s "$3" >"$2/.bundle" # the last change: it shows that all others are complete

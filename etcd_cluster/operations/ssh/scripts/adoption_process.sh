@@ -25,7 +25,7 @@ print_configuration() { # the file of a container has no path on the host
 first_etcdctl() { # the one of the release; before it is installed, one that the host has
   local place
   for place in "$ROOT/releases/$RELEASE/etcdctl" "$process/root${program%/*}/etcdctl" \
-    "$(type -P etcdctl || true)"; do
+    "$(PATH=$PATH:/usr/local/bin type -P etcdctl || true)"; do
     if [[ -x "$place" ]]; then echo "$place" && return; fi
   done
 }

@@ -7,6 +7,7 @@ source "$LIBRARY/links.sh"
 output=$(mktemp "$RUN_DIRECTORY/etcd-cluster.XXXXXX")
 trap 'rm -f "$output"' EXIT
 change_directory "$DIRECTORY"
+PATH+=:/usr/local/sbin:/usr/local/bin # sudo of Enterprise Linux leaves them out
 code=0
 # The command can have a token, so it is no argument.
 # shellcheck disable=SC2016  # the inner shell expands it
