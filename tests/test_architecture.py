@@ -2,6 +2,7 @@
 
 import ast
 import graphlib
+import re
 import subprocess
 from collections import Counter
 from collections.abc import Iterator
@@ -167,3 +168,10 @@ def test_no_file_imports_a_test_file() -> None:
     for path in tracked(".py"):
         tests = [name for name in imported_from(ast.parse(path.read_text())) if ".test_" in name]
         assert not tests, f"{path.relative_to(PROJECT)} imports {tests}: move what it needs to a module without tests"
+
+
+def test_no_two_test_files_name_the_same_set_of_machines() -> None:
+    """Files run at the same time, and a new set deletes the one with its name."""
+    files = (PROJECT / "tests/engine").glob("*.py")
+    names = Counter(name for path in files for name in set(re.findall(r'\bmade\("(\w+)"', path.read_text())))
+    assert [name for name, count in names.items() if count > 1] == []

@@ -165,12 +165,12 @@ def test_the_newest_backup_is_restored(stack: Stack, machines: Machines, tmp_pat
 def test_a_second_stack_rehearses_a_recovery_and_changes_no_file_in_the_store(
     stack: Stack, machines: Machines, backup: dict[str, Any], tmp_path: Path
 ) -> None:
+    timers = "etcd-backup.timer etcd-drill.timer"
+    on_all(machines, f"systemctl stop {timers} etcd-backup etcd-drill")
     machines.run("m1", "etcdctl put written by-production")
     newest = json.loads(machines.run("m1", "/opt/etcd/backup/bin/backup now"))["id"]
     machines.run("m1", "/opt/etcd/backup/bin/drill due")
     assert "a drill of this cluster passed" in machines.run("m2", "/opt/etcd/backup/bin/drill due 2>&1")
-    timers = "etcd-backup.timer etcd-drill.timer"
-    on_all(machines, f"systemctl stop {timers} etcd-backup etcd-drill")
     files = "find /home/keeper/etcd -printf '%p %T@\\n' | sort"  # a lock changes the time of its directory
     before = machines.run(STORE, files)
 
