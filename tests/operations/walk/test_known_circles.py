@@ -1,4 +1,4 @@
-"""Histories with three or more faults at once, in which the advice does not lead out. Each has its cause."""
+"""Histories with several faults at once, in which the advice does not lead out. Each has its cause."""
 
 import pytest
 
@@ -103,4 +103,14 @@ def test_the_advice_leads_out_when_the_only_member_with_data_is_off_and_removed(
     settle(world)
     remove_m1(world)
     command(world, *UP, "--skip-preview")
+    assert_leads_out(world)
+
+
+@circle("a learner that has not started waits for a damaged voter, whose rebuild waits for the learner")
+def test_the_advice_leads_out_when_one_of_three_voters_breaks_after_a_killed_rebuild_of_a_fourth() -> None:
+    world = cluster(4)
+    world.configuration = world.configuration.with_member(Declared("m2", rebuild=1))
+    world = killed_when(lambda later: "m2" not in later.cluster_of("m1").entries, world)
+    world = killed_when(lambda later: "m2" in later.cluster_of("m1").entries, world)
+    damage_data(world, "m4")
     assert_leads_out(world)
