@@ -129,7 +129,7 @@ def test_init_names_the_running_cluster_and_writes_its_settings_but_not_the_cons
 def test_the_static_pods_of_kubeadm_are_adopted_beside_an_api_server_and_the_check_finds_its_former_files(
     tmp_path: Path,
 ) -> None:
-    with made("stacked") as machines:
+    with made("pods") as machines:
         kubeadm.set_up(machines)
         cluster_id, members = former.former_members(machines)
         stack = former.new_stack(
