@@ -17,7 +17,7 @@ SHELL_SOURCES = $(shell git ls-files --cached --others --exclude-standard | xarg
 help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
 
-.venv/.stamp: requirements-dev.txt pyproject.toml
+.venv/.stamp: requirements-dev.txt pyproject.toml etcd_cluster/version.py
 	test -x $(BIN)/pip || $(PYTHON) -m venv .venv
 	$(BIN)/pip install --quiet --require-hashes --requirement requirements-dev.txt
 	$(BIN)/pip install --quiet --no-deps --no-build-isolation --editable .

@@ -111,7 +111,7 @@ def test_hosts_that_are_named_by_address_become_a_cluster(user: User, machines: 
     assert printed.endswith("\n  pulumi up\n")
     assert list(user.config("members")) == ["m1", "m2", "m3"]
     assert "delivery" not in user.config("release")
-    assert (user.folder / "requirements.txt").read_text().endswith(".whl\n")
+    assert (user.folder / "requirements.txt").read_text().startswith("./wheels/etcd_cluster-")
     secret_line = machines.key.splitlines()[3]
     assert not [path for path in user.folder.glob("*.*") if path.is_file() and secret_line in path.read_text()]
 

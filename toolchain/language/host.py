@@ -1,6 +1,6 @@
 """A small language host for Python.
 
-Pulumi starts it to run a program or a plugin in a virtual environment that exists already.
+Pulumi starts it to install a virtual environment, and to run a program or a plugin in it.
 """
 
 # ruff: noqa: ARG002, N802 - gRPC defines these names and signatures
@@ -63,8 +63,13 @@ class LanguageHost(LanguageServer):
     def InstallDependencies(
         self, request: messages.InstallDependenciesRequest, context: grpc.ServicerContext
     ) -> Iterator[messages.InstallDependenciesResponse]:
-        """Return nothing and install nothing: the environment belongs to the checkout."""
-        return iter(())
+        """Return the output of the commands that the official host runs for the toolchain pip."""
+        for task, argv in installation_commands(request.info):
+            done = subprocess.run(argv, cwd=request.info.program_directory, capture_output=True)
+            yield messages.InstallDependenciesResponse(stdout=done.stdout, stderr=done.stderr)
+            if done.returncode != 0:
+                problem = f"{task} via '{' '.join(argv)}': exit status {done.returncode}"
+                context.abort(grpc.StatusCode.UNKNOWN, problem)
 
     def RuntimeOptionsPrompts(
         self, request: messages.RuntimeOptionsRequest, context: grpc.ServicerContext
@@ -121,10 +126,26 @@ class LanguageHost(LanguageServer):
         yield messages.RunPluginResponse(exitcode=plugin.wait())
 
 
+def virtualenv_of(program: messages.ProgramInfo) -> Path:
+    """Return the folder that the options of the runtime name."""
+    options = dict(program.options.items())
+    return Path(program.root_directory, str(options.get("virtualenv", "venv")))
+
+
+def installation_commands(program: messages.ProgramInfo) -> Iterator[tuple[str, list[str]]]:
+    """Return each task of `pulumi install` with its command (sdk/python/toolchain/pip.go)."""
+    virtualenv = virtualenv_of(program)
+    python = os.environ.get("PULUMI_PYTHON_CMD") or "python3"
+    pip = [str(virtualenv / "bin/python"), "-m", "pip", "install"]
+    yield "creating virtual environment", [python, "-m", "venv", str(virtualenv)]
+    yield "updating pip, setuptools, and wheel", [*pip, "--upgrade", "pip", "setuptools", "wheel"]
+    if Path(program.program_directory, "requirements.txt").exists():
+        yield "installing dependencies", [*pip, "-r", "requirements.txt"]
+
+
 def start_plugin(request: messages.RunPluginRequest) -> subprocess.Popen[bytes]:
     """Start the folder of the plugin in its own virtual environment, as the official host does."""
-    options = dict(request.info.options.items())
-    virtualenv = Path(request.info.root_directory, str(options.get("virtualenv", "venv")))
+    virtualenv = virtualenv_of(request.info)
     activated = {"PATH": f"{virtualenv}/bin:{os.environ['PATH']}", "VIRTUAL_ENV": str(virtualenv)}
     requested = dict(variable.split("=", 1) for variable in request.env)
     return subprocess.Popen(

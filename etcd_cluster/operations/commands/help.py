@@ -8,7 +8,6 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-import etcd_cluster
 from etcd_cluster.operations.commands.shared.arguments import command_parser
 from etcd_cluster.operations.commands.shared.catalog import MODULES, load_command
 from etcd_cluster.operations.commands.shared.declaration import (
@@ -17,10 +16,10 @@ from etcd_cluster.operations.commands.shared.declaration import (
     CommandOptions,
     Subcommand,
 )
+from etcd_cluster.operations.commands.shared.own_package import PACKAGE_FOLDER
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.invocation import PROGRAM
 
-PACKAGE_FOLDER = Path(etcd_cluster.__file__).parent
 MANUAL_FOLDERS = (PACKAGE_FOLDER / "docs", PACKAGE_FOLDER.parent / "docs")  # of a wheel, a checkout
 PAGE_LINK = re.compile(r"\]\([\w-]+\.md[#)]")
 OPEN_LINKS = f"To open a link to NAME.md, run '{PROGRAM} help NAME'."

@@ -8,12 +8,12 @@ import tempfile
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from importlib import metadata
 from pathlib import Path
 from typing import Any
 
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.operations.commands.init.terminal import ask_secret, tell
+from etcd_cluster.operations.commands.shared.own_package import plugin_versions
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
 from etcd_cluster.operations.errors import OperationError, RefusalError
 
@@ -23,7 +23,6 @@ CLOUD = "https://api.pulumi.com"
 PASSPHRASE = "PULUMI_CONFIG_PASSPHRASE"  # noqa: S105  the name of a variable
 PASSPHRASE_FILE = f"{PASSPHRASE}_FILE"
 EXPORT_PASSPHRASE = f"read -rs {PASSPHRASE} && export {PASSPHRASE}"
-PLUGINS = ("command", "libvirt", "tls")
 
 
 def require_pulumi() -> None:
@@ -51,6 +50,16 @@ def current_backend(project: Mapping[str, Any]) -> str:
         if url := json.loads(credentials.read_text()).get("current"):
             return str(url)
     return CLOUD if os.environ.get("PULUMI_ACCESS_TOKEN") else ""
+
+
+def log_in() -> None:
+    """Chooses the backend on this machine. In Pulumi.yaml, it would overrule every later login."""
+    _require_success(_run_pulumi("login", LOCAL_BACKEND), "keep the state on this machine")
+
+
+def log_out() -> None:
+    """Undoes `log_in`."""
+    _run_pulumi("logout", LOCAL_BACKEND)
 
 
 def needs_passphrase(backend: str) -> bool:
@@ -122,7 +131,7 @@ def missing_plugins() -> list[str]:
     except ValueError:
         return []
     installed = {(plugin["name"], plugin.get("version")) for plugin in listed}
-    return [name for name in PLUGINS if (name, metadata.version(f"pulumi-{name}")) not in installed]
+    return [name for name, version in plugin_versions().items() if (name, version) not in installed]
 
 
 def _run_pulumi(

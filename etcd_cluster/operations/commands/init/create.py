@@ -1,10 +1,12 @@
 """`init` without --add: checks everything, then writes the project and the stack."""
 
 import os
+from dataclasses import replace
 
 from etcd_cluster.operations.commands.init import backend, installation, report
 from etcd_cluster.operations.commands.init.backend import NewStack
 from etcd_cluster.operations.commands.init.folder import ENVIRONMENT, plan_folder, write_folder
+from etcd_cluster.operations.commands.init.private_releases import with_copied_releases
 from etcd_cluster.operations.commands.init.proposal import propose_stack, requested_hosts
 from etcd_cluster.operations.commands.init.request import DEFAULT_STACK, InitRequest
 from etcd_cluster.operations.commands.init.stack_file import stack_text
@@ -23,6 +25,9 @@ def create_stack(request: InitRequest) -> Answer:
     backend.require_pulumi()
     asks_passphrase = backend.needs_passphrase(folder.backend_url)
     proposal = propose_stack(request, stack, hosts)
+    config, releases = with_copied_releases(proposal.config)
+    proposal = replace(proposal, config=config)
+    folder = replace(folder, project_files={**folder.project_files, **releases})
     passphrase = backend.ask_for_passphrase() if asks_passphrase else None
     secrets = {}
     if proposal.key.private_key:

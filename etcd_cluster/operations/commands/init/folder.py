@@ -12,6 +12,7 @@ import yaml
 
 from etcd_cluster.operations.commands.init import backend, installation
 from etcd_cluster.operations.commands.init.backend import NewStack
+from etcd_cluster.operations.commands.shared import own_package
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.operations.stack import project
@@ -40,9 +41,10 @@ class ProjectFolder:
     """What a new stack needs in this folder."""
 
     stack_file: Path
-    project_files: Mapping[Path, str]  # none in an existing project
+    project_files: Mapping[Path, bytes]  # an existing project gets only releases
     backend_url: str
     needs_environment: bool
+    needs_login: bool = False
 
     @property
     def new_names(self) -> list[str]:
@@ -102,20 +104,24 @@ def _new_project(stack: str) -> ProjectFolder:
     backend_url = backend.current_backend({})
     files = {
         Path("__main__.py"): MAIN,
-        Path("requirements.txt"): f"{installation.own_requirement()}\n",
+        Path("requirements.txt"): own_package.requirements_text(),
     }
     if not os.path.lexists(".gitignore"):
         files[Path(".gitignore")] = GITIGNORE
-    files[Path("Pulumi.yaml")] = _project_text(stack, has_login=bool(backend_url))
+    files[Path("Pulumi.yaml")] = _project_text(stack)
+    contents = {path: text.encode() for path, text in files.items()}
+    if not os.path.lexists(own_package.WHEEL):
+        contents[own_package.WHEEL] = own_package.wheel_content()
     return ProjectFolder(
         stack_file=Path(f"Pulumi.{stack.rpartition('/')[2]}.yaml"),
-        project_files=files,
+        project_files=contents,
         backend_url=backend_url or backend.LOCAL_BACKEND,
         needs_environment=not os.path.lexists(ENVIRONMENT),
+        needs_login=not backend_url,
     )
 
 
-def _project_text(stack: str, *, has_login: bool) -> str:
+def _project_text(stack: str) -> str:
     qualifiers = stack.split("/")[:-1]  # organization and project
     folder_name = re.sub("[^A-Za-z0-9_.-]+", "-", Path.cwd().name).strip("-.")[:100]
     settings: dict[str, object] = {
@@ -124,8 +130,6 @@ def _project_text(stack: str, *, has_login: bool) -> str:
         "requiredPulumiVersion": ">=3.250.0",
         "runtime": {"name": "python", "options": {"toolchain": "pip", "virtualenv": ".venv"}},
     }
-    if not has_login:
-        settings["backend"] = {"url": backend.LOCAL_BACKEND}
     return yaml.safe_dump(settings, sort_keys=False)
 
 
@@ -135,21 +139,32 @@ def write_folder(
     """Writes the files and creates the stack. An error or an interrupt removes all of it."""
     with ExitStack() as undo:
         try:
+            files = {**folder.project_files, folder.stack_file: stack_text.encode()}
+            for path, content in files.items():
+                _create_file(path, content, undo)
             if folder.needs_environment:
                 undo.callback(shutil.rmtree, ENVIRONMENT, ignore_errors=True)
-                installation.create_environment(ENVIRONMENT)
-            folder.stack_file.parent.mkdir(parents=True, exist_ok=True)
-            for path, text in {**folder.project_files, folder.stack_file: stack_text}.items():
-                with path.open("x", encoding="utf-8") as file:
-                    undo.callback(path.unlink, missing_ok=True)
-                    file.write(text)
+                installation.create_environment(ENVIRONMENT, own_package.WHEEL)
         except OSError as error:
             raise OperationError(
                 f"{error.filename or 'a file'} cannot be written: {error.strerror}. "
                 "Nothing was written."
             ) from None
+        if folder.needs_login:
+            backend.log_in()
+            undo.callback(backend.log_out)
         stack.create()
         undo.callback(stack.remove)
         for key, value in secrets.items():
             stack.set_secret(key, value)
         undo.pop_all()
+
+
+def _create_file(path: Path, content: bytes, undo: ExitStack) -> None:
+    for parent in reversed(path.parents):
+        if not parent.exists():
+            parent.mkdir()
+            undo.callback(parent.rmdir)
+    with path.open("xb") as file:
+        undo.callback(path.unlink, missing_ok=True)
+        file.write(content)

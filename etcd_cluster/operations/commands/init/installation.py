@@ -1,46 +1,25 @@
-"""Where this program is installed, and how a new project gets the same packages."""
+"""The virtual environment of a new project."""
 
 import importlib.util
-import json
+import shlex
 import site
 import subprocess
 import venv
-from importlib import metadata
+import zipfile
 from pathlib import Path
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.invocation import PROGRAM
-from etcd_cluster.version import VERSION
 
 LINK = "etcd-cluster-installation.pth"
+COMMANDS = {PROGRAM: "etcd_cluster.operations", "pip": "pip", "pip3": "pip"}  # and their modules
 
 
-def own_requirement() -> str:
-    """The line of requirements.txt that installs this program from where it came."""
-    try:
-        origin = metadata.distribution(PROGRAM).read_text("direct_url.json")
-    except metadata.PackageNotFoundError:  # `python -m operations` in a checkout
-        origin = json.dumps({"url": Path(__file__).resolve().parents[4].as_uri()})
-    return requirement_line(origin)
+def create_environment(folder: Path, wheel: Path) -> None:
+    """Creates a virtual environment with its own copy of this program.
 
-
-def requirement_line(direct_url_json: str | None) -> str:
-    """From what the installer has recorded (PEP 610). It records nothing for a package index."""
-    if not direct_url_json:
-        return f"{PROGRAM}=={VERSION}"
-    origin = json.loads(direct_url_json)
-    url = origin["url"]
-    if vcs := origin.get("vcs_info"):
-        url = f"{vcs['vcs']}+{url}@{vcs['commit_id']}"
-    if subdirectory := origin.get("subdirectory"):
-        url += f"#subdirectory={subdirectory}"
-    return f"{PROGRAM} @ {url}"
-
-
-def create_environment(folder: Path) -> None:
-    """Creates a virtual environment that finds the packages of this program.
-
-    So the first `pulumi up` downloads no package. What pip installs into it later comes first.
+    It finds all other packages where this program does, so nothing is downloaded. What pip installs
+    into it later comes first.
     """
     # Pulumi lists the packages of a program with pip.
     builder = venv.EnvBuilder(symlinks=True, with_pip=importlib.util.find_spec("pip") is None)
@@ -56,6 +35,13 @@ def create_environment(folder: Path) -> None:
     [packages] = folder.glob("lib/python*/site-packages")
     lines = [f"import site; site.addsitedir({directory!a})\n" for directory in directories]
     (packages / LINK).write_text("".join(lines))
+    with zipfile.ZipFile(wheel) as archive:
+        archive.extractall(packages)
+    python = shlex.quote(str(folder.absolute() / "bin/python"))
+    for name, module in COMMANDS.items():
+        command = folder / "bin" / name
+        command.write_text(f'#!/bin/sh\nexec {python} -P -m {module} "$@"\n')
+        command.chmod(0o755)
 
 
 def has_package(environment: Path) -> bool:

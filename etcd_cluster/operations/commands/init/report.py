@@ -113,6 +113,7 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
     else:
         yield "SSH key", "from the SSH agent, which every later run needs too"
     yield "state", _backend_text(result.folder.backend_url)
+    yield "team", f"{manual_page('team')} shows how to share the project and its state"
     yield "written", ", ".join(result.folder.new_names)
 
 
@@ -155,7 +156,7 @@ def _next_text(result: InitResult) -> str:
     if result.missing_plugins:
         sentences.append(
             f"Pulumi will download its plugins {', '.join(result.missing_plugins)}. "
-            f"Without internet, install them first: {manual_page('create')} shows how."
+            f"Without internet, install them first: {manual_page('offline')} shows how."
         )
     if result.store_login:
         sentences.append(f"Write {result.store_login} into a FILE.")

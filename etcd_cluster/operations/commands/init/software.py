@@ -4,6 +4,7 @@ import hashlib
 import os
 import re
 import subprocess
+import sys
 import tarfile
 from collections.abc import Iterable
 from contextlib import suppress
@@ -15,6 +16,7 @@ from etcd_cluster.config.files import CHECKSUMS, LocalFiles, checksum_beside, pa
 from etcd_cluster.config.rules.releases import BINARIES
 from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
 from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION
+from etcd_cluster.operations.commands.bundle.install import RELEASES
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.shared.downloads import DownloadError, open_url
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
@@ -27,6 +29,9 @@ OTHER_SYSTEM = re.compile("darwin|windows|freebsd")
 ELF_MACHINES = {b"\x3e\0": "amd64", b"\xb7\0": "arm64"}
 ELF_MACHINE = slice(18, 20)  # in the header of a program
 LONGEST_CHECKSUMS = 1024**2  # bytes
+BUNDLED = Path(
+    sys.prefix, RELEASES
+)  # a folder for each program, if a bundle has installed this one
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -102,10 +107,9 @@ def find_etcd(typed: str | None, architecture: str) -> Keys:
 
 
 def find_file(publisher: Publisher, typed: str | None, architecture: str) -> Keys:
-    """`archive` or `url`, and `sha256`. A release in this folder is preferred to a download."""
+    """`archive` or `url`, and `sha256`. A release on this machine is preferred to a download."""
     if not typed:
-        name = publisher.newest_file(os.listdir(), architecture)
-        typed = name or publisher.default
+        typed = _newest_local_file(publisher, architecture) or publisher.default
     if version := _typed_version(typed):
         return _published_source(publisher, version, architecture)
     if re.fullmatch(WEB_URL, typed):
@@ -116,10 +120,22 @@ def find_file(publisher: Publisher, typed: str | None, architecture: str) -> Key
     return _local_source(publisher, path, architecture)
 
 
+def _local_folders(publisher: Publisher) -> list[Path]:
+    return [Path(), BUNDLED / publisher.program]
+
+
+def _newest_local_file(publisher: Publisher, architecture: str) -> str:
+    for folder in _local_folders(publisher):
+        if name := publisher.newest_file((file.name for file in folder.glob("*")), architecture):
+            return str(folder / name)
+    return ""
+
+
 def _published_source(publisher: Publisher, version: str, architecture: str) -> Keys:
     name = publisher.file.format(version=version, architecture=architecture)
-    if os.path.isfile(name):
-        return _local_source(publisher, Path(name), architecture)
+    for local in _local_folders(publisher):
+        if os.path.isfile(local / name):
+            return _local_source(publisher, local / name, architecture)
     folder = publisher.folder.format(version=version)
     try:
         return _url_source(publisher, f"{folder}/{name}", architecture)

@@ -8,6 +8,7 @@ from etcd_cluster.operations.commands.shared.declaration import Subcommand
 PACKAGE = "etcd_cluster.operations.commands"
 MODULES = {  # in the order of --help
     "init": "init.command",
+    "bundle": "bundle.command",
     "status": "status.command",
     "plan": "plan",
     "logs": "logs",

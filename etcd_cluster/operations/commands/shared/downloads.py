@@ -1,15 +1,21 @@
 """Downloads to this machine."""
 
 import http.client
+import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import BinaryIO
+from http import HTTPStatus
+from pathlib import Path
 
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.state.units import size_text
 
 SECONDS = 10  # without data from a server
+PART = 1 << 20  # bytes
+QUIET = 3.0  # seconds between two lines of progress
 
 
 class DownloadError(OperationError):
@@ -22,10 +28,15 @@ class DownloadError(OperationError):
 
 
 @contextmanager
-def open_url(url: str) -> Iterator[BinaryIO]:
-    """The content at an http or https URL; DownloadError, also while it is read."""
+def open_url(url: str, *, start: int = 0) -> Iterator[http.client.HTTPResponse]:
+    """The content at an http or https URL; DownloadError, also while it is read.
+
+    A server can ignore `start`. It has not if the status is 206.
+    """
+    headers = {"Range": f"bytes={start}-"} if start else {}
     try:
-        with urllib.request.urlopen(url, timeout=SECONDS) as response:  # noqa: S310  http(s)
+        request = urllib.request.Request(url, headers=headers)  # noqa: S310  http(s)
+        with urllib.request.urlopen(request, timeout=SECONDS) as response:  # noqa: S310  http(s)
             yield response
     except urllib.error.HTTPError as error:
         error.close()
@@ -34,3 +45,29 @@ def open_url(url: str) -> Iterator[BinaryIO]:
         raise DownloadError(url, getattr(error.reason, "strerror", "") or error.reason) from None
     except (OSError, ValueError, http.client.HTTPException) as error:
         raise DownloadError(url, error) from None
+
+
+def continue_download(url: str, file: Path) -> None:
+    """Adds what the file lacks. The caller checks the result: its start may be of another file."""
+    try:
+        _append_rest(url, file)
+    except DownloadError as error:
+        is_whole = error.reason.startswith(str(HTTPStatus.REQUESTED_RANGE_NOT_SATISFIABLE.value))
+        if not is_whole:
+            raise
+
+
+def _append_rest(url: str, file: Path) -> None:
+    with file.open("ab") as output, open_url(url, start=output.tell()) as response:
+        if response.status != HTTPStatus.PARTIAL_CONTENT:
+            output.seek(0)
+            output.truncate()
+        total = f" of {size_text(output.tell() + response.length)}" if response.length else ""
+        reported_at = time.monotonic()
+        while part := response.read1(PART):
+            output.write(part)
+            if time.monotonic() - reported_at > QUIET:
+                reported_at = time.monotonic()
+                print_progress(f"  {size_text(output.tell())}{total}")
+        if response.length:  # what is still missing
+            raise DownloadError(url, f"the server stopped after {size_text(output.tell())}{total}")

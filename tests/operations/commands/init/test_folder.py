@@ -2,6 +2,7 @@
 
 import json
 import os
+import subprocess
 import sysconfig
 from pathlib import Path
 
@@ -11,7 +12,9 @@ import yaml
 from etcd_cluster.operations.commands.init import backend, installation
 from etcd_cluster.operations.commands.init.backend import NewStack
 from etcd_cluster.operations.commands.init.folder import plan_folder, write_folder
+from etcd_cluster.operations.commands.init.private_releases import with_copied_releases
 from etcd_cluster.operations.commands.init.stack_file import cluster_name, stack_text
+from etcd_cluster.operations.commands.shared.own_package import WHEEL
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.version import VERSION
 from tests.operations.commands.calls import answer_of
@@ -31,13 +34,18 @@ def write(stack: str) -> None:
     write_folder(plan_folder(stack), "config: {}\n", NewStack(stack, "typed words"), {"ssh.private_key": "KEY"})
 
 
-def test_a_new_project_finds_this_program_without_an_installation(calls: Path) -> None:
+@pytest.mark.slow
+def test_a_new_project_has_its_own_copy_of_this_program_without_a_download(calls: Path) -> None:
     write("prod")
     names = [".gitignore", ".venv", "Pulumi.prod.yaml", "Pulumi.yaml", "__main__.py", "requirements.txt"]
-    assert sorted(os.listdir()) == names
+    assert sorted(os.listdir()) == [*names, "wheels"]
     [link] = Path(".venv").rglob(installation.LINK)
     assert sysconfig.get_path("purelib") in link.read_text()
     assert installation.has_package(Path(".venv"))
+    assert Path(Path("requirements.txt").read_text().splitlines()[0]) == WHEEL
+    assert "# Create a cluster" in subprocess.check_output([".venv/bin/etcd-cluster", "help", "create"], text=True)
+    listed = subprocess.check_output([".venv/bin/pip", "freeze", "--local"], text=True)
+    assert listed == f"etcd-cluster=={VERSION}\n"
     assert "KEY" not in calls.read_text()
 
 
@@ -48,6 +56,7 @@ def test_after_an_error_of_pulumi_nothing_is_left(calls: Path, monkeypatch, fail
         write("prod")
     assert os.listdir() == []
     assert ("stack rm" in calls.read_text()) == is_removed
+    assert calls.read_text().splitlines()[-1].startswith("logout ")
 
 
 def test_an_existing_project_gets_only_the_stack_and_only_once() -> None:
@@ -61,20 +70,35 @@ def test_an_existing_project_gets_only_the_stack_and_only_once() -> None:
 def test_files_of_the_user_stay() -> None:
     Path(".gitignore").write_text("own\n")
     Path(".venv").mkdir()
-    assert plan_folder("prod").new_names == ["Pulumi.prod.yaml", "__main__.py", "requirements.txt", "Pulumi.yaml"]
+    assert plan_folder("prod").new_names == [
+        "Pulumi.prod.yaml",
+        "__main__.py",
+        "requirements.txt",
+        "Pulumi.yaml",
+        str(WHEEL),
+    ]
     Path("__main__.py").write_text("own\n")
     with pytest.raises(RefusalError, match=r"has __main__\.py"):
         plan_folder("prod")
 
 
-def test_only_a_user_without_a_login_gets_a_backend_in_the_project(tmp_path: Path) -> None:
-    def project() -> dict:
-        return yaml.safe_load(plan_folder("prod").project_files[Path("Pulumi.yaml")])
-
-    assert project()["backend"] == {"url": "file://~?metadata=skip"}
+@pytest.mark.parametrize("current", ["", "s3://states"])
+def test_only_a_user_without_a_login_is_logged_in_and_no_project_names_a_backend(tmp_path, calls, current) -> None:
     (tmp_path / ".pulumi").mkdir()
-    (tmp_path / ".pulumi/credentials.json").write_text('{"current": "s3://states"}')
-    assert "backend" not in project()
+    (tmp_path / ".pulumi/credentials.json").write_text(json.dumps({"current": current}))
+    write("prod")
+    assert "backend" not in yaml.safe_load(Path("Pulumi.yaml").read_text())
+    assert calls.read_text().startswith("stack init" if current else "login file://~?metadata=skip")
+
+
+def test_only_a_release_in_the_home_of_the_user_is_copied_and_never_over_another_one(tmp_path: Path) -> None:
+    (tmp_path / "e.tar.gz").write_text("etcd")
+    config = {"release": {"archive": str(tmp_path / "e.tar.gz")}, "backup": {"restic": {"archive": "/srv/r.bz2"}}}
+    copy = Path("releases/e.tar.gz")
+    assert with_copied_releases(config) == (config | {"release": {"archive": str(copy)}}, {copy: b"etcd"})
+    copy.parent.mkdir()
+    copy.write_text("another")
+    assert with_copied_releases(config) == (config, {})
 
 
 def test_without_a_terminal_the_passphrase_must_be_set_before_any_login(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -82,21 +106,6 @@ def test_without_a_terminal_the_passphrase_must_be_set_before_any_login(monkeypa
     with pytest.raises(RefusalError, match="Set PULUMI_CONFIG_PASSPHRASE"):
         answer_of("init", "db1")
     assert not backend.needs_passphrase(backend.CLOUD)
-
-
-@pytest.mark.parametrize(
-    ("origin", "line"),
-    [
-        (None, f"etcd-cluster=={VERSION}"),
-        ({"url": "file:///a%20b/e.whl", "archive_info": {}}, "etcd-cluster @ file:///a%20b/e.whl"),
-        (
-            {"url": "https://git.example/e.git", "vcs_info": {"vcs": "git", "commit_id": "c0"}},
-            "etcd-cluster @ git+https://git.example/e.git@c0",
-        ),
-    ],
-)
-def test_the_project_requires_the_package_from_where_it_was_installed(origin: dict | None, line: str) -> None:
-    assert installation.requirement_line(origin and json.dumps(origin)) == line
 
 
 @pytest.mark.parametrize(("stack", "name"), [("acme/Prod_EU.1", "prod-eu-1"), ("2026", "etcd-2026")])

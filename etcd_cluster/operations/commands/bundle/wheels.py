@@ -1,0 +1,78 @@
+"""Lets pip download the Python packages of a bundle."""
+
+import importlib.util
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+from etcd_cluster.operations.commands.bundle.install import OLDEST_GLIBC, OLDEST_MACOS
+from etcd_cluster.operations.commands.shared import own_package
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.progress import print_progress
+
+TOOLS = ("pip", "setuptools", "wheel")  # `pulumi install` always upgrades them
+FIRST_MANYLINUX = 5  # the minor version of glibc
+
+
+def platform_tags(platform: str) -> list[str]:
+    """The best comes first. pip adds the tags of older systems for macOS, but not for glibc."""
+    system, _, architecture = platform.partition("-")
+    if system == "darwin":
+        machine = "x86_64" if architecture == "amd64" else "arm64"
+        return [f"macosx_{OLDEST_MACOS[0]}_{OLDEST_MACOS[1]}_{machine}"]
+    machine = "x86_64" if architecture == "amd64" else "aarch64"
+    minors = reversed(range(FIRST_MANYLINUX, OLDEST_GLIBC[1] + 1))
+    return [*(f"manylinux_2_{minor}_{machine}" for minor in minors), f"manylinux2014_{machine}"]
+
+
+def require_pip() -> None:
+    """OperationError if this program was installed without pip, as uv does it."""
+    if importlib.util.find_spec("pip") is None:
+        raise OperationError(
+            "a bundle needs pip, and this Python has none.\n"
+            f"Run '{sys.executable} -m ensurepip', then run the command again."
+        )
+
+
+def fetch_wheels(folder: Path, platform: str, python: str, source: str | None) -> list[str]:
+    """Writes requirements.txt and its wheels, and returns their names.
+
+    pip would trust a damaged wheel of an earlier run. Its own cache spares the second download.
+    """
+    print_progress("fetching the Python packages")
+    own_wheel = folder / own_package.WHEEL
+    wheels = own_wheel.parent
+    shutil.rmtree(wheels, ignore_errors=True)
+    wheels.mkdir()
+    own_wheel.write_bytes(own_package.wheel_content())
+    (folder / "requirements.txt").write_text(own_package.requirements_text())
+    argv = [sys.executable, "-m", "pip", "download", "--disable-pip-version-check"]
+    argv += ["--dest", wheels.name, "--only-binary=:all:", f"--python-version={python}"]
+    argv += [f"--platform={tag}" for tag in platform_tags(platform)]
+    argv += [*_source_options(source), "--requirement", "requirements.txt", *TOOLS]
+    if _run_with_progress(argv, folder) != 0:
+        raise OperationError(
+            f"pip cannot fetch the packages for Python {python} on {platform}: see above.\n"
+            "Run the command again to continue, or name another index or directory with --wheels."
+        )
+    return ["requirements.txt", *(f"{wheels.name}/{file.name}" for file in wheels.iterdir())]
+
+
+def _source_options(source: str | None) -> list[str]:
+    if not source:
+        return []
+    if "://" in source:
+        return [f"--index-url={source}"]
+    return ["--no-index", f"--find-links={Path(source).expanduser().absolute()}"]
+
+
+def _run_with_progress(argv: list[str], folder: Path) -> int:
+    """Prints one line for each download, and the errors."""
+    with subprocess.Popen(argv, cwd=folder, stdout=subprocess.PIPE, text=True) as pip:
+        for line in pip.stdout or ():
+            match line.split():
+                case ["Downloading", file, *size] if file.endswith(".whl"):
+                    package = file.rpartition("/")[2].split("-")[:2]
+                    print_progress(" ".join([" ", *package, *size]))
+    return pip.returncode

@@ -1,0 +1,27 @@
+"""A release that only this user has is copied into the project, where colleagues find it."""
+
+from copy import deepcopy
+from pathlib import Path
+
+from etcd_cluster.operations.commands.init.members import Keys
+from etcd_cluster.operations.commands.init.software import BUNDLED
+
+RELEASES = Path("releases")
+
+
+def with_copied_releases(config: Keys) -> tuple[Keys, dict[Path, bytes]]:
+    """The configuration that names the copies, and those copies that the project lacks."""
+    config = deepcopy(config)
+    missing = {}
+    for source in (config["release"], config.get("backup", {}).get("restic", {})):
+        archive = Path(source.get("archive", ""))
+        if not (archive.is_relative_to(Path.home()) or archive.is_relative_to(BUNDLED)):
+            continue
+        copy = RELEASES / archive.name
+        content = archive.read_bytes()
+        if not copy.exists():
+            missing[copy] = content
+        elif copy.read_bytes() != content:  # it may be the release of another stack
+            continue
+        source["archive"] = str(copy)
+    return config, missing
