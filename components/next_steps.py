@@ -18,7 +18,7 @@ def next_steps(spec: ClusterSpec) -> list[str]:
     if spec.backup:
         backups = f"Copy {folders.recovery / PAGE} to a safe place: it has the password of backups"
     return [
-        f"The cluster {spec.name} runs etcd on {members}",
+        f"The cluster {spec.name} has the members {members}",
         f"The certificates of its clients are in {folders.clients}",
         f"Check it: {command_line(status, pulumi.get_stack())}",
         f"Connect Kubernetes: {PROGRAM} help kubernetes",

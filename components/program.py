@@ -6,6 +6,7 @@ from typing import Any, Unpack
 
 import pulumi
 
+import etcd_cluster
 from etcd_cluster.components import (
     accounts,
     client_files,
@@ -242,3 +243,10 @@ def _after_checks(
         transforms=long_output.transforms(memory.resources),
     )
     return pulumi.ResourceOptions.merge(opts, own_options)
+
+
+def __getattr__(name: str) -> Any:  # noqa: ANN401  what a module can have
+    """Programs for 0.2.0 import EtcdCluster from here."""
+    if name != "EtcdCluster":
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    return etcd_cluster.EtcdCluster

@@ -4,9 +4,12 @@ import shutil
 import subprocess
 import sys
 import zipfile
+from io import BytesIO
 from pathlib import Path
 
 import pytest
+
+from etcd_cluster.operations.commands.shared.own_package import wheel_content
 
 PROJECT = Path(__file__).parents[1]
 SOURCES = ("components", "config", "docs", "etcd_cluster")
@@ -47,3 +50,23 @@ def test_a_checkout_without_symbolic_links_builds_no_wheel(checkout: Path) -> No
     assert built.returncode == 1
     assert "etcd_cluster/config is not a symbolic link to ../config" in built.stderr
     assert list(checkout.glob("*.whl")) == []
+
+
+def program_files(wheel) -> dict[str, bytes]:
+    with zipfile.ZipFile(wheel) as archive:
+        return {name: archive.read(name) for name in archive.namelist() if ".dist-info/" not in name}
+
+
+def test_the_wheel_has_nothing_of_an_earlier_build_and_nothing_that_git_does_not_know(checkout: Path) -> None:
+    subprocess.run("git init --quiet && git add .", shell=True, cwd=checkout, check=True)  # noqa: S602
+    for name in ("build/lib/etcd_cluster/operations/status.py", "config/schema.py.orig", "docs/notes.md"):
+        (checkout / name).parent.mkdir(parents=True, exist_ok=True)
+        (checkout / name).touch()
+    assert build_wheel(checkout).returncode == 0
+    [wheel] = checkout.glob("*.whl")
+    assert program_files(wheel) == program_files(BytesIO(wheel_content()))
+
+
+def test_the_class_is_where_programs_for_version_0_2_import_it() -> None:
+    same = "from etcd_cluster.components.program import EtcdCluster as a; from etcd_cluster import EtcdCluster as b"
+    assert subprocess.run([sys.executable, "-c", f"{same}; assert a is b"]).returncode == 0

@@ -91,7 +91,7 @@ def older_keys(keys: Iterable[str], authority_key: str, exported: Mapping[str, A
 
 def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation) -> str:
     """The warning in each run, until members do not trust this generation any more."""
-    finish = "Run 'pulumi up' until this renewal is done"
+    finish = "Run 'pulumi up' until this rotation is done"
     next_generation = (
         f"certificates.authority.generation to {generation + 1}, "
         "with revoke_former: now, and run 'pulumi up'"

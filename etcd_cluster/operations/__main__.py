@@ -20,6 +20,7 @@ from etcd_cluster.operations.detach import detach
 from etcd_cluster.operations.errors import OperationError, RefusalError, StoppedError
 from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.stack.pulumi_run import current_run
 
 ENDINGS = {RefusalError.exit_code: "refused", StoppedError.exit_code: "ended"}
 
@@ -36,7 +37,7 @@ def main() -> int:
         return _run_and_print(command, options)
     except KeyboardInterrupt:
         name = arguments[0] if arguments else PROGRAM
-        print_progress(f"{name} was interrupted. Run the command again to continue", last=True)
+        _print_ending(f"{name} was interrupted. Run the command again to continue")
         return StoppedError.exit_code
     finally:
         _flush_output()
@@ -76,12 +77,16 @@ def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
 
 def _print_error(error: OperationError, options: CommandOptions) -> None:
     ending = ENDINGS.get(error.exit_code, "failed")
-    print_progress(f"{options.command} {ending}: {error}", last=True)
+    _print_ending(f"{options.command} {ending}: {error}")
     if options.json:
         # The planner is slow to import.
         from etcd_cluster.operations.plan.steps import error_json  # noqa: PLC0415
 
         _print_result(error_json(error))
+
+
+def _print_ending(text: str) -> None:
+    print_progress(current_run().with_own_command(text), last=True)
 
 
 def _print_result(text: str) -> None:

@@ -7,6 +7,7 @@ command with a variable of 128 KiB.
 
 import sys
 import time
+from collections.abc import Callable
 from contextlib import suppress
 
 STARTED = time.monotonic()
@@ -14,6 +15,7 @@ LINE = 4000  # characters
 TEXT = 40_000  # bytes of one message
 TOTAL = 80_000  # bytes of all progress lines of a process
 _printed = 0
+STEP_DISPLAYS: set[Callable[[str], None]] = set()  # other places that show each step
 
 
 def print_progress(message: str, *, last: bool = False) -> None:
@@ -32,6 +34,13 @@ def print_progress(message: str, *, last: bool = False) -> None:
     with suppress(BrokenPipeError):  # a closed standard error must not interrupt a step
         sys.stderr.write(line)
         sys.stderr.flush()
+
+
+def print_step(text: str, action: str) -> None:
+    """Prints that a step begins. `action` is its text without the reason."""
+    print_progress(text)
+    for show in STEP_DISPLAYS:
+        show(action)
 
 
 def has_printed_progress() -> bool:

@@ -61,7 +61,7 @@ def join_a_member_that_cannot_reach_its_peers_at_first(cluster: Stack, machines:
         assert "m4 cannot be promoted to a voter" in failed.text
         below_heading = failed.text.partition("Diagnostics:")[2].partition("-rollout):\n")[2]
         assert "m4 cannot be promoted to a voter" in below_heading.partition("error: exit status")[0]
-        assert "Repair m4, then run the command again." in failed.text
+        assert "Repair m4, then run 'pulumi up' again." in failed.text
         assert "Traceback" not in failed.text
         assert ids(machines) == added
         assert {one["name"] for one in listed(machines) if not one.get("isLearner")} == {"m1", "m2", "m3"}

@@ -19,7 +19,7 @@ TASKS = {  # those that the administrator of a walk can do
 }
 ADD_AGAIN = "add_former_members"  # also this one, whose words have names and values
 TEXTS = {
-    "again": r"run the command again",
+    "again": r"run (?:the command|'pulumi up') again",
     "pulumi": r"run 'pulumi (?P<arguments>[^']+)'",
     "command": r"run <(?P<arguments>[^>]+) --stack (?P<stack>[^ >]+)>",
     "on_host": rf"run '(?P<command>[^']+)' on {MEMBERS}",

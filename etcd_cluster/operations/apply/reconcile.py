@@ -40,7 +40,7 @@ from etcd_cluster.operations.plan.summary import (
     warnings,
 )
 from etcd_cluster.operations.plan.unreachable import left_out_warning
-from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
 from etcd_cluster.operations.state.accounts import ObservedAccounts
@@ -272,7 +272,7 @@ async def _apply_steps(
     after = None
     for step in steps:
         interrupts.between_steps()
-        print_progress(str(step))
+        print_step(str(step), step.action)
         after = await apply_step(step, seen, desired, hosts)
         done.append(step)
     return after

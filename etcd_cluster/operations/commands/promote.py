@@ -2,6 +2,7 @@
 
 import difflib
 import json
+import re
 from argparse import ArgumentParser
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -50,6 +51,7 @@ from etcd_cluster.operations.stack.project import configuration_file, read_yaml_
 from etcd_cluster.operations.state.fixes import Pulumi, way
 
 PROMOTED = ("release", "settings")
+ENCRYPTED = re.compile(r"\b((?:secure|encryptedkey|encryptionsalt): +)[^\s,}]+")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -243,7 +245,7 @@ def _write_yourself_error(name: str, changes: config_changes.ConfigChanges) -> O
 
 def _difference(name: str, text: str, new_text: str) -> str:
     lines = difflib.unified_diff(text.splitlines(), new_text.splitlines(), name, name, lineterm="")
-    return "\n".join(lines)
+    return ENCRYPTED.sub(r"\1[secret]", "\n".join(lines))
 
 
 def _reasons_to_wait(

@@ -53,7 +53,7 @@ def _why_refused(last: Rotation) -> str:
             purpose = f"to continue, or {current - 1} to cancel this"
         case _:
             reason = "certificates are already signed by"
-            purpose = "to finish the renewal"
+            purpose = "to finish the rotation"
     return f"is not possible, because {reason} generation {current}. Write {current} {purpose}"
 
 
@@ -64,7 +64,7 @@ def describe_phase(last: Rotation, now: Rotation, quiet: str, *, by_hand: bool =
     """
     if now.phase == last.phase == "done":
         return ""
-    text = f"renewal of the certificate authorities, {now}: {_effect_of_phase(last, now, quiet)}"
+    text = f"rotation of the certificate authorities, {now}: {_effect_of_phase(last, now, quiet)}"
     if now.phase == "done":
         return text
     has_new_client_files = now.trust("client").signs > last.trust("client").signs
@@ -103,7 +103,7 @@ def _effect_of_phase(last: Rotation, now: Rotation, quiet: str) -> str:
             )
         case "done" if now.generation < last.generation:
             return (
-                f"the renewal is cancelled. Each member restarts once, and then trusts only {new}"
+                f"the rotation is cancelled. Each member restarts once, and then trusts only {new}"
             )
         case _:
             return (

@@ -12,6 +12,7 @@ from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
 from etcd_cluster.operations.commands.shared import diagnostics, failures
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack.pulumi_run import PulumiRun
 
 PROJECT = Path(__file__).parents[3]
 WARN = "from etcd_cluster.operations.commands.shared.diagnostics import warn; warn('delete /opt/etcd on m1')"
@@ -41,7 +42,19 @@ def test_a_warning_of_a_command_that_pulumi_started_is_reported_to_the_engine() 
         done = subprocess.run(plugin, executable="/bin/bash", cwd=PROJECT, capture_output=True, text=True, check=True)
         server.stop(None)
     assert engine.logged == [(engine_pb2.WARNING, "delete /opt/etcd on m1", False)]
-    assert "delete /opt/etcd on m1" in done.stderr
+    assert "delete /opt/etcd on m1" not in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("run", "command"),
+    [
+        (PulumiRun(), "the command"),
+        (PulumiRun(engine="127.0.0.1:1", words=frozenset({"up"})), "'pulumi up'"),
+        (PulumiRun(engine="127.0.0.1:1", words=frozenset({"down", "--yes"})), "'pulumi destroy'"),
+    ],
+)
+def test_advice_names_the_command_that_the_person_has_typed(run: PulumiRun, command: str) -> None:
+    assert run.with_own_command("It stopped. Run the command again.") == f"It stopped. Run {command} again."
 
 
 def test_without_pulumi_a_warning_is_only_printed() -> None:

@@ -1,11 +1,14 @@
 """Warnings of the preflight are reported once, for all hosts together."""
 
 import json
+from functools import partial
 
 import pytest
 
 from etcd_cluster.operations.commands.preflight import checks
 from etcd_cluster.operations.stack.cache import SharedResult
+from etcd_cluster.operations.stack.pulumi_run import PulumiRun
+from etcd_cluster.operations.state.desired import Desired
 
 SLOW = {"check": "fdatasync", "level": "warning", "found": "p99 is 68 ms", "way_out": "use a faster disk"}
 FAST = {"check": "fdatasync", "level": "ok", "found": "p99 is 1 ms", "way_out": ""}
@@ -26,16 +29,23 @@ def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, repor
         lambda *_, **__: {name: SharedResult("", FINDINGS) for name in ("m1", "m2", "m3")},
     )
     checks.check_without_waiting(None, "m1", again=False)
-    assert [warning.splitlines() for warning in reported] == [
-        [
-            "these findings of the preflight do not stop the run:",
-            "m1, m2: p99 is 68 ms. What to do: use a faster disk",
-        ]
-    ]
+    assert reported == ["preflight of m1, m2: p99 is 68 ms. What to do: use a faster disk"]
 
 
 def test_a_member_that_waited_for_its_host_reports_only_the_warnings_of_this_host(monkeypatch, reported) -> None:
     monkeypatch.setattr(checks, "run_preflight", lambda *_, **__: FINDINGS)
     checks.check_after_boot(None, "m2", again=False)
     checks.check_after_boot(None, "m3", again=False)
-    assert [warning.splitlines()[1:] for warning in reported] == [["m2: p99 is 68 ms. What to do: use a faster disk"]]
+    assert reported == ["preflight of m2: p99 is 68 ms. What to do: use a faster disk"]
+
+
+def test_a_host_that_one_run_checks_twice_is_reported_once_and_again_by_the_next_run(
+    monkeypatch, reported, tmp_path
+) -> None:
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    (tmp_path / "etcd-cluster/locks").mkdir(parents=True)
+    monkeypatch.setattr(checks, "run_preflight", lambda *_, **__: FINDINGS)
+    for started_at, count in ((1, 1), (1, 1), (2, 2)):
+        monkeypatch.setattr(checks, "current_run", partial(PulumiRun, engine="127.0.0.1:1", started_at=started_at))
+        checks.check_after_boot(Desired(cluster="c", stack="o/p/s", members=()), "m2", again=False)
+        assert len(reported) == count

@@ -93,3 +93,12 @@ def test_a_stack_without_a_file_is_named() -> None:
         OperationError, match=r"Pulumi.prodution.yaml does not exist. Correct --to, or create the stack"
     ):
         answer_of("promote", "--from", "staging.json", "--to", "prodution")
+
+
+def test_the_difference_shows_no_encrypted_value_beside_a_change(project: Path) -> None:
+    text = (
+        f"config:\n  etcd-cluster:release: {RELEASE}\n  etcd-cluster:ssh:\n    private_key: {{secure: v1:AAA=:BBB}}\n"
+    )
+    (project / "Pulumi.production.yaml").write_text(text)
+    printed = answer_of("promote", "--from", "staging.json", "--to", "production").text
+    assert "private_key: {secure: [secret]}" in printed

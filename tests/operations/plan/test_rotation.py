@@ -102,8 +102,8 @@ def test_a_search_that_found_clients_runs_again() -> None:
         (FIRST, 3, "the authorities have generation 1. Write 1 to keep them, or 2 to replace them"),
         (Rotation(generation=2), 1, "Write 2 to keep them, or 3 to replace them"),
         (Rotation(generation=2, phase="trust"), 3, "Write 2 to continue, or 1 to cancel this"),
-        (Rotation(generation=2, phase="sign"), 1, "already signed by generation 2. Write 2 to finish the renewal"),
-        (Rotation(generation=2, phase="check"), 3, "already signed by generation 2. Write 2 to finish the renewal"),
+        (Rotation(generation=2, phase="sign"), 1, "already signed by generation 2. Write 2 to finish the rotation"),
+        (Rotation(generation=2, phase="check"), 3, "already signed by generation 2. Write 2 to finish the rotation"),
     ],
 )
 def test_another_generation_is_refused_with_the_possible_ones(last: Rotation, generation: int, words: str) -> None:

@@ -19,6 +19,7 @@ from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.observe.snapshot import SnapshotContents
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.stack.pulumi_run import PulumiRun
 from etcd_cluster.operations.state.accounts import Accounts
 from etcd_cluster.operations.state.health import health_issues
 from tests.operations.walk.hosts import Connections, Run
@@ -85,7 +86,7 @@ STAND_INS = {
     # The engine of the walk repeats a command whose refusal is retryable, and runs one command at a time.
     "etcd_cluster.operations.commands.shared.on_hosts:change_under_lock": _without_lock,
     "etcd_cluster.operations.commands.restore.command:change_under_lock": _without_lock,
-    "etcd_cluster.operations.commands.shared.diagnostics:_engine_address": lambda _: "",
+    "etcd_cluster.operations.commands.shared.diagnostics:current_run": PulumiRun,
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
     # These only save time.
     "etcd_cluster.operations.observe.cluster:parse_host": cache(parse_host),

@@ -41,7 +41,7 @@ from etcd_cluster.operations.plan.links import refuse_interruption
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.rollout import new_leader
 from etcd_cluster.operations.plan.steps import MoveLeader
-from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.client_hosts import client_targets
@@ -163,7 +163,7 @@ async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
     successor = new_leader(seen, name, set())
     if seen[name].is_leader and successor:
         step = MoveLeader(members=(name, successor))
-        print_progress(str(step))
+        print_step(str(step), step.action)
         await apply_step(step, seen, desired, hosts)
 
 

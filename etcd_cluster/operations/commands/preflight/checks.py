@@ -5,7 +5,10 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.preflight.run import results_without_waiting, run_preflight
+from etcd_cluster.operations.stack import local_notes
 from etcd_cluster.operations.stack.cache import SharedResult
+from etcd_cluster.operations.stack.lock import lock_name
+from etcd_cluster.operations.stack.pulumi_run import current_run
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import group_by_text
 
@@ -16,7 +19,7 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
     RefusalError if a finding stops the run.
     """
     findings = run_preflight(desired, member, again=again)
-    _report_warnings(findings, [member] if member else desired.names)
+    _report_warnings(desired, findings, [member] if member else desired.names)
     return findings
 
 
@@ -25,16 +28,31 @@ def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict
     results = results_without_waiting(desired, member, again=again)
     if results:
         first = next(iter(results.values()))  # each has the findings of all hosts
-        _report_warnings(first.text, results)
+        _report_warnings(desired, first.text, results)
     return results
 
 
-def _report_warnings(findings: str, names: Collection[str]) -> None:
+def _report_warnings(desired: Desired, findings: str, names: Collection[str]) -> None:
     """Reports the findings on these hosts that do not stop the run, in lines that can wrap."""
-    lines = group_by_text(
-        (finding["host"], f"{finding['found']}. What to do: {finding['way_out']}")
-        for finding in json.loads(findings)
-        if finding["host"] in names and finding["level"] != "ok"
-    )
-    if lines:
-        warn("\n".join(["these findings of the preflight do not stop the run:", *lines]))
+    problems = [finding for finding in json.loads(findings) if finding["level"] != "ok"]
+    if new_names := _unreported(desired, {one["host"] for one in problems}.intersection(names)):
+        lines = group_by_text(
+            (finding["host"], f"{finding['found']}. What to do: {finding['way_out']}")
+            for finding in problems
+            if finding["host"] in new_names
+        )
+        for line in lines:
+            warn(f"preflight of {line}")
+
+
+def _unreported(desired: Desired, names: set[str]) -> set[str]:
+    """Those hosts that no other command of this run has reported. A late one checks all again."""
+    run = current_run()
+    if not run.engine:
+        return names
+    mark = f"{run.engine} {run.started_at}"
+    topics = {name: f"{lock_name(desired)} preflight reported {name}" for name in names}
+    unreported = {name for name in names if local_notes.read_note(topics[name]) != mark}
+    for name in unreported:
+        local_notes.write_note(topics[name], mark)
+    return unreported

@@ -1,61 +1,64 @@
-"""Warnings that need an action, and results, which Pulumi prints in full under Diagnostics.
+"""Tells Pulumi's engine what a person must see: warnings, results, and the steps of a change.
 
 Pulumi cuts a progress line at the edge of the terminal, and deletes it when its command ends.
 """
 
 import os
-import re
-from contextlib import suppress
-from pathlib import Path
+import textwrap
+from itertools import count
 
 from etcd_cluster.operations.progress import bounded_text, print_progress
+from etcd_cluster.operations.stack.pulumi_run import current_run
 
-# Starts the commands of the Pulumi program. Its last argument is the address of the engine.
-PLUGIN = "pulumi-resource-command"
-ADDRESS = re.compile(r"[\w.\[\]:-]+:\d+")
 SECONDS = 5.0
+STEP_TYPE = "etcd:cluster:Step"
+STEP_WIDTH = 36  # with a longer name, the status of all rows would end after column 100
+_steps = count()
 
 
 def warn(message: str) -> None:
-    """Prints the warning. If Pulumi started this command, also reports the warning to Pulumi."""
-    print_progress(message)
-    report_to_engine(message, "WARNING")
+    """Prints the warning: under Diagnostics if Pulumi started this command."""
+    if not report_to_engine(message, "WARNING"):
+        print_progress(message)
 
 
 def inform(message: str) -> None:
     """The same for a result that people should see at the end of the run."""
-    print_progress(message)
-    report_to_engine(message, "INFO")
+    if not report_to_engine(message, "INFO"):
+        print_progress(message)
 
 
-def report_to_engine(message: str, severity: str, urn: str = "") -> None:
-    """Reports the message for this resource or for the stack, if Pulumi started this command."""
-    address = _engine_address(os.getppid())
-    if not address:
-        return
+def show_step(action: str) -> None:
+    """Adds a row to Pulumi's table, whose last column often begins outside of the terminal.
+
+    Pulumi gives a row to every URN that gets a message, and records nothing of it.
+    """
+    name = textwrap.shorten(action, STEP_WIDTH, placeholder=" ...")
+    unique_parent = f"etcd:process{os.getpid()}:Step{next(_steps)}"  # a step can come twice
+    urn = f"urn:pulumi:stack::project::{unique_parent}${STEP_TYPE}::{name}"
+    report_to_engine("begun", "INFO", urn, ephemeral=True)
+
+
+def report_to_engine(
+    message: str, severity: str, urn: str = "", *, ephemeral: bool = False
+) -> bool:
+    """Whether Pulumi has got the message, for this resource or for the stack."""
+    run = current_run()
+    if not run.engine:
+        return False
     # The SDK is slow to import, and such messages are rare.
     import grpc  # noqa: PLC0415
     from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc  # noqa: PLC0415
 
-    level = engine_pb2.LogSeverity.Value(severity)
-    request = engine_pb2.LogRequest(severity=level, message=bounded_text(message), urn=urn)
-    # An error does no harm, because the command also prints the message.
-    with suppress(grpc.RpcError), grpc.insecure_channel(address) as channel:
-        engine_pb2_grpc.EngineStub(channel).Log(request, timeout=SECONDS)
-
-
-def _engine_address(process: int) -> str:
-    """The address of the Pulumi engine that started this process or a parent; empty if none did."""
-    with suppress(OSError, ValueError):
-        while process > 1:
-            command = Path(f"/proc/{process}/cmdline").read_text()
-            program, *arguments = command.rstrip("\0").split("\0")
-            if Path(program).name == PLUGIN and arguments and ADDRESS.fullmatch(arguments[-1]):
-                return arguments[-1]
-            process = _parent_process(process)
-    return ""
-
-
-def _parent_process(process: int) -> int:
-    after_name = Path(f"/proc/{process}/stat").read_text().rpartition(") ")[2]
-    return int(after_name.split()[1])
+    request = engine_pb2.LogRequest(
+        severity=engine_pb2.LogSeverity.Value(severity),
+        message=bounded_text(run.with_own_command(message)),
+        urn=urn,
+        ephemeral=ephemeral,
+    )
+    try:
+        with grpc.insecure_channel(run.engine, [("grpc.enable_http_proxy", 0)]) as channel:
+            engine_pb2_grpc.EngineStub(channel).Log(request, timeout=SECONDS)
+    except grpc.RpcError:
+        return False
+    return True

@@ -9,6 +9,7 @@ import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from etcd_cluster.operations.commands.shared import diagnostics
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions, MemberOptions
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, StoppedError
 from etcd_cluster.operations.progress import has_printed_progress
@@ -23,9 +24,6 @@ def reason_first(options: CommandOptions, stdin: str) -> Iterator[None]:
         raise
     except OperationError as error:
         if has_printed_progress() and (urn := resource_urn(options, stdin)):
-            # Only a failure needs this import.
-            from etcd_cluster.operations.commands.shared import diagnostics  # noqa: PLC0415
-
             diagnostics.report_to_engine(str(error), "ERROR", urn)
         raise
 

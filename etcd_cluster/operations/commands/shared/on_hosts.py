@@ -12,10 +12,13 @@ from etcd_cluster.operations.commands.shared.declaration import (
     MemberOptions,
     Options,
 )
+from etcd_cluster.operations.commands.shared.diagnostics import show_step
 from etcd_cluster.operations.commands.shared.inputs import read_input
+from etcd_cluster.operations.progress import STEP_DISPLAYS
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
+from etcd_cluster.operations.stack.pulumi_run import current_run
 from etcd_cluster.operations.stack.renamed import with_current_stack
 from etcd_cluster.operations.state.client_hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -36,6 +39,8 @@ class OnHosts(Generic[Options]):
 
     def __call__(self, options: Options, stdin: str) -> Answer:
         """The answer of the work; OperationError if it fails."""
+        if current_run().shows_table:
+            STEP_DISPLAYS.add(show_step)
         options, desired = read_input(options, stdin)
         if self.runs_on_delete and not options.stack:
             desired = with_current_stack(desired)
