@@ -12,6 +12,7 @@ import pulumi
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.component import run_in_thread
 from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.saved_plans import is_bound_to_plan, unknown_in_preview
 from etcd_cluster.components.stack_state import (
     UnreadableStackError,
     last_outputs,
@@ -53,16 +54,17 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -
     overrides: Mapping[str, str] = last.get(OVERRIDES) or {}
     reason = spec.promotion.reason if spec.promotion else ""
 
-    def outputs_after(rollout: list[Any]) -> tuple[History, Mapping[str, str]]:
+    def outputs_after(rollout: list[Any]) -> pulumi.Input[tuple[History, Mapping[str, str]]]:
         _, waiting, left_out, is_applied = rollout
         if waiting or left_out or not is_applied:
             return last.get(OUTPUT) or {}, overrides
         now = datetime.now(UTC)
         history = with_health_check(former, comparable_values(spec), now)
         has_changed = effective_history(history) != effective_history(former)
-        if has_changed and _is_unused(reason, last):
-            return history, {**overrides, timestamp(now): reason}
-        return history, overrides
+        used = {timestamp(now): reason} if has_changed and _is_unused(reason, last) else {}
+        recorded = history, {**overrides, **used}
+        has_new_time = history != former
+        return unknown_in_preview(recorded) if has_new_time and is_bound_to_plan() else recorded
 
     rollout = pulumi.Output.all(
         cluster.cluster_id, cluster.waiting, cluster.left_out, cluster.applied

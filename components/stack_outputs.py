@@ -4,6 +4,8 @@ from dataclasses import dataclass
 
 import pulumi
 
+from etcd_cluster.components.saved_plans import is_bound_to_plan
+
 
 @dataclass(frozen=True, kw_only=True)
 class StackOutputs:
@@ -17,5 +19,5 @@ class StackOutputs:
         """A preview prints every new output, but no existing one that becomes unknown."""
         if not self.prints_plan:
             pulumi.export(name, value)
-        elif not self.is_first_run:
+        elif not self.is_first_run or is_bound_to_plan():
             pulumi.export(name, self.cluster_id.apply(lambda _: value))

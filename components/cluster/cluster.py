@@ -10,7 +10,7 @@ import pulumi
 import pulumi_command as command
 
 from etcd_cluster.components.accounts import with_unused_password, with_users
-from etcd_cluster.components.cluster.preview import ClusterCheck, new_mark
+from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
@@ -28,6 +28,7 @@ from etcd_cluster.components.operation_input import (
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.clusters import STASH
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import WITH_FORMER
 from etcd_cluster.remote.host import SshTarget
@@ -67,6 +68,7 @@ class RunningCluster(Component):
         self._cluster_name = spec.name
         self._members = members
         self._memory = memory
+        self._recorded_id = str(memory.recorded(STASH, "-founded").get("output", ""))
         self._departures = hosts.departures
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
         desired = _rollout_input(spec, hosts.common_input, members, pki.rotation, memory)
@@ -93,13 +95,13 @@ class RunningCluster(Component):
         def members_with_lost_files(_: object) -> list[str]:
             return [name for name, files in self._members.items() if files.installed.is_repeated]
 
-        # Hooks and triggers find these members. They have run when all memberships are registered.
-        registered = pulumi.Output.all(*(membership.urn for membership in self._memberships))
+        # Hooks and triggers find these members. They have run when the rollout is registered.
+        registered = self._rollout.urn
         joining = registered.apply(
             lambda _: {name: self._departures.leaves_first(name) for name in self._joining}
         )
         installing = registered.apply(members_with_lost_files)
-        self._check.print_preview(self.known_cluster, joining, installing)
+        self._check.print_preview(self._recorded_id, joining, installing)
 
     def _create_membership(
         self,
@@ -178,13 +180,13 @@ class RunningCluster(Component):
         stamps = pulumi.Output.all(*outputs).apply(" ".join)
         stdin = replace(desired, stamps=stamps).as_stdin()
         after_memberships = self.child(depends_on=self._memberships)
-        rollout = local_command(
+        self._rollout = rollout = local_command(
             f"{name}-rollout",
             stdin=stdin,
             create=command_line("converge"),
             update=command_line("converge"),
             remembers=True,  # the cluster that it bootstrapped: it never bootstraps another one
-            environment=new_mark(),
+            environment=self._check.rollout_environment(stdin),
             opts=pulumi.ResourceOptions.merge(after_memberships, self._check.rollout_options(name)),
         )
         # A resource that is left out of a run has the inputs of an earlier run.
@@ -204,9 +206,17 @@ class RunningCluster(Component):
         A Stash keeps its first value. So it is replaced if `pulumi up` has accepted a restored
         cluster, which has another ID.
         """
-        ignored = ["input"] if pulumi.runtime.is_dry_run() else None
-        options = self.child(ignore_changes=ignored, replace_on_changes=["input"])
-        stash = pulumi.Stash(f"{self._cluster_name}-founded", input=self.cluster_id, opts=options)
+
+        async def known_or_expected(cluster_id: str) -> str:
+            if not pulumi.contains_unknowns(cluster_id):
+                return cluster_id
+            return await self._check.expected_cluster(self._recorded_id)
+
+        cluster_id = self.cluster_id
+        if self._recorded_id:
+            cluster_id = cluster_id.apply(known_or_expected, run_with_unknowns=True)
+        options = self.child(replace_on_changes=["input"])
+        stash = pulumi.Stash(f"{self._cluster_name}-founded", input=cluster_id, opts=options)
         return stash.output
 
 

@@ -15,6 +15,7 @@ from etcd_cluster.components.client_hosts import last_delivered
 from etcd_cluster.components.component import gather
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import DesiredInput
+from etcd_cluster.components.saved_plans import unknown_in_preview
 from etcd_cluster.operations.plan.plan_lines import plan_lines, with_first_files
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired
@@ -24,8 +25,8 @@ if TYPE_CHECKING:
 
 # Replaces values that only `pulumi up` knows. It differs from every real value.
 UNKNOWN = "(known when it is made)"
-# An input of the rollout that no program reads: another value runs the rollout.
-MARK = "environment"
+# A variable of the rollout that no program reads: another value runs the rollout.
+MARK = "ETCD_CLUSTER_RUN"
 
 Recorded = Mapping[str, Mapping[str, Any]]  # members on existing hosts, as the last run had them
 
@@ -46,6 +47,8 @@ class ClusterCheck:
         self._delivered = last_delivered(memory)  # to the hosts of clients
         self._cluster_id = memory.cluster_id
         self._has_left_out = "left_out" in memory.recorded_output(export.ROLLOUT)
+        rollout = memory.recorded(export.LOCAL_COMMAND, export.ROLLOUT)
+        self._mark = rollout.get("environment", {}).get(MARK)
         self._probe = probe
         self._result: asyncio.Future[ProbeResult | None] | None = None
         self._future_hosts: list[str] = []  # all members, if none of their hosts can be checked
@@ -71,7 +74,7 @@ class ClusterCheck:
 
     def print_preview(
         self,
-        known_cluster: pulumi.Output[str],
+        known_cluster: str,
         joining: pulumi.Output[dict[str, bool]],
         installing: pulumi.Output[list[str]],
     ) -> None:
@@ -83,9 +86,8 @@ class ClusterCheck:
             return
 
         async def print_result(values: Sequence[Any]) -> None:
-            cluster_id, leaves_first, installing_members = values
-            if cluster_id == UNKNOWN:
-                cluster_id = self._cluster_id
+            leaves_first, installing_members = values
+            cluster_id = known_cluster or self._cluster_id
             if result := await self.result():
                 from etcd_cluster.components.cluster.probe import print_preview  # noqa: PLC0415
 
@@ -94,7 +96,7 @@ class ClusterCheck:
                 text = _unchecked_text(self._desired, self._future_hosts, is_new=not cluster_id)
                 pulumi.log.info(text)
 
-        values = pulumi.Output.all(_with_placeholders(known_cluster), joining, installing)
+        values = pulumi.Output.all(joining, installing)
         _: pulumi.Output[None] = values.apply(print_result)
 
     def warn_unless_rolled_out(self) -> None:
@@ -108,40 +110,48 @@ class ClusterCheck:
 
             print_warnings(result)
 
+    def rollout_environment(self, stdin: pulumi.Output[str]) -> pulumi.Output[Any]:
+        """It has a new MARK if the rollout must run although its input may be the same."""
+
+        async def environment() -> pulumi.Input[dict[str, str]] | None:
+            await stdin.future()  # then the memberships have run
+            if await self._must_repair():
+                return unknown_in_preview({MARK: str(time.time_ns())})
+            return {MARK: self._mark} if self._mark else None
+
+        return pulumi.Output.from_input(environment())
+
+    async def _must_repair(self) -> bool:
+        if not self._probe:
+            return self._has_left_out
+        if self.has_changed_membership and not pulumi.runtime.is_dry_run():
+            return False  # the rollout runs anyway, and checks the hosts itself
+        result = await self.result()
+        if result is None:
+            return False
+        from etcd_cluster.components.cluster.probe import is_repair_needed  # noqa: PLC0415
+
+        is_back = self._has_left_out and not result.observation.unreachable
+        return is_back or is_repair_needed(result)
+
+    async def expected_cluster(self, known: str) -> str:
+        """The ID that the rollout will report. It is another one after a restore."""
+        result = await self.result() if self._probe else None
+        match result.observation.cluster_ids if result else ():
+            case [only]:
+                return str(only)
+        return self._cluster_id or known
+
     def rollout_options(self, name: str) -> pulumi.ResourceOptions:
-        """Makes the rollout also run if only the cluster differs from the configuration."""
+        """Notes whether the rollout runs."""
 
         def note_rollout(_: pulumi.ResourceHookArgs) -> None:
             self.has_rolled_out = True
 
         hook = pulumi.ResourceHook(f"{name}-rollout-runs", note_rollout)
         return pulumi.ResourceOptions(
-            ignore_changes=None if self._has_left_out and not self._probe else [MARK],
-            transforms=[self._run_for_repair] if self._probe else [],
             hooks=pulumi.ResourceHookBinding(before_create=[hook], before_update=[hook]),
         )
-
-    async def _run_for_repair(
-        self, rollout: pulumi.ResourceTransformArgs
-    ) -> pulumi.ResourceTransformResult | None:
-        """Lets Pulumi see the new MARK if the cluster must be repaired."""
-        if self.has_changed_membership and not pulumi.runtime.is_dry_run():
-            return None  # the rollout runs anyway, and checks the hosts itself
-        result = await self.result()
-        if result is None:
-            return None
-        from etcd_cluster.components.cluster.probe import is_repair_needed  # noqa: PLC0415
-
-        is_back = self._has_left_out and not result.observation.unreachable
-        if not is_back and not is_repair_needed(result):
-            return None
-        rollout.opts.ignore_changes = None
-        return pulumi.ResourceTransformResult(props=rollout.props, opts=rollout.opts)
-
-
-def new_mark() -> dict[str, str]:
-    """A new value of MARK. The engine keeps the former one, unless the cluster must be repaired."""
-    return {"ETCD_CLUSTER_RUN": str(time.time_ns())}
 
 
 async def _resolve_hosts(

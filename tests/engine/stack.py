@@ -114,6 +114,12 @@ class Stack:
         """The output of `pulumi up`. The command must succeed."""
         return self.pulumi("up", "--yes", "--skip-preview")
 
+    def planned_up(self) -> str:
+        """The same with the plan that a preview has saved."""
+        plan = str(self.file.with_name("plan.json"))
+        self.pulumi("preview", "--save-plan", plan)
+        return self.pulumi("up", "--yes", "--skip-preview", "--plan", plan)
+
     def failed_up(self) -> str:
         """The output of a `pulumi up` that must fail without a traceback."""
         done = self.run("up", "--yes", "--skip-preview")

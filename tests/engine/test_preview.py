@@ -1,12 +1,15 @@
 """The output of `pulumi preview` for a running cluster."""
 
+import re
+import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import plan
-from tests.engine.stack import Stack
+from tests.engine.stack import PROJECT, SECONDS, Stack
 
 
 @pytest.fixture(scope="module")
@@ -20,7 +23,7 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     assert "plan: bootstrap a new cluster on m1, m2, m3" in first
     assert "      then record m1, m2, m3 after a health check\n\nResources:" in first
     messages, _, outputs = stack.up().rpartition("\nResources:")[0].partition("\nOutputs:")
-    assert "The cluster verdict runs etcd on m1, m2, m3\n" in messages.partition("\nDiagnostics:")[2]
+    assert "The cluster verdict has the members m1, m2, m3\n" in messages.partition("\nDiagnostics:")[2]
     assert "Check it: etcd-cluster status --stack verdict" in "".join(outputs.splitlines()[-6:])
     yield stack
     stack.forget()
@@ -32,13 +35,23 @@ def test_preview_reports_a_healthy_unchanged_cluster(cluster: Stack) -> None:
     assert plan(output) == "nothing to change"
 
 
-def test_preview_and_up_print_the_same_plan(cluster: Stack) -> None:
+def test_preview_and_up_print_the_same_plan_and_up_follows_a_saved_one(cluster: Stack, tmp_path: Path) -> None:
     cluster.set_key("settings.heartbeat_interval", "150ms")
-    output = cluster.pulumi("preview")
+    saved = str(tmp_path / "plan.json")
+    output = cluster.pulumi("preview", "--save-plan", saved)
     assert plan(output).count("restart m") == 3
     assert plan(output).endswith("; one member restarts at a time, and the cluster keeps its quorum (2 of 3)")
     assert "keeps its quorum (2 of 3)\n\nResources:" in output
-    assert plan(cluster.up()) == plan(output)
+    assert plan(cluster.pulumi("up", "--yes", "--skip-preview", "--plan", saved)) == plan(output)
+
+
+def test_a_terminal_of_100_columns_shows_each_step(cluster: Stack, machines: Machines) -> None:
+    machines.run("m2", "systemctl stop etcd")
+    up = "stty cols 100 rows 30; lab/run pulumi up --yes --skip-preview --color never"
+    environment = cluster.environment() | {"TERM": "xterm", "PULUMI_DISABLE_CI_DETECTION": "true"}
+    argv = ["script", "--quiet", "--return", "--command", up, "/dev/null"]
+    screens = subprocess.check_output(argv, cwd=PROJECT, env=environment, input="", text=True, timeout=SECONDS)
+    assert re.search(r"etcd:cluster:Step +start m2 ", screens), screens
 
 
 def test_preview_without_a_probe_prints_no_state_of_the_cluster(cluster: Stack) -> None:
