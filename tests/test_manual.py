@@ -55,3 +55,11 @@ def test_the_examples_of_clusters_are_accepted_with_their_checksums_and_keys() -
     for example in examples:
         config = {key.partition(":")[2]: value for key, value in yaml.safe_load(example)["config"].items()}
         assert len(parse(config, files=FakeFiles()).members) == 3
+
+
+def test_the_words_by_which_people_find_their_trouble_are_those_of_the_program() -> None:
+    index = (PROJECT / "docs/troubleshooting.md").read_text().partition("\n## ")[0]
+    source = "".join(path.read_text() for path in (PROJECT / "etcd_cluster/operations").rglob("*.py"))
+    quoted = re.findall(r'"([^"]+)"', index)
+    assert quoted
+    assert [words for words in quoted if words not in source] == []

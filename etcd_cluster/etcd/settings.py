@@ -65,7 +65,7 @@ class Settings(Strict):
         default=None,
         description=(
             "The number of entries between two Raft snapshots. "
-            "If not set, the default of the release applies, which is best."
+            "If not set, the value of the profile applies, or else that of the release."
         ),
     )
     max_wals: Count = Field(

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterator
 from copy import deepcopy
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -15,6 +16,7 @@ from etcd_cluster.operations.state.observed import Observation
 from tests.engine import everyday_faults as faults
 from tests.engine.conftest import VERSION, made
 from tests.engine.facts import differences
+from tests.engine.stack import PROJECT
 from tests.engine.steps import record, recorded, recording_environment, recording_to
 from tests.operations.walk import histories
 from tests.operations.walk.administrator import lead_out
@@ -44,6 +46,12 @@ FAULTS = (
     faults.quorum_lost,
 )
 OUTAGES = (faults.database_full, faults.quorum_lost)
+SYMPTOMS = {  # the headings of troubleshooting.md
+    **dict.fromkeys(FAULTS, "A member does not start"),
+    **dict.fromkeys((faults.host_off, faults.host_reinstalled, faults.host_lost), "A host is down"),
+    faults.database_full: "No writes",
+    faults.quorum_lost: "No quorum",
+}
 RESTARTED_BY_SYSTEMD = (faults.disk_full, faults.host_off)  # on machines, `pulumi up` can be quicker
 # These steps wait while the facts still change, or depend on who has won an election.
 NOT_COMPARED = ("WaitHealthy", "RecordNewMember", "CheckRestored", "MoveLeader")
@@ -74,13 +82,23 @@ def world(tmp_path_factory: pytest.TempPathFactory) -> World:
         return histories.cluster(backup=False)
 
 
-def repair_machines(site: Site, steps: Path) -> None:
+def repair_machines(site: Site, steps: Path) -> set[str]:
+    """The commands that were needed, without their options."""
     record(steps, BROKEN, site.stack.operation("observe").stdout)
     site.last, site.settled = None, deepcopy(site.config)
     with pytest.MonkeyPatch.context() as patch:
         for name, value in recording_environment(steps).items():
             patch.setenv(name, value)
+        patch.setattr(site, "run", run := Mock(wraps=site.run))
         Administrator(site).repair()
+    commands = (call.args for call in run.call_args_list)
+    return {" ".join(words[:2] if words[0] == "pulumi" else ("etcd-cluster", words[0])) for words in commands}
+
+
+def manual_for(fault: Fault) -> str:
+    start, *sections = (PROJECT / "docs/troubleshooting.md").read_text().split("\n## ")
+    [section] = [text for text in sections if text.startswith(SYMPTOMS[fault])]
+    return start + section
 
 
 def repair_model(world: World, steps: Path) -> None:
@@ -104,7 +122,7 @@ def test_the_advice_repairs_a_fault_and_the_model_has_the_same_facts(
         site.disturbed(serves=False)
     else:
         assert site.client.is_served(PATIENCE)
-    repair_machines(site, tmp_path / "machines")
+    commands = repair_machines(site, tmp_path / "machines")
     assert site.client.lost(site.restores) == []
     assert bool(site.restores) == (fault is faults.quorum_lost)
 
@@ -114,3 +132,4 @@ def test_the_advice_repairs_a_fault_and_the_model_has_the_same_facts(
         assert real.keys() == model.keys()
     found = [f"before {moment}: {one}" for moment in model for one in differences(real[moment], model[moment])]
     assert not found, "\n".join(found)
+    assert [line for line in commands if line not in manual_for(fault)] == []
