@@ -30,13 +30,27 @@ class ReleaseArgs(TypedDict, total=False):
     downgrade: Literal["3.5", "3.6"]
 
 
-class JumpArgs(TypedDict):
+class _HopLoginArgs(TypedDict, total=False):
+    port: int
+    user: str
+    key: str
+    identity_file: str
+    proxy_command: str
+
+
+class JumpHopArgs(_HopLoginArgs):
+    """A jump host before another one."""
+
+    address: str
+    host_key: str
+
+
+class JumpArgs(_HopLoginArgs):
     """A host that SSH connections go through."""
 
     address: Input[str]
-    port: NotRequired[int]
-    user: NotRequired[str]
     host_key: Input[str]
+    via: NotRequired[Sequence[JumpHopArgs]]
 
 
 class SshMemberArgs(TypedDict, total=False):
@@ -53,6 +67,9 @@ class SshMemberArgs(TypedDict, total=False):
     names: Sequence[str]
     endpoint_name: str
     machine_id: Input[str]
+    key: str
+    identity_file: str
+    proxy_command: str
     jump: JumpArgs
 
 
@@ -110,6 +127,12 @@ class SshArgs(TypedDict, total=False):
     """The login to members of kind ssh."""
 
     private_key: Input[str]
+    private_keys: Mapping[str, Input[str]]
+    identity_file: str
+    agent: str
+    sudo_password: Input[str]
+    sudo_passwords: Mapping[str, Input[str]]
+    proxy_command: str
     jump: JumpArgs
 
 
@@ -207,6 +230,9 @@ class ClientHostArgs(TypedDict, total=False):
     port: int
     user: str
     host_key: Input[str]
+    key: str
+    identity_file: str
+    proxy_command: str
     jump: JumpArgs
 
 

@@ -1,17 +1,15 @@
 """The hosts of clients in the input of operations, and what the last rollout has left there."""
 
 from collections.abc import Mapping
-from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.hosts.ssh import jump_target, ssh_private_key
+from etcd_cluster.components.hosts.logins import host_login
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import (
-    AccessInput,
     ClientHostInput,
     ClientHostsInput,
     ClientInput,
@@ -65,16 +63,8 @@ def _host_input(
     if host.address is None:
         return ClientHostInput(name=name, login=member_input(members[name]).host)
     place = ("clients", client, "hosts", name)
-    private_key = ssh_private_key(late)
-    login = AccessInput(
-        address=late.value(lambda known: str(declared(known).address), (*place, "address")),
-        port=host.port,
-        user=host.user,
-        host_key=late.value(lambda known: str(declared(known).host_key), (*place, "host_key")),
-        private_key=private_key,
-    )
-    if jump := jump_target(late, lambda known: declared(known).jump, place):
-        login = replace(login, jump=access_input(jump, private_key))
+    address = late.value(lambda known: str(declared(known).address), (*place, "address"))
+    login = access_input(host_login(late, place, declared, address=address))
     patience = late.spec.limits.boot if late.is_late(place) else None
     return ClientHostInput(name=name, login=login, patience=patience)
 

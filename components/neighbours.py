@@ -78,8 +78,9 @@ def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
         login: tuple[object, ...] = (member.address, 22, None)
         if isinstance(member, SshMember):
             # With another port or jump host, the same address can be another host.
-            jump = member.jump or spec.ssh.jump
-            login = (member.ssh_address or member.address, member.port, jump and jump.address)
+            route = spec.ssh.route_of(member)
+            way = route.jump.address if route.jump else route.proxy_command
+            login = (member.ssh_address or member.address, member.port, way)
             yield HostUse(cluster=spec.name, member=name, key="host_key", value=member.host_key)
         yield HostUse(cluster=spec.name, member=name, key="address", value=login)
 

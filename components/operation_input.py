@@ -20,7 +20,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.remote.host import JumpTarget, SshTarget
+from etcd_cluster.remote.host import SshLogin, SshTarget
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -58,6 +58,13 @@ class AccessInput(InputRecord):
     host_key: pulumi.Input[str]
     private_key: pulumi.Input[str] | None
     jump: "AccessInput | None" = None
+    key_name: str | None = None
+    identity_file: str | None = None
+    agent: str | None = None
+    proxy_command: str | None = None
+    has_own_proxy: bool | None = None
+    sudo_password: pulumi.Input[str] | None = None
+    password_name: str | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -265,29 +272,19 @@ def preflight_input(spec: ClusterSpec) -> PreflightInput:
 
 def member_input(host: SshTarget) -> MemberInput:
     """The member on this host, without its revision. It has the same login as uploads."""
-    access = access_input(host, host.private_key)
-    if host.jump is not None:
-        access = replace(access, jump=access_input(host.jump, host.private_key))
     return MemberInput(
         name=host.name,
         address=host.address if host.member_address is None else host.member_address,
-        host=access,
+        host=access_input(host),
         host_identity=host.identity,
         data_volume=bool(host.data_device),
     )
 
 
-def access_input(
-    host: SshTarget | JumpTarget, private_key: pulumi.Input[str] | None
-) -> AccessInput:
-    """The login to this host, without its jump host."""
-    return AccessInput(
-        address=host.address,
-        port=host.port,
-        user=host.user,
-        host_key=host.host_key,
-        private_key=private_key,
-    )
+def access_input(login: SshLogin) -> AccessInput:
+    """The login, with its jump hosts."""
+    values = {field.name: getattr(login, field.name) for field in fields(SshLogin)}
+    return replace(AccessInput(**values), jump=access_input(login.jump) if login.jump else None)
 
 
 async def resolve_member(host: SshTarget) -> DesiredMember | None:

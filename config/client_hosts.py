@@ -5,8 +5,24 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
-from etcd_cluster.config.hosts import EXAMPLE_KEY, Jump
-from etcd_cluster.config.types import HOST_KEY_HELP, HostAddress, HostKey, User, pattern_check
+from etcd_cluster.config.logins import (
+    EXAMPLE_KEY,
+    IDENTITY_HELP,
+    KEY_HELP,
+    PROXY_HELP,
+    USER_HELP,
+    Jump,
+    LoginUser,
+    ProxyCommand,
+)
+from etcd_cluster.config.types import (
+    HOST_KEY_HELP,
+    HostAddress,
+    HostKey,
+    Label,
+    Text,
+    pattern_check,
+)
 from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
 
@@ -68,15 +84,15 @@ class ClientHostConfig(Strict):
         examples=["192.0.2.5"],
     )
     port: int = Field(default=22, ge=1, le=65535, description="The port of sshd.")
-    user: User = Field(
-        default="root",
-        description="The user for the login: root, or a user that can run sudo without a password.",
-    )
+    user: LoginUser = Field(default="root", description=USER_HELP)
     host_key: HostKey | None = Field(
         default=None,
         description=f"The ed25519 host key. Required with `address`. {HOST_KEY_HELP}",
         examples=[EXAMPLE_KEY],
     )
+    key: Label | None = Field(default=None, description=KEY_HELP)
+    identity_file: Text | None = Field(default=None, description=IDENTITY_HELP)
+    proxy_command: ProxyCommand | None = Field(default=None, description=PROXY_HELP)
     jump: Jump | None = Field(
         default=None,
         description="The jump host of this host. "

@@ -4,6 +4,16 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from etcd_cluster.config.logins import (
+    EXAMPLE_KEY,
+    IDENTITY_HELP,
+    KEY_HELP,
+    PROXY_HELP,
+    USER_HELP,
+    Jump,
+    LoginUser,
+    ProxyCommand,
+)
 from etcd_cluster.config.served_names import ENDPOINT_HELP, NAMES_HELP, EndpointName, ServedName
 from etcd_cluster.config.types import (
     CHECKSUM_HELP,
@@ -20,8 +30,6 @@ from etcd_cluster.config.types import (
 )
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import Gibibytes, Mebibytes
-
-EXAMPLE_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBG4dkYYbxd8TkYYBXb8RRW8yYZ+XkUhpGVBzxvBlpV9"
 
 
 class HypervisorSpec(Strict):
@@ -163,22 +171,6 @@ class LibvirtMember(Strict):
     )
 
 
-class Jump(Strict):
-    """A host that SSH connections to other hosts go through. It accepts the same key or agent."""
-
-    address: HostAddress = Field(
-        description="The address of the jump host.", examples=["198.51.100.9"]
-    )
-    port: int = Field(default=22, ge=1, le=65535, description="The port of sshd on the jump host.")
-    user: User = Field(
-        default="root", description="The user for the login. No program is run on the jump host."
-    )
-    host_key: HostKey = Field(
-        description=f"The ed25519 host key of the jump host. {HOST_KEY_HELP}",
-        examples=[EXAMPLE_KEY],
-    )
-
-
 class SshMember(Strict):
     """A member on an existing host, with access over SSH."""
 
@@ -203,10 +195,7 @@ class SshMember(Strict):
         examples=["198.51.100.22"],
     )
     port: int = Field(default=22, ge=1, le=65535, description="The port of sshd.")
-    user: User = Field(
-        default="root",
-        description="The user for the login: root, or a user that can run sudo without a password.",
-    )
+    user: LoginUser = Field(default="root", description=USER_HELP)
     host_key: HostKey = Field(
         description=f"The ed25519 host key of the host. {HOST_KEY_HELP}", examples=[EXAMPLE_KEY]
     )
@@ -228,6 +217,9 @@ class SshMember(Strict):
         "and another `host_key` does not. To add or remove this key rebuilds the member.",
         examples=["vm-104"],
     )
+    key: Label | None = Field(default=None, description=KEY_HELP)
+    identity_file: Text | None = Field(default=None, description=IDENTITY_HELP)
+    proxy_command: ProxyCommand | None = Field(default=None, description=PROXY_HELP)
     jump: Jump | None = Field(
         default=None,
         description="The jump host of this member. "

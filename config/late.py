@@ -15,10 +15,16 @@ from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
 # None of these decides which resources exist.
 MEMBER_KEYS = ("address", "ssh_address", "host_key", "machine_id")
 LOGIN_KEYS = ("address", "host_key")  # of a jump host, and of the host of a client
-SECRET_PLACES = (("ssh", "private_key"), ("backup", "credentials"), ("backup", "password"))
+SECRET_PLACES = (
+    ("ssh", "private_key"),
+    ("ssh", "sudo_password"),
+    ("backup", "credentials"),
+    ("backup", "password"),
+)
 LATE_ARGUMENTS = (
     "the address, ssh_address, host_key and machine_id of a member of kind ssh, "
     "the address and host_key of a jump host or of the host of a client, ssh.private_key, "
+    "ssh.sudo_password, each of ssh.private_keys and ssh.sudo_passwords, "
     "the password of a client, and the credentials, password and host_key of backup"
 )
 ED25519_HEADER = b"\0\0\0\x0bssh-ed25519\0\0\0\x20"
@@ -55,7 +61,7 @@ def may_be_late(place: Place, arguments: Mapping[str, Any]) -> bool:
 def is_secret_place(place: Place) -> bool:
     """Whether the value at this place is always a secret."""
     match place:
-        case ("clients", _, "password"):
+        case ("clients", _, "password") | ("ssh", "private_keys" | "sudo_passwords", _):
             return True
         case _:
             return place in SECRET_PLACES

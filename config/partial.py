@@ -13,8 +13,9 @@ from etcd_cluster.config.clients import ClientConfig
 from etcd_cluster.config.errors import Violation
 from etcd_cluster.config.files import Files
 from etcd_cluster.config.hosts import HypervisorSpec, Image, LibvirtMember, MachineSpec, SshMember
+from etcd_cluster.config.logins import Ssh
 from etcd_cluster.config.release import ReleaseSource
-from etcd_cluster.config.schema import Configuration, PortsConfig, Ssh
+from etcd_cluster.config.schema import Configuration, PortsConfig
 from etcd_cluster.etcd.settings import Settings
 
 M = TypeVar("M", bound=BaseModel)

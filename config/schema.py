@@ -8,8 +8,9 @@ from etcd_cluster.config.adoption import ClusterId
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.clients import ClientConfig
-from etcd_cluster.config.hosts import DeclaredMember, Hypervisors, Image, Jump, MachineSpec
+from etcd_cluster.config.hosts import DeclaredMember, Hypervisors, Image, MachineSpec
 from etcd_cluster.config.limits import Limits
+from etcd_cluster.config.logins import Ssh
 from etcd_cluster.config.preflight import PreflightConfig
 from etcd_cluster.config.profile import Profile
 from etcd_cluster.config.promotion import Promotion
@@ -20,7 +21,6 @@ from etcd_cluster.config.types import (
     HostSubnet,
     Label,
     Port,
-    PrivateKey,
     ServerName,
 )
 from etcd_cluster.etcd.model import Strict
@@ -36,21 +36,6 @@ class PortsConfig(Strict):
     peer: Port = Field(default=2380, description="The port for other members, with TLS.")
     metrics: Port = Field(
         default=2381, description="The port for metrics and health checks, without TLS."
-    )
-
-
-class Ssh(Strict):
-    """The SSH login to members of kind ssh."""
-
-    private_key: PrivateKey | None = Field(
-        default=None,
-        description="The private key in OpenSSH format, without a passphrase. Set it as a secret: "
-        "`pulumi config set --secret --path 'etcd-cluster:ssh.private_key' < KEYFILE`. "
-        "If not set, the SSH agent provides the key.",
-    )
-    jump: Jump | None = Field(
-        default=None,
-        description="The jump host for all members of kind ssh, and all hosts of clients.",
     )
 
 

@@ -13,10 +13,10 @@ from etcd_cluster.config.certificates import ADMIN, Certificates
 from etcd_cluster.config.clients import ClientConfig
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember, MachineSpec, SshMember
 from etcd_cluster.config.limits import Limits
+from etcd_cluster.config.logins import Ssh
 from etcd_cluster.config.preflight import PreflightConfig
 from etcd_cluster.config.profile import Profile, with_profile
 from etcd_cluster.config.promotion import Promotion
-from etcd_cluster.config.schema import Ssh
 from etcd_cluster.etcd.firewall import Networks
 from etcd_cluster.etcd.members import LOOPBACK, Member, Ports
 from etcd_cluster.etcd.settings import Settings

@@ -6,6 +6,7 @@ number from the state. So a host that has everything shows no difference.
 """
 
 import asyncio
+import json
 import re
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
@@ -20,6 +21,7 @@ from etcd_cluster.etcd import paths
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.preflight.host_checks import login_shell_error
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.stack.export import LOCAL_COMMAND
 from etcd_cluster.operations.state.desired import DesiredLimits
 from etcd_cluster.operations.state.inventory import Inventory, describe_missing
 from etcd_cluster.remote.host import SshTarget
@@ -28,6 +30,7 @@ from etcd_cluster.remote.shell_input import readable_input
 # For a preview. `pulumi up` leaves a host out only after the configured limits.
 QUICK = DesiredLimits(connect=0, observe=10)
 TRIGGER = re.compile(r"(.*?)(?: \(repeated (\d+)\))?", re.DOTALL)
+RELAYED = "relayed"  # marks the outputs of a resource that runs the command `relay`
 
 Recorded = Mapping[str, Any]  # the outputs of a resource in the state
 
@@ -97,6 +100,26 @@ class HostInstallation:
             return self.is_repeated
 
         return self._trigger(self._install_resource, is_needed)
+
+    def register(
+        self, resource: str, create: Callable[[bool], pulumi.Resource]
+    ) -> pulumi.Input[pulumi.Resource]:
+        """Registers an upload or `install`. `create` gets whether it uses the command `relay`.
+
+        For a host that is left out, Pulumi must create no resource, and none of another type.
+        """
+        needs_relay = self._host.needs_relay
+        is_new = self.is_new_on_known_host(resource)
+        was_relayed = RELAYED in self._outputs(resource)
+
+        async def create_after_look() -> pulumi.Resource:
+            if not await self.is_left_out():
+                return create(needs_relay)
+            return self._host.resources[-1] if is_new else create(was_relayed)
+
+        if is_new or (self.recorded_input and was_relayed != needs_relay):
+            return pulumi.Output.from_input(create_after_look())
+        return create(needs_relay)
 
     def is_new_on_known_host(self, resource: str) -> bool:
         """Whether the state has `install`, but not this resource. Then it has no inputs to keep."""
@@ -203,19 +226,37 @@ def installations(
     spec: ClusterSpec, hosts: Mapping[str, SshTarget], memory: Memory
 ) -> dict[str, HostInstallation]:
     """One for each host, by the name of its member."""
-    recorded = {
-        stack_state.resource_name(urn): resource["outputs"]
-        for urn, resource in memory.resources.items()
-        if resource["type"].startswith("command:")
-    }
     configured = DesiredLimits(connect=spec.limits.connect, observe=spec.limits.observe)
     limits = QUICK if pulumi.runtime.is_dry_run() else configured
     return {
         name: HostInstallation(
-            f"{spec.name}-{name}", host, recorded, probe=spec.probe, limits=limits
+            f"{spec.name}-{name}",
+            host,
+            _recorded_commands(memory, host),
+            probe=spec.probe,
+            limits=limits,
         )
         for name, host in hosts.items()
     }
+
+
+def _recorded_commands(memory: Memory, host: SshTarget) -> dict[str, Recorded]:
+    """The outputs of commands, by name. Those of `relay` get the form of pulumi-command.
+
+    If a run that changed the login has failed, the state has both types with one name.
+    """
+    recorded: dict[str, Recorded] = {}
+    for urn, resource in memory.resources.items():
+        name, outputs = stack_state.resource_name(urn), resource["outputs"]
+        is_local = resource["type"] == LOCAL_COMMAND
+        if is_local and name.endswith(("-install", "-upload")):
+            request = json.loads(outputs.get("stdin", "{}"))
+            work = {"stdin": request.get("shell_input"), "remotePath": request.get("remote_path")}
+            outputs = {**outputs, **work, RELAYED: True}
+        is_preferred = name not in recorded or is_local == host.needs_relay
+        if resource["type"].startswith("command:") and is_preferred:
+            recorded[name] = outputs
+    return recorded
 
 
 async def read_inventory(host: SshTarget, limits: DesiredLimits) -> Inventory | None:

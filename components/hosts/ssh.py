@@ -7,16 +7,15 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.hosts.logins import host_login
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import DesiredInput, member_input
-from etcd_cluster.config.hosts import Jump
 from etcd_cluster.config.late import is_new_machine
-from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.stack import export
-from etcd_cluster.remote.host import JumpTarget, SshTarget
+from etcd_cluster.remote.host import SshTarget
 
 LOGIN_KEYS = ("address", "ssh_address", "host_key")
 
@@ -69,15 +68,16 @@ def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> Ssh
         places = [("members", member, key) for key in keys]
         return late.value(lambda known: read(_declared(known, member)), *places)
 
-    return SshTarget(
-        name=member,
+    login = host_login(
+        late,
+        ("members", member),
+        lambda known: _declared(known, member),
         address=own(lambda known: known.login_address, "address", "ssh_address"),
+    )
+    return SshTarget(
+        **vars(login),
+        name=member,
         member_address=own(lambda known: str(known.address), "address"),
-        port=declared.port,
-        user=declared.user,
-        host_key=own(lambda known: known.host_key, "host_key"),
-        private_key=ssh_private_key(late),
-        jump=jump_target(late, lambda known: _declared(known, member).jump, ("members", member)),
         identity=identity,
         data_identity=identity,
         patience=int(spec.limits.boot if is_new_machine(declared) else spec.limits.connect),
@@ -137,38 +137,3 @@ def _declared(spec: ClusterSpec, member: str) -> SshMember:
     declared = spec.members[member]
     assert isinstance(declared, SshMember)  # noqa: S101  only these have an ExistingHost
     return declared
-
-
-def ssh_private_key(late: LateSpec) -> pulumi.Output[str] | None:
-    """The key for all existing hosts; None if the SSH agent has it."""
-
-    def read(spec: ClusterSpec) -> str:
-        if spec.ssh.private_key is None:
-            raise pulumi.RunError(f"{late.title}: the Output of ssh.private_key has no value")
-        return spec.ssh.private_key.get_secret_value()
-
-    if late.spec.ssh.private_key is None:
-        return None
-    return late.value(read, ("ssh", "private_key"))
-
-
-def jump_target(
-    late: LateSpec, own: Callable[[ClusterSpec], Jump | None], host_place: Place
-) -> JumpTarget | None:
-    """The jump host of the host at this place: its `own`, or else that of all hosts."""
-    has_own = own(late.spec) is not None
-    if not has_own and late.spec.ssh.jump is None:
-        return None
-    place = (*host_place, "jump") if has_own else ("ssh", "jump")
-
-    def jump(spec: ClusterSpec) -> Jump:
-        configured = own(spec) or spec.ssh.jump
-        assert configured is not None  # noqa: S101  no Output decides this
-        return configured
-
-    return JumpTarget(
-        address=late.value(lambda known: str(jump(known).address), place),
-        port=jump(late.spec).port,
-        user=jump(late.spec).user,
-        host_key=late.value(lambda known: jump(known).host_key, place),
-    )

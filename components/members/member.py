@@ -9,7 +9,7 @@ import pulumi
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.members import backup, timers
+from etcd_cluster.components.members import backup, relayed, timers
 from etcd_cluster.components.members.credentials import Credentials, served_name
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.operation_input import MemberInput, RevisionInput, member_input
@@ -102,15 +102,20 @@ class MemberFiles(Component):
             client_expiry=shared.client_expiry,
         )
         refuse_csh = pulumi.ResourceHook(f"{name}-shell", installed.refuse_csh)
-        install = commands.run_script(
-            f"{name}-install",
-            replace(host, before_write=(*host.before_write, refuse_csh)),
-            script,
-            trigger=installed.install_trigger(),
-            recorded_input=installed.recorded_input,
-            shown=spec.backup is not None,
-            opts=self.child(depends_on=uploads, transforms=installed.keep_if_left_out()),
-        )
+
+        def register(is_relayed: bool) -> pulumi.Resource:
+            run_script = relayed.run_script if is_relayed else commands.run_script
+            return run_script(
+                f"{name}-install",
+                replace(host, before_write=(*host.before_write, refuse_csh)),
+                script,
+                trigger=installed.install_trigger(),
+                recorded_input=installed.recorded_input,
+                shown=spec.backup is not None,
+                opts=self.child(depends_on=uploads, transforms=installed.keep_if_left_out()),
+            )
+
+        install = installed.register(f"{name}-install", register)
         revision = _revision(spec, host.name, settings, credentials)
         self.desired = replace(member_input(host), revision=revision)
         self.not_after = credentials.not_after

@@ -12,6 +12,7 @@ import pulumi
 
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
+from etcd_cluster.components.members import relayed
 from etcd_cluster.components.operation_input import resolve_member
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.etcd.versions import authentication_fault, known_fault
@@ -55,23 +56,17 @@ class Software(Component):
         remote_path = f".etcd-cluster-{store}.archive"
         self.uploaded = f"~/{remote_path}"
 
-        def register() -> pulumi.Resource:
+        def register(is_relayed: bool) -> pulumi.Resource:
             options = self.child(
                 depends_on=list(host.resources),
                 hooks=upload_error_hooks(resource, host, file, remote_path),
                 transforms=installed.keep_if_left_out(),
             )
             trigger = installed.upload_trigger(resource, store, remote_path)
-            return commands.upload_file(
-                resource, host, file, remote_path, trigger=trigger, opts=options
-            )
+            upload_file = relayed.upload_file if is_relayed else commands.upload_file
+            return upload_file(resource, host, file, remote_path, trigger=trigger, opts=options)
 
-        async def register_unless_left_out() -> pulumi.Resource:
-            return host.resources[-1] if await installed.is_left_out() else register()
-
-        if installed.is_new_on_known_host(resource):
-            return pulumi.Output.from_input(register_unless_left_out())
-        return register()
+        return installed.register(resource, register)
 
 
 def warn_of_known_faults(spec: ClusterSpec) -> None:

@@ -10,7 +10,7 @@ from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd import kubeadm, paths
 
 OF_PLAIN = ("directory", "owner", "reload", "check")
-LOGIN_KEYS = ("port", "user", "host_key", "jump")
+LOGIN_KEYS = ("port", "user", "host_key", "key", "identity_file", "proxy_command", "jump")
 
 
 def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
@@ -73,10 +73,10 @@ def check_distinct_places(draft: Draft) -> Iterator[Violation]:
 def _login(draft: Draft, name: str, host: ClientHostConfig) -> object:
     """With another port or jump host, the same address can be another host."""
     if host.address is not None:
-        return str(host.address), host.port, host.jump
+        return str(host.address), host.port, host.jump or host.proxy_command
     member = draft.members.get(name)
     if isinstance(member, SshMember):
-        return member.login_address, member.port, member.jump
+        return member.login_address, member.port, member.jump or member.proxy_command
     return (str(member.address), host.port, None) if member else name
 
 

@@ -79,7 +79,8 @@ def check_distinct_ssh_addresses(draft: Draft) -> Iterator[Violation]:
     # Members with `ssh_address` come last, so that the error is at this key.
     for name in sorted(members, key=lambda name: members[name].ssh_address is not None):
         member = members[name]
-        first = name_by_login.setdefault((member.login_address, member.port, member.jump), name)
+        login = (member.login_address, member.port, member.jump or member.proxy_command)
+        first = name_by_login.setdefault(login, name)
         if first != name and member.ssh_address:  # `check_distinct_addresses` compares the others
             yield Violation(
                 key=key_path(("members", name, "ssh_address")),

@@ -13,9 +13,10 @@ from pathlib import Path
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.remote.host import JumpTarget, SshTarget
+from etcd_cluster.remote.host import SshLogin, SshTarget
 from etcd_cluster.remote.shell_input import shell_input
 from etcd_cluster.shell import library
+from etcd_cluster.shell.arguments import quote_argument
 
 SCRIPTS = Path(__file__).parent / "scripts"
 DIAL_SECONDS = 15
@@ -35,13 +36,13 @@ def connection_args(host: SshTarget) -> command.remote.ConnectionArgs:
     )
 
 
-def _proxy_args(host: SshTarget, jump: JumpTarget) -> command.remote.ProxyConnectionArgs:
+def _proxy_args(host: SshTarget, jump: SshLogin) -> command.remote.ProxyConnectionArgs:
     return command.remote.ProxyConnectionArgs(
         host=jump.address,
         port=float(jump.port),
         user=jump.user,
         host_key=jump.host_key,
-        private_key=host.private_key,
+        private_key=jump.private_key,
         dial_error_limit=host.dial_error_limit,
         per_dial_timeout=DIAL_SECONDS,
     )
@@ -93,14 +94,7 @@ def script_text(*names: str, **values: str) -> str:
 def command_line(user: str, arguments: Sequence[str]) -> str:
     """The command for the login shell of `user`, which runs a `shell_input` as root."""
     sudo = "" if user == "root" else "sudo -n "
-    return " ".join([f"{sudo}bash -s --", *map(_quote_argument, arguments)])
-
-
-def _quote_argument(argument: str) -> str:
-    """`~/` is the home of the user who logs in."""
-    if argument.startswith("~/"):
-        return f'"$HOME"/{shlex.quote(argument[2:])}'
-    return shlex.quote(argument)
+    return " ".join([f"{sudo}bash -s --", *map(quote_argument, arguments)])
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -110,6 +104,11 @@ class InstallScript:
     text: pulumi.Input[str]
     arguments: Sequence[pulumi.Input[str]]
     stdin: pulumi.Input[str]
+
+    def shell_input(self, recorded: str) -> pulumi.Output[str]:
+        """The input of its shell. `recorded` is the input that the state has, if any."""
+        text_and_input = pulumi.Output.all(self.text, self.stdin)
+        return text_and_input.apply(lambda values: shell_input(values[0], values[1], recorded))
 
 
 def run_script(
@@ -129,14 +128,11 @@ def run_script(
     A delete changes nothing on the host, because uploaded files do not affect the running member.
     """
     arguments = pulumi.Output.all(*script.arguments)
-    text_and_input = pulumi.Output.all(script.text, script.stdin)
     return command.remote.Command(
         name,
         connection=connection_args(host),
         create=arguments.apply(lambda values: command_line(host.user, values)),
-        stdin=text_and_input.apply(
-            lambda values: shell_input(values[0], values[1], recorded_input)
-        ),
+        stdin=script.shell_input(recorded_input),
         triggers=[trigger],
         add_previous_output_in_env=False,
         logging=command.remote.Logging.STDERR if shown else command.remote.Logging.NONE,

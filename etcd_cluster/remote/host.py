@@ -9,27 +9,38 @@ SECONDS_PER_DIAL = 5  # each later attempt
 
 
 @dataclass(frozen=True, kw_only=True)
-class JumpTarget:
-    """A jump host. The login uses the private key of the host behind it."""
+class SshLogin:
+    """The login to a host or a jump host. It has the fields of an `SshAccess`."""
 
-    address: pulumi.Input[str]
-    user: str
-    host_key: pulumi.Input[str]
-    port: int = 22
-
-
-@dataclass(frozen=True, kw_only=True)
-class SshTarget:
-    """The SSH access to a host, and its identity. Only components/hosts/ knows its kind."""
-
-    name: str
     address: pulumi.Input[str]  # for SSH
     user: str
     host_key: pulumi.Input[str]  # in OpenSSH format; it is pinned, so no other key is accepted
     port: int = 22
-    member_address: pulumi.Input[str] | None = None  # for etcd; None: the same
     private_key: pulumi.Input[str] | None = None  # None: the SSH agent provides the key
-    jump: JumpTarget | None = None
+    jump: "SshLogin | None" = None
+    key_name: str | None = None
+    identity_file: str | None = None
+    agent: str | None = None
+    proxy_command: str | None = None
+    has_own_proxy: bool | None = None
+    sudo_password: pulumi.Input[str] | None = None
+    password_name: str | None = None
+
+    @property
+    def needs_relay(self) -> bool:
+        """Whether pulumi-command cannot log in like this, so that our own client has to."""
+        if self.jump and (self.jump.jump or self.jump.needs_relay):
+            return True
+        unknown = (self.identity_file, self.agent, self.proxy_command, self.sudo_password)
+        return any(value is not None for value in unknown)
+
+
+@dataclass(frozen=True, kw_only=True)
+class SshTarget(SshLogin):
+    """The SSH access to a host, and its identity. Only components/hosts/ knows its kind."""
+
+    name: str
+    member_address: pulumi.Input[str] | None = None  # for etcd; None: the same
     identity: pulumi.Input[str]  # changes when the machine was rebuilt
     data_identity: pulumi.Input[str]  # changes when the data directory starts empty
     data_device: str = ""  # the block device of the data directory, if it has its own

@@ -1,8 +1,6 @@
 """The limit of sessions, with the sshd of the lab's image on loopback. It needs no machines."""
 
 import asyncio
-import socket
-import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -15,41 +13,17 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.client_hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.observed import Observation
-from tests.engine.stack import PROJECT
-from tests.operations.ssh.servers import HOST, LOOPBACK, USER, public, run, target
+from tests.engine.sshd import running_sshd
+from tests.operations.ssh.servers import run, target
 
 pytestmark = pytest.mark.usefixtures("the_lab")
-IN_IMAGE = """
-mount --bind -o ro "$1" "$1"
-mount --rbind /dev "$1/dev"
-mount --rbind /proc "$1/proc"
-mount --bind "$2" "$1/run"
-exec chroot "$1" /usr/sbin/sshd -D -e -f /run/sshd_config
-"""
 CLOCK = Script("clock")
 
 
 @contextmanager
 def sshd(folder: Path, sessions: int) -> Iterator[DesiredMember]:
-    """Its host has the folder as /run. Afterwards, the file `log` has its output."""
-    with socket.create_server((LOOPBACK, 0)) as free:
-        port = free.getsockname()[1]
-    (folder / "sshd").mkdir(0o755)
-    (folder / "key").touch(0o600)
-    (folder / "key").write_bytes(HOST.export_private_key())
-    (folder / "users").write_text(public(USER))
-    (folder / "sshd_config").write_text(
-        f"ListenAddress {LOOPBACK}:{port}\nHostKey /run/key\nAuthorizedKeysFile /run/users\nMaxSessions {sessions}\n"
-        "UsePAM yes\n"
-    )
-    argv = ["unshare", "--mount", "sh", "-ec", IN_IMAGE, "sshd", PROJECT / ".cache/image/root-12", folder]
-    with subprocess.Popen(argv, stderr=subprocess.PIPE, text=True) as server:
-        try:
-            assert "Server listening" in server.stderr.readline()
-            yield target("m1", port)
-        finally:
-            server.terminate()
-            (folder / "log").write_text(server.communicate(timeout=60)[1])
+    with running_sshd(folder, f"MaxSessions {sessions}") as port:
+        yield target("m1", port)
 
 
 def logins(folder: Path) -> int:

@@ -3,10 +3,11 @@
 import asyncio
 import os
 from collections.abc import AsyncIterator, Sequence
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any
 
 from etcd_cluster.operations.ssh.attempts import ClosedError
+from etcd_cluster.operations.ssh.identity_file import identity_keys, identity_problem
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.state import observed
 from etcd_cluster.operations.state.desired import SshAccess
@@ -32,10 +33,14 @@ NO_ANSWER = (
     "the SSH agent (SSH_AUTH_SOCK) does not list its keys: "
     "restart the SSH agent, or set ssh.private_key"
 )
+REJECTED = "the host rejects the SSH user or key"
+TOO_MANY_KEYS = (
+    "the SSH agent has more keys than sshd tries. Name the right public key in ssh.identity_file"
+)
 ADVICE = {  # by the class of asyncssh's error
     "HostKeyNotVerifiable": OTHER_HOST_KEY,
     "KeyImportError": UNREADABLE_KEY,
-    "PermissionDenied": "the host rejects the SSH user or key",
+    "PermissionDenied": REJECTED,
 }
 
 
@@ -68,14 +73,41 @@ def connect_options(access: SshAccess) -> dict[str, Any]:
 
 
 @asynccontextmanager
-async def login_keys(
-    access: SshAccess,
-) -> AsyncIterator[Sequence[asyncssh.SSHKey | asyncssh.SSHKeyPair]]:
-    """The keys for the login: the configured key, otherwise those of the SSH agent."""
+async def login_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKeyPair]]:
+    """The keys for the login, that of `identity_file` first. It explains a refused certificate."""
+    file = access.identity_file
+    async with AsyncExitStack() as stack:
+        keys: Sequence[asyncssh.SSHKeyPair] = ()
+        try:
+            keys = await stack.enter_async_context(_stored_or_agent_keys(access))
+        except NoAccessError:
+            if not file:
+                raise
+        first = identity_keys(file, keys) if file else []
+        keys = [*first, *(key for key in keys if key not in first)]
+        if not keys:
+            raise NoAccessError(identity_problem(file, keys))
+        try:
+            yield keys
+        except asyncssh.PermissionDenied:
+            if problem := identity_problem(file, keys):
+                raise NoAccessError(f"{REJECTED}: {problem}") from None
+            raise
+        except asyncssh.ProtocolError as error:
+            if "Too many authentication failures" in error.reason:
+                raise NoAccessError(f"{REJECTED}: {TOO_MANY_KEYS}") from None
+            raise
+
+
+@asynccontextmanager
+async def _stored_or_agent_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKeyPair]]:
     if access.private_key is not None:
-        yield [asyncssh.import_private_key(access.private_key.get_secret_value())]
+        key = asyncssh.import_private_key(access.private_key.get_secret_value())
+        yield asyncssh.load_keypairs([key])
         return
-    socket = os.environ.get("SSH_AUTH_SOCK")
+    if access.key_name:
+        raise NoAccessError(f"there is no SSH key: set ssh.private_keys.{access.key_name}")
+    socket = _agent_socket(access)
     if not socket:
         raise NoAccessError(NO_KEY)
     try:
@@ -87,6 +119,11 @@ async def login_keys(
     finally:
         # Do not wait for the end: that raises an error if the agent has closed the connection.
         agent.close()
+
+
+def _agent_socket(access: SshAccess) -> str:
+    configured = os.path.expanduser(os.path.expandvars(access.agent or ""))
+    return configured if os.path.exists(configured) else os.environ.get("SSH_AUTH_SOCK", "")
 
 
 async def _agent_keys(agent: asyncssh.SSHAgentClient) -> Sequence[asyncssh.SSHKeyPair]:
@@ -135,8 +172,3 @@ def jump_host_error(jump: SshAccess, error: Exception) -> NoAccessError:
         refused=is_login_refused(error) or has_other_key,
         exists=is_host_present(error) or has_other_key,
     )
-
-
-def with_jump_hosts(access: SshAccess) -> tuple[SshAccess, ...]:
-    """A host and the jump hosts before it."""
-    return (access, *with_jump_hosts(access.jump)) if access.jump else (access,)

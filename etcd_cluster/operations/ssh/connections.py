@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from functools import partial
 from math import inf
 from types import TracebackType
-from typing import Self
+from typing import Any, Self
 
-from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
+from etcd_cluster.operations.errors import OperationError, UnreachableError
 from etcd_cluster.operations.ssh.attempts import Attempts
 from etcd_cluster.operations.ssh.auth import (
     NoAccessError,
@@ -20,24 +20,32 @@ from etcd_cluster.operations.ssh.auth import (
     is_login_refused,
     jump_host_error,
     login_keys,
-    with_jump_hosts,
 )
 from etcd_cluster.operations.ssh.handover import Route, close_route, keep_route, take_route
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.overflow import Overflow
+from etcd_cluster.operations.ssh.proxy import ProxyProcess
 from etcd_cluster.operations.ssh.script import BEGUN, Script
-from etcd_cluster.operations.ssh.session import ERROR_LENGTH, SshSession, error_text, time_limit
+from etcd_cluster.operations.ssh.session import (
+    ERROR_LENGTH,
+    SshSession,
+    own_exit_code,
+    script_error,
+    time_limit,
+)
 from etcd_cluster.operations.ssh.shells import Shells
+from etcd_cluster.operations.ssh.sudo import SudoError
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
-from etcd_cluster.operations.state.faults import reported_fault
 
 ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until the next one
 ATTEMPTS = 4  # at least so many attempts fit into limits.observe
 REFUSED = 30.0  # seconds until a new attempt after a refused login
 ANSWER = 30.0  # seconds for the first line of a session
+NEEDS_PASSWORD = "cannot use sudo without a password"  # noqa: S105
 NO_SUDO = (
-    "cannot use sudo without a password: allow this in sudoers (NOPASSWD: ALL), or log in as root"
+    f"{NEEDS_PASSWORD}: allow this in sudoers (NOPASSWD: ALL), "
+    "set the secret ssh.sudo_password, or log in as root"
 )
 NO_SHELL = "gets no shell: check the login shell of this user"
 
@@ -77,7 +85,7 @@ class Connections:
         self._taken: list[Route] = []  # they can have several connections to one jump host
         self._dialers: dict[SshAccess, _Dialer] = {}
         for target in targets:
-            for access in with_jump_hosts(target.host):
+            for access in target.host.with_jump_hosts:
                 self._dialers.setdefault(access, _Dialer(patience, Attempts(is_vm=False)))
             self._dialers[target.host].attempts.is_vm = target.data_volume
         self._overflows = {
@@ -85,7 +93,7 @@ class Connections:
             for access in self._access.values()
         }
         self._shells = {
-            name: Shells(access.user, self._overflows[access].start_command)
+            name: Shells(access, self._overflows[access].start_command)
             for name, access in self._access.items()
         }
         self._host_locks = HostLocks(self, run, turn)  # waits `turn` seconds for another run
@@ -159,7 +167,7 @@ class Connections:
                 first_line = (await process.stdout.readline()).strip()
                 if first_line:
                     await process.stderr.readuntil(BEGUN)
-                    return SshSession(name, connection, process, first_line)
+                    return SshSession(name, script.name, connection, process, first_line)
             except asyncio.IncompleteReadError as error:
                 login_output = str(error.partial)
             result = await process.wait()
@@ -171,6 +179,8 @@ class Connections:
         access = self._access[name]
         try:
             yield await self._reuse_or_connect(access)
+        except SudoError as error:
+            raise UnreachableError(name, str(error), refused=True) from None
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
             await self._disconnect(access)
             raise UnreachableError(
@@ -185,7 +195,8 @@ class Connections:
     ) -> OperationError:
         """The error of a script; `login_output` is the standard output from before it started."""
         access = self._access[name]
-        if result.exit_status is None or result.exit_status < 0:
+        code = await own_exit_code(result, self._open.get(access))
+        if code is None:
             await self._disconnect(access)
             return UnreachableError(name, f"the connection was lost while '{script.name}' ran")
         login_errors, begun, stderr = str(result.stderr or "").partition(BEGUN)
@@ -194,8 +205,7 @@ class Connections:
             problem = NO_SHELL if access.user == "root" else NO_SUDO
             reason = f"the user {access.user} {problem} (output: {output or 'none'})"
             return UnreachableError(name, reason, refused=True)
-        fault = reported_fault(stderr)
-        return ScriptError(name, script.name, result.exit_status, error_text(stderr), fault)
+        return script_error(name, script.name, code, stderr)
 
     async def _disconnect(self, access: SshAccess) -> None:
         self._overflows[access].close()
@@ -236,8 +246,9 @@ class Connections:
         while True:
             try:
                 tunnel = await self._open_tunnel(access.jump) if access.jump else None
-                async with login_keys(access) as keys, asyncio.timeout(self._attempt_seconds):
-                    return await asyncssh.connect(**options, client_keys=keys, tunnel=tunnel)
+                async with login_keys(access) as keys:
+                    attempt = options | {"client_keys": keys, "tunnel": tunnel}
+                    return await _connect(access, attempt, self._attempt_seconds)
             except (asyncssh.HostKeyNotVerifiable, NoAccessError):
                 raise
             except (OSError, asyncssh.Error, TimeoutError) as error:
@@ -255,3 +266,18 @@ class Connections:
             return await self._reuse_or_connect(jump)
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
             raise jump_host_error(jump, error) from None
+
+
+async def _connect(
+    access: SshAccess, options: dict[str, Any], seconds: float
+) -> asyncssh.SSHClientConnection:
+    """One attempt."""
+    if not access.proxy_command:
+        async with asyncio.timeout(seconds):
+            return await asyncssh.connect(**options)
+    proxy = ProxyProcess(access)
+    with proxy.connecting(seconds):
+        async with asyncio.timeout(seconds):
+            return await asyncssh.connect(
+                **options, sock=proxy.socket, client_factory=lambda: proxy
+            )

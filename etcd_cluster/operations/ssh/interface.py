@@ -23,7 +23,7 @@ class Session(Protocol):
         """Sends a heartbeat of this run; does nothing if the script has ended."""
 
     async def ask(self, question: str, seconds: float) -> str:
-        """The answer; UnreachableError if there is none."""
+        """The answer; ScriptError if the script has ended, or else UnreachableError."""
 
     async def end(self) -> None:
         """Returns when the script has ended."""

@@ -1,22 +1,45 @@
 """A script that runs on a host: its time limit, and a session that stays open."""
 
 import asyncio
+import signal
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 
-from etcd_cluster.operations.errors import UnreachableError
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.auth import failure_reason
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.faults import with_sentences
+from etcd_cluster.operations.state.faults import reported_fault, with_sentences
 
 ERROR_LENGTH = 1200  # characters of a script's error output that are shown
+STILL_THERE = 5.0  # seconds for a host to answer after a signal has killed a script
 CLOSING = 2.0  # seconds that a session may take to end
 
 
 def error_text(stderr: str) -> str:
     """What a user sees of the error output of a script."""
     return with_sentences(stderr).strip()[-ERROR_LENGTH:]
+
+
+async def own_exit_code(
+    result: asyncssh.SSHCompletedProcess, connection: asyncssh.SSHClientConnection | None
+) -> int | None:
+    """The exit code of a script, as a shell has it; None if it has ended with its host."""
+    code = result.returncode
+    if code is None or code >= 0:
+        return code
+    if connection is None or -code in (signal.SIGHUP, signal.SIGTERM):  # as in a shutdown
+        return None
+    with suppress(OSError, asyncssh.Error):
+        async with asyncio.timeout(STILL_THERE):
+            if (await connection.run("true", encoding=None)).exit_status == 0:
+                return 128 - code
+    return None
+
+
+def script_error(name: str, script: str, code: int, stderr: str) -> ScriptError:
+    """The error of a script that has failed on a host that answers."""
+    return ScriptError(name, script, code, error_text(stderr), reported_fault(stderr))
 
 
 @asynccontextmanager
@@ -36,12 +59,14 @@ class SshSession:
     def __init__(
         self,
         name: str,
+        script: str,
         connection: asyncssh.SSHClientConnection,
         process: "asyncssh.SSHClientProcess[str]",
         first_line: str,
     ) -> None:
         self.first_line = first_line
         self._name = name
+        self._script = script
         self._connection = connection
         self._process = process
 
@@ -58,10 +83,11 @@ class SshSession:
             self._process.stdin.write("\n")
 
     async def ask(self, question: str, seconds: float) -> str:
-        """The answer; UnreachableError if it is not complete in time."""
+        """The answer; ScriptError if the script has ended, or else UnreachableError."""
         try:
             async with asyncio.timeout(seconds):
-                self._process.stdin.write(f"{question}\n")
+                with suppress(BrokenPipeError):  # then its exit code has the reason
+                    self._process.stdin.write(f"{question}\n")
                 return await self._read_answer()
         except (OSError, asyncssh.Error, TimeoutError) as error:
             raise UnreachableError(self._name, failure_reason(error)) from None
@@ -73,8 +99,12 @@ class SshSession:
             if line == ".\n":
                 return "".join(lines)
             lines.append(line)
-        stderr = str(await self._process.stderr.read())
-        raise UnreachableError(self._name, error_text(stderr) or "the connection was lost")
+        result = await self._process.wait()
+        stderr = str(result.stderr or "")
+        code = await own_exit_code(result, self._connection)
+        if code is None:
+            raise UnreachableError(self._name, error_text(stderr) or "the connection was lost")
+        raise script_error(self._name, self._script, code, stderr)
 
     async def end(self) -> None:
         """Returns when the script has ended, or after CLOSING seconds."""

@@ -5,12 +5,16 @@ request. That saves a session of sshd, sudo and three starts of bash, and two ro
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import BEGUN, ENDED, Script
+from etcd_cluster.operations.ssh.sudo import start_root_shell
+from etcd_cluster.operations.state.desired import SshAccess
+from etcd_cluster.shell.arguments import quote_argument
 
 # Starts a command on the host of this connection.
 StartCommand = Callable[
@@ -27,20 +31,32 @@ class _Shell:
 class Shells:
     """Starts scripts on the host of one member. At most one shell waits between them."""
 
-    def __init__(self, user: str, start_command: StartCommand) -> None:
+    def __init__(self, access: SshAccess, start_command: StartCommand) -> None:
         self._start_command = start_command
-        self._command = "bash -s" if user == "root" else "sudo -n bash -s"
+        self._access = access
         self._waiting: _Shell | None = None
 
     async def start(
         self, connection: asyncssh.SSHClientConnection, script: Script
     ) -> "asyncssh.SSHClientProcess[str]":
         """Starts the script in a new shell."""
+        return await self.feed(connection, script.shell_input)
+
+    async def feed(
+        self, connection: asyncssh.SSHClientConnection, text: str, arguments: Sequence[str] = ()
+    ) -> "asyncssh.SSHClientProcess[str]":
+        """Starts a new shell with this input and these arguments."""
         await self._end_waiting_shell()  # a hardened sshd allows only two sessions at a time
-        process = await self._start_command(connection, self._command)
+        start = partial(self._start_command, connection)
+        quoted = " ".join(map(quote_argument, arguments))
+        if secret := self._access.sudo_password:
+            process = await start_root_shell(start, self._access, secret.get_secret_value(), quoted)
+        else:
+            shell = "bash -s" if self._access.user == "root" else "sudo -n bash -s"
+            process = await start(f"{shell} -- {quoted}" if quoted else shell)
         # If sudo or the login has already failed, its output has the reason.
         with suppress(BrokenPipeError):
-            process.stdin.write(script.shell_input)
+            process.stdin.write(text)
         return process
 
     async def run(

@@ -4,12 +4,11 @@ from typing import TYPE_CHECKING
 
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import RecordedCluster
-from etcd_cluster.operations.stack.logins import jump_access
+from etcd_cluster.operations.stack.logins import host_access
 from etcd_cluster.operations.state.desired import (
     Desired,
     DesiredClient,
     DesiredClientHost,
-    SshAccess,
 )
 
 if TYPE_CHECKING:  # slow to import
@@ -75,13 +74,5 @@ def _with_login(
         is_member = host.name in desired.names
         login = desired.target(host.name).host if is_member else host.login
         return host.model_copy(update={"login": login})
-    key = spec.ssh.private_key
-    login = SshAccess(
-        address=str(declared.address),
-        port=declared.port,
-        user=declared.user,
-        host_key=str(declared.host_key),
-        private_key=key,
-        jump=jump_access(declared.jump or spec.ssh.jump, key),
-    )
+    login = host_access(spec.ssh, host.name, declared, str(declared.address))
     return host.model_copy(update={"login": login})

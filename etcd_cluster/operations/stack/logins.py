@@ -5,7 +5,7 @@ If the keys of a cluster are arguments in a program, the state has the newest va
 The schema of the configuration is slow to import, so this module does not import it at run time.
 """
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from pydantic import SecretStr
@@ -14,7 +14,9 @@ from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAcc
 from etcd_cluster.operations.state.subject import is_in_program
 
 if TYPE_CHECKING:
-    from etcd_cluster.config.hosts import Jump
+    from etcd_cluster.config.client_hosts import ClientHostConfig
+    from etcd_cluster.config.hosts import SshMember
+    from etcd_cluster.config.logins import Jump, JumpHop, Ssh
     from etcd_cluster.config.spec import ClusterSpec
 
 
@@ -30,8 +32,8 @@ def read_current_spec(desired: Desired) -> "ClusterSpec | None":
 def with_recorded_login(member: DesiredMember, records: Sequence[DesiredMember]) -> DesiredMember:
     """The member with the newest login to its machine. `records` ends with the newest one.
 
-    No run updates the record of a member that has left the program. But all existing hosts have
-    one private key, so that of the newest record counts.
+    No run updates the record of a member that has left the program. But existing hosts share
+    their keys and their password, so those of the newest record count.
     """
     if member.data_volume or not records:
         return member
@@ -39,9 +41,19 @@ def with_recorded_login(member: DesiredMember, records: Sequence[DesiredMember])
     for record in records:
         if record.name == member.name and record.host.host_key == login.host_key:
             login = record.host
-    key = {"private_key": records[-1].host.private_key}
-    jump = login.jump and login.jump.model_copy(update=key)
-    return member.model_copy(update={"host": login.model_copy(update={**key, "jump": jump})})
+    keys = {hop.key_name: hop.private_key for one in records for hop in one.host.with_jump_hosts}
+    login = _with_keys(login, keys)
+    for record in records:
+        if (record.host.user, record.host.password_name) == (login.user, login.password_name):
+            login = login.model_copy(update={"sudo_password": record.host.sudo_password})
+    return member.model_copy(update={"host": login})
+
+
+def _with_keys(login: SshAccess, keys: Mapping[str | None, SecretStr | None]) -> SshAccess:
+    """The login with these private keys, by their names. Other keys stay."""
+    jump = login.jump and _with_keys(login.jump, keys)
+    key = keys.get(login.key_name, login.private_key)
+    return login.model_copy(update={"private_key": key, "jump": jump})
 
 
 def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
@@ -79,31 +91,59 @@ def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
     if member.data_volume:
         return login
     declared = spec.members.get(member.name)
-    jump = spec.ssh.jump
     if declared is not None and declared.kind == "ssh" and declared.host_key == login.host_key:
-        same_machine = {
-            "address": declared.login_address,
-            "user": declared.user,
-            "port": declared.port,
-            "jump": None,
-        }
-        login = login.model_copy(update=same_machine)
-        jump = declared.jump or jump
-    private_key = spec.ssh.private_key
-    jump_login = jump_access(jump, private_key)
-    if jump_login is None and login.jump is not None:
-        jump_login = login.jump.model_copy(update={"private_key": private_key})
-    return login.model_copy(update={"private_key": private_key, "jump": jump_login})
+        return host_access(spec.ssh, member.name, declared, declared.login_address)
+    return former_host_access(spec.ssh, member.name, login)
 
 
-def jump_access(jump: "Jump | None", private_key: SecretStr | None) -> SshAccess | None:
-    """The login to a configured jump host; None without one."""
-    if jump is None:
-        return None
+def former_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess:
+    """The login to a host that has left the configuration, with what `ssh` has for all hosts."""
+    current: dict[str, object] = {
+        "agent": ssh.agent,
+        "identity_file": recorded.identity_file or ssh.identity_file,
+    }
+    # Its own password may have left together with the host.
+    if name in ssh.sudo_passwords or (ssh.sudo_password and not recorded.password_name):
+        current["sudo_password"] = ssh.password_of(name, recorded.user)
+    if (ssh.jump or ssh.proxy_command) and not recorded.has_own_proxy:
+        current |= {"jump": _jump_access(ssh, ssh.jump), "proxy_command": ssh.proxy_command}
+    keys = {None: ssh.private_key} | ssh.private_keys
+    return _with_keys(recorded.model_copy(update=current), keys)
+
+
+def host_access(
+    ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", address: str
+) -> SshAccess:
+    """The login to a configured host, as components/hosts/logins.py records it."""
+    route = ssh.route_of(host)
+    of_host = {
+        "proxy_command": route.proxy_command,
+        "has_own_proxy": bool(host.proxy_command),
+        "sudo_password": ssh.password_of(name, host.user),
+        "password_name": name if name in ssh.sudo_passwords else None,
+    }
+    return _hop_access(ssh, host, address, _jump_access(ssh, route.jump)).model_copy(update=of_host)
+
+
+def _jump_access(ssh: "Ssh", jump: "Jump | None") -> SshAccess | None:
+    access = None
+    for hop in jump.hops if jump else ():
+        access = _hop_access(ssh, hop, str(hop.address), access)
+    return access
+
+
+def _hop_access(
+    ssh: "Ssh", hop: "SshMember | ClientHostConfig | JumpHop", address: str, jump: SshAccess | None
+) -> SshAccess:
     return SshAccess(
-        address=str(jump.address),
-        port=jump.port,
-        user=jump.user,
-        host_key=jump.host_key,
-        private_key=private_key,
+        address=address,
+        port=hop.port,
+        user=hop.user,
+        host_key=str(hop.host_key),
+        private_key=ssh.key_of(hop.key),
+        jump=jump,
+        key_name=hop.key,
+        identity_file=hop.identity_file or ssh.identity_file,
+        agent=ssh.agent,
+        proxy_command=hop.proxy_command,
     )

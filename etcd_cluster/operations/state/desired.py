@@ -41,6 +41,18 @@ class SshAccess(Record):
     host_key: str  # "ssh-ed25519 AAAA...": pinned, never learned
     private_key: SecretStr | None = None
     jump: "SshAccess | None" = None
+    key_name: str | None = None  # `private_key` is this one of `ssh.private_keys`
+    identity_file: str | None = None
+    agent: str | None = None
+    proxy_command: str | None = None
+    has_own_proxy: bool = False  # `proxy_command` is not that of all hosts
+    sudo_password: SecretStr | None = None
+    password_name: str | None = None  # `sudo_password` is this one of `ssh.sudo_passwords`
+
+    @property
+    def with_jump_hosts(self) -> "tuple[SshAccess, ...]":
+        """This host and the jump hosts before it."""
+        return (self, *self.jump.with_jump_hosts) if self.jump else (self,)
 
 
 class Revision(Record):

@@ -13,7 +13,7 @@ from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.finding import Finding, error
 from etcd_cluster.operations.preflight.gather import visit_hosts
 from etcd_cluster.operations.preflight.uploads import Uploads
-from etcd_cluster.operations.stack.logins import jump_access
+from etcd_cluster.operations.stack.logins import host_access
 from etcd_cluster.operations.state.desired import (
     Desired,
     DesiredMember,
@@ -80,11 +80,5 @@ def desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
 
 
 def _login(spec: ClusterSpec, member: SshMember, key: LoginKey) -> SshAccess:
-    return SshAccess(
-        address=member.login_address,
-        port=member.port,
-        user=member.user,
-        host_key=member.host_key,
-        private_key=key.private_key,
-        jump=jump_access(member.jump or spec.ssh.jump, key.private_key),
-    )
+    ssh = spec.ssh.model_copy(update={"private_key": key.private_key})
+    return host_access(ssh, "", member, member.login_address)

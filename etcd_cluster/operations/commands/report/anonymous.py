@@ -25,6 +25,7 @@ PATTERNS = (
     ("secret", re.compile(r"(://[^\s\"\\?]+\?)([^\s\"\\]+)()")),
     ("user", re.compile(r"(://)([^/\s\"@]+)(@)")),
     ("host", re.compile(rf"(://(?:[\w.-]+@)?)({DOMAIN})()", re.IGNORECASE)),
+    ("text", re.compile(r"(proxy\s+command\s[^(]*\(output:\s)(.*)(\))")),
     # A store for backups.
     ("user", re.compile(r"(\bsftp:)([\w.-]+)(@)")),
     ("host", re.compile(r"(\bsftp:[\w.-]+@)([\w.-]+)(:)")),

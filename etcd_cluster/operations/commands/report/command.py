@@ -105,13 +105,15 @@ def _run_pulumi(*arguments: str) -> str:
     return process.stdout.strip() if process.returncode == 0 else ""
 
 
-def _ssh_users(desired: Desired) -> set[str]:
-    users = set()
+def _login_texts(desired: Desired) -> set[str]:
+    """Users, files, and the names of jump hosts."""
+    texts = set()
     for target in all_logins(desired):
-        users.add(target.host.user)
-        if target.host.jump:
-            users.add(target.host.jump.user)
-    return users
+        for hop in target.host.with_jump_hosts:
+            texts |= {hop.user, hop.identity_file or "", hop.key_name or ""}
+            if ":" not in hop.address and any(map(str.isalpha, hop.address)):
+                texts.add(hop.address)
+    return texts
 
 
 def _recorded_names(desired: Desired, accounts: Accounts) -> set[str]:
@@ -121,7 +123,7 @@ def _recorded_names(desired: Desired, accounts: Accounts) -> set[str]:
     names.update(user.name for user in desired.users)
     for client in desired.declared:
         names.update([client.name, client.owner], (host.name for host in client.hosts))
-    return {*names, *_ssh_users(desired), *accounts.users, *accounts.roles} - {ROOT}
+    return {*names, *_login_texts(desired), *accounts.users, *accounts.roles} - {ROOT}
 
 
 def _recorded_texts(desired: Desired, accounts: Accounts) -> Iterator[str]:

@@ -22,6 +22,7 @@ PARSERS: dict[str, Callable[[str], object]] = {  # of the kinds whose values are
     "size": parse_size,
     "release": parse_version,
     "IP address": ip_network,  # addresses get stand-ins with the rest of the report
+    "IP address or host name": ip_network,
     "subnet": ip_network,
 }
 

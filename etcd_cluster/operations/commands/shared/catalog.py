@@ -31,6 +31,7 @@ MODULES = {  # in the order of --help
     "shutdown": "members.shutdown",
     "vacate": "members.vacate",
     "guard": "members.guard",
+    "relay": "members.relay",
     "last-backup": "backups.last_backup",
     "pre-destroy": "pre_destroy",
     "run-etcdctl": "run_etcdctl",

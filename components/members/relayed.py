@@ -1,0 +1,73 @@
+"""The functions of remote/commands.py for logins that pulumi-command does not know.
+
+The same script and the same file travel through the command `relay`.
+"""
+
+import json
+import shlex
+from pathlib import Path
+
+import pulumi
+
+from etcd_cluster.components.component import gather
+from etcd_cluster.components.operation import command_line, local_command
+from etcd_cluster.components.operation_input import member_input
+from etcd_cluster.remote.commands import InstallScript
+from etcd_cluster.remote.host import SshTarget
+
+
+def run_script(
+    name: str,
+    host: SshTarget,
+    script: InstallScript,
+    *,
+    trigger: pulumi.Input[str],
+    recorded_input: str,
+    shown: bool = False,
+    opts: pulumi.ResourceOptions,
+) -> pulumi.Resource:
+    """Runs a script on a host, and again if its text, arguments, input or trigger change."""
+    line = pulumi.Output.all(*script.arguments).apply(
+        lambda values: command_line("relay", "--", shlex.join(values))
+    )
+    return local_command(
+        name,
+        stdin=_request(host, shell_input=script.shell_input(recorded_input), is_shown=shown),
+        create=line,
+        update=line,
+        triggers=[trigger],
+        opts=_with_hooks(host, opts),
+    )
+
+
+def upload_file(
+    name: str,
+    host: SshTarget,
+    file: Path,
+    remote_path: str,
+    *,
+    trigger: pulumi.Input[str],
+    opts: pulumi.ResourceOptions,
+) -> pulumi.Resource:
+    """Uploads a local file, and again if the trigger or the path on the host changes."""
+    return local_command(
+        name,
+        stdin=_request(host, file=str(file), remote_path=remote_path),
+        create=command_line("relay"),
+        triggers=[trigger, remote_path],
+        opts=_with_hooks(host, opts),
+    )
+
+
+def _request(host: SshTarget, **work: object) -> pulumi.Output[str]:
+    """The JSON of a `RelayRequest`."""
+    member = member_input(host).without_identity().as_dict()
+    request = gather({"member": member, "patience": host.patience, **work})
+    return pulumi.Output.secret(request.apply(lambda known: json.dumps(known, sort_keys=True)))
+
+
+def _with_hooks(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
+    hooks = pulumi.ResourceHookBinding(
+        before_create=[*host.before_write], before_update=[*host.before_write]
+    )
+    return pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(hooks=hooks))

@@ -1,0 +1,169 @@
+"""The configuration of logins to existing hosts: keys, sudo, jump hosts and proxy commands."""
+
+import re
+from typing import Annotated, Protocol
+
+from pydantic import AfterValidator, Field, SecretStr
+
+from etcd_cluster.config.addresses import Address, parse_address
+from etcd_cluster.config.types import HOST_KEY_HELP, HostKey, Label, PrivateKey, Text, pattern_check
+from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
+
+EXAMPLE_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBG4dkYYbxd8TkYYBXb8RRW8yYZ+XkUhpGVBzxvBlpV9"
+USER_HELP = "The user for the login: root, or a user that can use sudo."
+KEY_HELP = "The name of its key in `ssh.private_keys`. If not set, `ssh.private_key` applies."
+IDENTITY_HELP = "Like `ssh.identity_file`, which applies if this key is not set."
+PROXY_HELP = "Like `ssh.proxy_command`, but only for this host."
+
+
+def parse_jump_address(text: object) -> Address | str:
+    """An IP address or a host name; Malformed for anything else."""
+    if isinstance(text, str) and re.fullmatch(r"(\w[\w-]*\.)*[A-Za-z][\w-]*\.?", text, re.ASCII):
+        return text
+    try:
+        return parse_address(text)
+    except Malformed as error:
+        fix = "write the IP address of the jump host in its network, or its host name"
+        raise Malformed(error.problem, fix) from None
+
+
+def parse_sudo_password(secret: SecretStr) -> SecretStr:
+    """One line. sudo takes each further line as another attempt, and a shell as a command."""
+    text = secret.get_secret_value().rstrip("\r\n")
+    if not re.fullmatch(r"[^\0\r\n]{1,255}", text):
+        raise Malformed(
+            "is empty, has several lines, or has more than 255 characters",
+            "set only the password",
+        )
+    return SecretStr(text)
+
+
+JumpAddress = Annotated[
+    Address | str, file_validator(parse_jump_address), Kind("IP address or host name")
+]
+SudoPassword = Annotated[SecretStr, AfterValidator(parse_sudo_password), Kind("secret text")]
+LoginUser = Annotated[  # users of a directory service can have their domain in their name
+    str,
+    pattern_check(
+        r"[A-Za-z0-9_][A-Za-z0-9_.@\\+-]{0,254}",
+        "is not a Linux user name",
+        "write a Linux user name such as etcd-admin",
+    ),
+    Kind("user name"),
+]
+ProxyCommand = Annotated[
+    Text,
+    pattern_check(
+        r"([^%\0]|%[hpr%])+",
+        "has an unknown token",
+        "write %h for the address, %p for the port, %r for the user, and %% for a percent sign",
+    ),
+    Kind("command"),
+]
+
+
+class JumpHop(Strict):
+    """A host that SSH connections to other hosts go through."""
+
+    address: JumpAddress = Field(
+        description="The address of the jump host.", examples=["198.51.100.9"]
+    )
+    port: int = Field(default=22, ge=1, le=65535, description="The port of sshd on the jump host.")
+    user: LoginUser = Field(
+        default="root", description="The user for the login. No program is run on the jump host."
+    )
+    host_key: HostKey = Field(
+        description=f"The ed25519 host key of the jump host. {HOST_KEY_HELP}",
+        examples=[EXAMPLE_KEY],
+    )
+    key: Label | None = Field(default=None, description=KEY_HELP)
+    identity_file: Text | None = Field(default=None, description=IDENTITY_HELP)
+    proxy_command: ProxyCommand | None = Field(default=None, description=PROXY_HELP)
+
+
+class Jump(JumpHop):
+    """The jump host that connects to a host."""
+
+    via: tuple[JumpHop, ...] = Field(
+        default=(),
+        description="The jump hosts before this one, in the order of `ProxyJump`. "
+        "Each has the keys of a jump host, without `via`.",
+    )
+
+    @property
+    def hops(self) -> tuple[JumpHop, ...]:
+        """All jump hosts. This machine connects to the first one."""
+        return (*self.via, self)
+
+
+class RoutedHost(Protocol):
+    """A member of kind ssh, or the host of a client."""
+
+    @property
+    def jump(self) -> Jump | None:
+        """Its own jump host."""
+
+    @property
+    def proxy_command(self) -> str | None:
+        """Its own proxy command."""
+
+
+class Ssh(Strict):
+    """The SSH login to members of kind ssh."""
+
+    private_key: PrivateKey | None = Field(
+        default=None,
+        description="The private key in OpenSSH format, without a passphrase. Set it as a secret: "
+        "`pulumi config set --secret --path 'etcd-cluster:ssh.private_key' < KEYFILE`. "
+        "If not set, the SSH agent provides the key.",
+    )
+    private_keys: Annotated[dict[Label, PrivateKey], Kind("mapping")] = Field(
+        default={},
+        description="Further private keys as secrets, each below a name. "
+        "A host or a jump host chooses one with `key`.",
+    )
+    identity_file: Text | None = Field(
+        default=None,
+        description="An SSH certificate or a public key on the machine that runs a command. "
+        "It is read at each login, and offered first ([logins.md](logins.md#certificates)).",
+        examples=["~/.ssh/id_ed25519-cert.pub"],
+    )
+    agent: Text | None = Field(
+        default=None,
+        description="The socket of the SSH agent. "
+        "If not set, or if a machine does not have this socket, `SSH_AUTH_SOCK` applies.",
+        examples=["~/.ssh/agent.sock"],
+    )
+    sudo_password: SudoPassword | None = Field(
+        default=None,
+        description="The password that sudo gets if it asks for one. Set it as a secret: "
+        "`pulumi config set --secret --path 'etcd-cluster:ssh.sudo_password'`.",
+    )
+    sudo_passwords: Annotated[dict[str, SudoPassword], Kind("mapping")] = Field(
+        default={},
+        description="Other passwords for sudo as secrets, "
+        "each below the name of a member or of the host of a client.",
+    )
+    proxy_command: ProxyCommand | None = Field(
+        default=None,
+        description="A command on this machine that connects to sshd, like `ProxyCommand` of ssh. "
+        "`%h` is the address, `%p` the port, and `%r` the user. "
+        "It applies to all hosts without their own `jump` or `proxy_command`.",
+        examples=["nc -X connect -x proxy.example.org:3128 %h %p"],
+    )
+    jump: Jump | None = Field(
+        default=None,
+        description="The jump host for all members of kind ssh, and all hosts of clients.",
+    )
+
+    def route_of(self, host: RoutedHost) -> RoutedHost:
+        """The host, if it has its own jump host or proxy command. Otherwise these keys."""
+        return host if host.jump or host.proxy_command else self
+
+    def key_of(self, name: str | None) -> SecretStr | None:
+        """The private key of a host with this `key`."""
+        return self.private_keys.get(name) if name else self.private_key
+
+    def password_of(self, host: str, user: str) -> SecretStr | None:
+        """The password for sudo on the host with this name."""
+        return None if user == "root" else self.sudo_passwords.get(host, self.sudo_password)

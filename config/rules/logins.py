@@ -1,0 +1,97 @@
+"""The secrets of logins, and the ways to hosts."""
+
+from collections.abc import Iterator
+
+from etcd_cluster.config.client_hosts import ClientHostConfig
+from etcd_cluster.config.errors import HIDDEN, Violation, format_value
+from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.logins import JumpHop, Ssh
+from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.rules.access import check_usable_key
+from etcd_cluster.config.schema_walk import Place, key_path
+
+
+def _routes(draft: Draft) -> Iterator[tuple[Place, Ssh | SshMember | ClientHostConfig]]:
+    """All that can have a jump host."""
+    if draft.ssh:
+        yield ("ssh",), draft.ssh
+    for name, member in draft.members.items():
+        if isinstance(member, SshMember):
+            yield ("members", name), member
+    for client_name, client in draft.clients.items():
+        for name, host in client.hosts.items():
+            yield ("clients", client_name, "hosts", name), host
+
+
+def _chains(
+    draft: Draft,
+) -> Iterator[list[tuple[Place, Ssh | SshMember | ClientHostConfig | JumpHop]]]:
+    """Each host after its own jump hosts."""
+    for place, host in _routes(draft):
+        if jump := host.jump:
+            via = [((*place, "jump", "via", index), hop) for index, hop in enumerate(jump.via)]
+            yield [*via, ((*place, "jump"), jump), (place, host)]
+        else:
+            yield [(place, host)]
+
+
+def _set_secret(key: str) -> str:
+    return f"pulumi config set --secret --path '{NAMESPACE}:{key}'"
+
+
+def check_one_way(draft: Draft) -> Iterator[Violation]:
+    """A proxy command runs on this machine, so it leads only to the first host of a chain."""
+    for chain in _chains(draft):
+        for place, host in chain[1:]:
+            if host.proxy_command:
+                yield Violation(
+                    key=key_path((*place, "proxy_command")),
+                    value=None,
+                    problem="has no effect, because a jump host makes this connection",
+                    fix=f"move it to {key_path(chain[0][0])}, or remove one of the two",
+                )
+
+
+def check_key_names(draft: Draft) -> Iterator[Violation]:
+    """Each `key` names a private key."""
+    # Without a passphrase, Pulumi leaves out all of `ssh`. Then the login reports a missing key.
+    if draft.ssh is None or not draft.ssh.model_fields_set:
+        return
+    for chain in _chains(draft):
+        for place, host in chain:
+            if not isinstance(host, Ssh) and host.key and host.key not in draft.ssh.private_keys:
+                command = _set_secret(f"ssh.private_keys.{host.key}")
+                yield Violation(
+                    key=key_path((*place, "key")),
+                    value=format_value(host.key),
+                    problem="is not a name in ssh.private_keys",
+                    fix=f"correct the name, or add the key: `{command} < KEYFILE`",
+                )
+
+
+def check_login_secrets(draft: Draft) -> Iterator[Violation]:
+    """Further keys are usable. They and the passwords are stored as secrets."""
+    if draft.ssh is None:
+        return
+    commands = {}
+    for name, secret in draft.ssh.private_keys.items():
+        key = f"ssh.private_keys.{name}"
+        commands[key] = f"{_set_secret(key)} < KEYFILE"
+        yield from check_usable_key(key, secret, commands[key])
+    passwords = [key_path(("ssh", "sudo_passwords", name)) for name in draft.ssh.sudo_passwords]
+    if draft.ssh.sudo_password:
+        passwords.append("ssh.sudo_password")
+    commands |= {key: _set_secret(key) for key in passwords}
+    if "ssh" in draft.secrets:
+        return
+    for key, command in commands.items():
+        yield Violation(
+            key=key,
+            value=HIDDEN,
+            problem="is not a secret: everyone who can read the stack's file can read it",
+            fix=f"replace it on the hosts, and set the new one with `{command}`",
+        )
+
+
+RULES = (check_one_way, check_key_names, check_login_secrets)

@@ -1,0 +1,106 @@
+"""`relay`: an upload or `install`, with a login that pulumi-command does not know."""
+
+import asyncio
+import sys
+from argparse import ArgumentParser
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from pydantic import SecretStr, ValidationError
+
+from etcd_cluster.operations.commands.shared.declaration import (
+    NO_RESULT,
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
+from etcd_cluster.operations.errors import InvalidInputError, OperationError
+from etcd_cluster.operations.ssh.connections import ATTEMPTS, Connections
+from etcd_cluster.operations.ssh.library import asyncssh
+from etcd_cluster.operations.ssh.script import BEGUN, Script
+from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, Record
+
+BEGIN = f"echo '{BEGUN.strip()}' >&2\n"
+
+
+class RelayRequest(Record):
+    """The standard input: the input of a root shell, or a file. Stacks record these keys."""
+
+    member: DesiredMember
+    patience: float
+    shell_input: SecretStr = SecretStr("")
+    is_shown: bool = False  # the error output of the script, also if it succeeds
+    file: str = ""
+    remote_path: str = ""  # relative to the home of the user
+
+
+class RelayConnections(Connections):
+    """As in pulumi-command, the work has no time limit. It ends if the connection breaks."""
+
+    async def install(self, name: str, arguments: Sequence[str], shell_input: str) -> str:
+        """Gives the input to a root shell, and returns its error output."""
+        async with self._connection_to(name) as connection:
+            process = await self._shells[name].feed(connection, BEGIN + shell_input, arguments)
+            process.stdin.write_eof()
+            result = await process.wait()
+        _, begun, errors = str(result.stderr).partition(BEGUN)
+        if result.exit_status != 0 or not begun:
+            raise await self._script_error(name, Script("install"), result, str(result.stdout))
+        return errors
+
+    async def upload(self, name: str, file: str, remote_path: str) -> None:
+        """Copies the file with SFTP, as the user of the login."""
+        async with self._connection_to(name) as connection:
+            try:
+                async with connection.start_sftp_client() as sftp:
+                    await sftp.put(file, remote_path, follow_symlinks=True, sparse=False)
+            except (asyncssh.SFTPError, asyncssh.ChannelOpenError, OSError) as error:
+                raise OperationError(f"{name}: the upload of {file} failed: {error}") from None
+
+
+@dataclass(frozen=True, kw_only=True)
+class RelayOptions(CommandOptions):
+    """The arguments of the script are in the command line, so that a preview shows them."""
+
+    arguments: list[str]
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares the arguments of the script."""
+        parser.add_argument("arguments", nargs="*", help="the arguments of the script")
+
+
+def relay(options: RelayOptions, _stdin: str) -> Answer:
+    """Does what standard input requests."""
+    try:
+        request = RelayRequest.model_validate_json("" if is_terminal() else sys.stdin.read())
+    except ValidationError:  # its text can have secrets
+        raise InvalidInputError("standard input has no valid request. Run 'pulumi up'") from None
+    asyncio.run(_relay(request, options.arguments))
+    return NO_RESULT
+
+
+async def _relay(request: RelayRequest, arguments: Sequence[str]) -> None:
+    name = request.member.name
+    # The host has passed the preflight, so one attempt may take all the time.
+    limits = DesiredLimits(connect=request.patience, observe=ATTEMPTS * request.patience)
+    async with RelayConnections((request.member,), limits) as hosts:
+        if request.file:
+            await hosts.upload(name, request.file, request.remote_path)
+            return
+        errors = await hosts.install(name, arguments, request.shell_input.get_secret_value())
+        if request.is_shown:
+            sys.stderr.write(errors)
+
+
+COMMAND = Subcommand(
+    name="relay",
+    group=CommandGroup.PULUMI,
+    summary="upload or install the files of a member, if Pulumi cannot log in to its host",
+    example="-- /opt/etcd/credentials",
+    options=RelayOptions,
+    action=relay,
+    stack_option=None,
+)

@@ -1,0 +1,80 @@
+"""SSH certificates and public keys on this machine.
+
+A certificate often lasts only some hours. So a stack has its path, and each login reads the file.
+"""
+
+import base64
+import os
+from collections.abc import Sequence
+from contextlib import suppress
+from copy import copy
+from pathlib import Path
+
+from etcd_cluster.operations.ssh.library import asyncssh
+
+CERTIFICATE = "-cert.pub"
+ANY_TYPE = 0  # of certificate
+
+
+def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[asyncssh.SSHKeyPair]:
+    """The certificate of this file and its key, which is `known` or lies beside the file."""
+    path = _public_path(name)
+    certificate = _read_certificate(path)
+    try:
+        public = certificate.key if certificate else asyncssh.read_public_key(path)
+    except (OSError, ValueError):
+        return []
+    with suppress(OSError, ValueError):  # the agent has a key with a passphrase
+        beside = asyncssh.read_private_key(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
+        known = [*known, *asyncssh.load_keypairs([beside])]
+    key = next((key for key in known if key.public_data == public.public_data), None)
+    if key is None or certificate is None:
+        return [key] if key else []
+    certified = copy(key)
+    certified.set_certificate(certificate)
+    return [certified, key]
+
+
+def identity_problem(name: str | None, offered: Sequence[asyncssh.SSHKeyPair]) -> str:
+    """What is wrong with this file, or with an offered certificate; empty if nothing is."""
+    if name:
+        path = _public_path(name)
+        if problem := _validity_problem(_read_certificate(path), name):
+            return problem
+        if not os.path.isfile(path):
+            return f"this machine has no file {name}. Get this file, or correct `identity_file`"
+        if not identity_keys(name, offered):
+            return (
+                f"{name} is no certificate or public key, or its private key is missing. "
+                "Load the private key into the SSH agent, or correct `identity_file`"
+            )
+    for key in offered:
+        with suppress(ValueError):
+            line = key.algorithm + b" " + base64.b64encode(key.public_data)
+            if problem := _validity_problem(asyncssh.import_certificate(line), "in the SSH agent"):
+                return problem
+    return ""
+
+
+def _validity_problem(certificate: asyncssh.SSHCertificate | None, name: str) -> str:
+    try:
+        if isinstance(certificate, asyncssh.public_key.SSHOpenSSHCertificate):
+            certificate.validate(ANY_TYPE, None)
+    except ValueError as error:
+        if "expired" in str(error):
+            return f"the SSH certificate {name} has expired. Get a new certificate"
+        return f"the SSH certificate {name} is not valid yet. Check the clocks"
+    return ""
+
+
+def _public_path(name: str) -> Path:
+    """As for ssh, the name of a private key stands for the certificate beside it."""
+    path = os.path.expanduser(name)
+    return Path(path + CERTIFICATE if os.path.isfile(path + CERTIFICATE) else path)
+
+
+def _read_certificate(path: Path) -> asyncssh.SSHCertificate | None:
+    try:
+        return asyncssh.read_certificate(path)
+    except (OSError, ValueError):
+        return None

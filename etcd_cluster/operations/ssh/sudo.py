@@ -1,0 +1,129 @@
+"""Gives sudo its password: only if sudo asks for it, and a wrong one only once.
+
+pam_faillock locks an account after three wrong passwords, and one `pulumi up` is many processes.
+So they take turns, and a file on this machine records a refusal.
+"""
+
+import asyncio
+import fcntl
+import hashlib
+import os
+import re
+import time
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager, suppress
+from pathlib import Path
+from typing import IO
+
+from etcd_cluster.operations.ssh.library import asyncssh
+from etcd_cluster.operations.state.desired import SshAccess
+
+PROMPT = "etcd-cluster-password:"  # sudo-rs prints it within its own prompt
+READY = "etcd-cluster-root"
+ROOT_SHELL = f"""bash -c 'echo {READY} >&2; exec bash -s -- "$@"' bash"""
+MINUTES = 15  # for so long, pam_faillock counts a wrong password
+ANSWER = 60.0  # seconds for sudo
+ENDING = 2.0  # seconds until a killed sudo has ended
+NOT_ALLOWED = re.compile("sudoers|not allowed|may not run|can't do that")
+WRONG_PASSWORD = "sudo does not accept the password"  # noqa: S105
+SHOWN = 300  # characters
+
+Start = Callable[[str], Awaitable["asyncssh.SSHClientProcess[str]"]]
+
+
+class SudoError(Exception):
+    """sudo starts no shell. The connection still works."""
+
+
+async def start_root_shell(
+    start: Start, access: SshAccess, password: str, arguments: str
+) -> "asyncssh.SSHClientProcess[str]":
+    """A root shell that has read no input yet; otherwise SudoError."""
+    # Enough to notice another password, and too short to find the password from it.
+    mark = hashlib.sha256(f"{access.host_key}{password}".encode()).hexdigest()[:4]
+    async with _refusal_file(access) as file:
+        age = time.time() - os.fstat(file.fileno()).st_mtime
+        was_refused = file.read() == mark and age < MINUTES * 60
+        options = "-n" if was_refused else f"-S -p {PROMPT}"
+        process = await start(f"sudo {options} {ROOT_SHELL} {arguments}")
+        printed = ""
+        try:
+            printed = await _read_until_mark(process)
+            if has_asked := printed.endswith(PROMPT):
+                process.stdin.write(f"{password}\n")
+                printed = await _read_until_mark(process)
+        finally:
+            if not printed.endswith(f"{READY}\n"):
+                await _kill(process)
+        if printed.endswith(f"{READY}\n"):
+            return process
+        if process.returncode is None and not printed.endswith(PROMPT):
+            raise ConnectionError("the connection was lost while sudo ran")
+        if has_asked and not NOT_ALLOWED.search(printed):
+            file.truncate(0)
+            file.write(mark)
+        elif not was_refused:
+            raise SudoError(
+                f"the user {access.user} cannot use sudo: allow all commands in sudoers, "
+                f"or log in as root (output: {printed.strip()[-SHOWN:] or 'none'})"
+            )
+        raise SudoError(_refusal_text(access, file.name))
+
+
+def _refusal_text(access: SshAccess, file: str) -> str:
+    key = f"sudo_passwords.{access.password_name}" if access.password_name else "sudo_password"
+    return (
+        f"{WRONG_PASSWORD} of {access.user}. Correct the secret ssh.{key}; "
+        "commands use it after the next 'pulumi up'. "
+        f"To avoid a locked account, this password is not tried again for {MINUTES} minutes, "
+        f"or until you delete {file}"
+    )
+
+
+async def _read_until_mark(process: "asyncssh.SSHClientProcess[str]") -> str:
+    """The error output until sudo asks, the shell starts, or sudo ends."""
+    try:
+        async with asyncio.timeout(ANSWER):
+            return await process.stderr.readuntil((PROMPT, f"{READY}\n"))
+    except asyncio.IncompleteReadError as error:
+        return str(error.partial or "")
+    except TimeoutError:
+        raise SudoError(f"sudo has not started a shell within {ANSWER:g} s") from None
+
+
+async def _kill(process: "asyncssh.SSHClientProcess[str]") -> None:
+    """If only its input ends, PAM counts the open question of sudo as another wrong password."""
+    with suppress(OSError, asyncssh.Error):
+        process.kill()
+        async with asyncio.timeout(ENDING):
+            await process.wait_closed()
+    process.close()
+
+
+@asynccontextmanager
+async def _refusal_file(access: SshAccess) -> AsyncIterator[IO[str]]:
+    """The file for this user on this host. No other process or task has it at the same time."""
+    state = Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local" / "state")
+    name = hashlib.sha256(f"{access.user} {access.host_key}".encode()).hexdigest()[:16]
+    path = state / "etcd-cluster" / "sudo" / name
+    try:
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        file = path.open("a+", errors="replace")
+    except OSError as error:
+        raise SudoError(
+            f"{path} on this machine cannot be written: {error.strerror}. "
+            "Repair that, or set XDG_STATE_HOME to another folder"
+        ) from None
+    with file:
+        while not _try_lock(file):  # noqa: ASYNC110  another process sets no event
+            await asyncio.sleep(0.02)
+        file.seek(0)
+        yield file
+
+
+def _try_lock(file: IO[str]) -> bool:
+    try:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True
