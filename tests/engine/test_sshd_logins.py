@@ -11,8 +11,10 @@ from typing import Any
 
 import pytest
 
+from etcd_cluster.operations.commands.init import survey
+from etcd_cluster.operations.commands.init.identities import candidate_keys
 from etcd_cluster.operations.commands.members.relay import RelayConnections
-from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.errors import OperationError, RefusalError, ScriptError, UnreachableError
 from etcd_cluster.operations.ssh import connections, script
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.script import Script
@@ -205,3 +207,60 @@ def test_a_script_that_dies_is_not_an_unreachable_host(server: Server, tmp_path,
                 await hosts.run("m1", Script("dying"))
 
     asyncio.run(use())
+
+
+def surveyed(server: Server, ssh_folder: Path, config: str, known: str = f"* {public(HOST)}") -> survey.Survey:
+    """What `init` finds for the host db."""
+    USER.write_private_key(ssh_folder / "id_ed25519")
+    (ssh_folder / "config").write_text(f"Host db\n{config}\nHost *\nHostName {LOOPBACK}\nPort {server.port}\n")
+    (ssh_folder / "known_hosts").write_text(f"{known}\n")
+    hosts = survey.resolve_hosts(["db"])
+    found = survey.Survey(candidate_keys(None, hosts), yes=False)
+    found.trust_hosts(hosts)
+    found.describe_hosts(hosts)
+    return found
+
+
+def test_init_pins_a_host_key_that_a_known_authority_has_signed_for_this_name(server: Server, ssh_folder: Path) -> None:
+    known = f"@cert-authority * {public(AUTHORITY)}"
+    assert list(surveyed(server, ssh_folder, f"ProxyCommand {PROXY}", known).trusted.values()) == [public(HOST)]
+    for config, lines in [
+        ("HostKeyAlias other", known),
+        ("", f"@cert-authority * {public(OTHER)}"),
+        ("", f"{known}\n@revoked * {public(AUTHORITY)}"),
+    ]:
+        with pytest.raises(RefusalError, match="known_hosts does not have"):
+            surveyed(server, ssh_folder, config, lines)
+
+
+def test_init_finds_the_key_of_each_hop_and_names_an_expired_certificate(server: Server, ssh_folder: Path) -> None:
+    OTHER.write_private_key(ssh_folder / "gate")
+    config = "ProxyJump hop@a,free@b\nIdentityFile ~/.ssh/work\nHost a\nIdentityFile ~/.ssh/gate"
+    certificate = certify(ssh_folder)
+    keys = {hop.alias: key.name for hop, key in surveyed(server, ssh_folder, config).keys.items()}
+    assert keys == {"a": "~/.ssh/gate", "b": "~/.ssh/id_ed25519", "db": certificate}
+    certify(ssh_folder, valid_after="-2h", valid_before="-1h")
+    with pytest.raises(OperationError, match=f"{certificate} has expired"):
+        surveyed(server, ssh_folder, "IdentityFile ~/.ssh/work")
+
+
+def test_init_uses_an_identity_agent_and_a_certificate_file(server: Server, ssh_folder: Path) -> None:
+    certify(ssh_folder)
+    (ssh_folder / "work-cert.pub").rename(ssh_folder / "signed")
+    [key] = surveyed(server, ssh_folder, "CertificateFile ~/.ssh/signed\nIdentityFile ~/.ssh/work").keys.values()
+    assert key.identity_file == "~/.ssh/signed"
+    with agent_with(ssh_folder, USER) as agent:
+        [key] = surveyed(server, ssh_folder, f"IdentityAgent {agent}").keys.values()
+    assert key.name == "the SSH agent"
+
+
+def test_init_asks_for_the_password_of_sudo_only_in_a_terminal(server: Server, ssh_folder: Path, monkeypatch) -> None:
+    with pytest.raises(OperationError, match="--sudo-password-file"):
+        surveyed(server, ssh_folder, "User asked")
+    answers = iter(["mistyped", PASSWORD])
+    monkeypatch.setattr(survey, "is_terminal", lambda: True)
+    monkeypatch.setattr(survey, "ask_secret", lambda _: next(answers))
+    with pytest.raises(OperationError, match=r"does not accept the password of asked\. Give the right"):
+        surveyed(server, ssh_folder, "User asked")
+    assert surveyed(server, ssh_folder, "User asked").sudo_password.get_secret_value() == PASSWORD
+    assert server.wrong_passwords == 1

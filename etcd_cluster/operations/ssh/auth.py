@@ -34,6 +34,7 @@ NO_ANSWER = (
     "restart the SSH agent, or set ssh.private_key"
 )
 REJECTED = "the host rejects the SSH user or key"
+UNUSABLE = "there is no usable SSH key"
 TOO_MANY_KEYS = (
     "the SSH agent has more keys than sshd tries. Name the right public key in ssh.identity_file"
 )
@@ -86,7 +87,7 @@ async def login_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKe
         first = identity_keys(file, keys) if file else []
         keys = [*first, *(key for key in keys if key not in first)]
         if not keys:
-            raise NoAccessError(identity_problem(file, keys))
+            raise NoAccessError(f"{UNUSABLE}: {identity_problem(file, keys)}")
         try:
             yield keys
         except asyncssh.PermissionDenied:

@@ -43,9 +43,9 @@ ATTEMPTS = 4  # at least so many attempts fit into limits.observe
 REFUSED = 30.0  # seconds until a new attempt after a refused login
 ANSWER = 30.0  # seconds for the first line of a session
 NEEDS_PASSWORD = "cannot use sudo without a password"  # noqa: S105
+SET_PASSWORD = "set the secret ssh.sudo_password"  # noqa: S105
 NO_SUDO = (
-    f"{NEEDS_PASSWORD}: allow this in sudoers (NOPASSWD: ALL), "
-    "set the secret ssh.sudo_password, or log in as root"
+    f"{NEEDS_PASSWORD}: allow this in sudoers (NOPASSWD: ALL), {SET_PASSWORD}, or log in as root"
 )
 NO_SHELL = "gets no shell: check the login shell of this user"
 

@@ -25,7 +25,7 @@ MINUTES = 15  # for so long, pam_faillock counts a wrong password
 ANSWER = 60.0  # seconds for sudo
 ENDING = 2.0  # seconds until a killed sudo has ended
 NOT_ALLOWED = re.compile("sudoers|not allowed|may not run|can't do that")
-WRONG_PASSWORD = "sudo does not accept the password"  # noqa: S105
+CORRECT_PASSWORD = "Correct the secret ssh.{}; `etcd-cluster` gets it with the next 'pulumi up'"  # noqa: S105
 SHOWN = 300  # characters
 
 Start = Callable[[str], Awaitable["asyncssh.SSHClientProcess[str]"]]
@@ -73,8 +73,7 @@ async def start_root_shell(
 def _refusal_text(access: SshAccess, file: str) -> str:
     key = f"sudo_passwords.{access.password_name}" if access.password_name else "sudo_password"
     return (
-        f"{WRONG_PASSWORD} of {access.user}. Correct the secret ssh.{key}; "
-        "commands use it after the next 'pulumi up'. "
+        f"sudo does not accept the password of {access.user}. {CORRECT_PASSWORD.format(key)}. "
         f"To avoid a locked account, this password is not tried again for {MINUTES} minutes, "
         f"or until you delete {file}"
     )

@@ -139,7 +139,7 @@ def test_a_session_answers_questions_until_it_ends() -> None:
             assert float(await session.ask("clock", 20)) > 0
         finally:
             await session.end()
-        with pytest.raises(UnreachableError, match="m1: the host is unreachable"):
+        with pytest.raises(ScriptError, match="m1: preflight failed on the host"):
             await session.ask("clock", 20)
 
     with_host(use)
@@ -164,7 +164,7 @@ def test_a_session_that_ends_with_a_fault_has_the_sentence_as_its_reason(tmp_pat
 
     async def use(hosts: Connections) -> None:
         session = await hosts.open_session("m1", Script("receive_file", values))
-        with pytest.raises(UnreachableError) as failed:
+        with pytest.raises(ScriptError) as failed:
             await session.ask("", 20)
         assert failed.value.reason == (
             f"{file} did not arrive on this host as it was sent: its checksum is wrong. Run the command again"

@@ -8,13 +8,17 @@ from pathlib import Path
 
 from etcd_cluster.config.addresses import Address, parse_address
 from etcd_cluster.config.host_keys import parse_host_key
+from etcd_cluster.config.logins import Ssh
 from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.operations.commands.init import members
 from etcd_cluster.operations.commands.init.addresses import choose_addresses
 from etcd_cluster.operations.commands.init.folder import has_project
 from etcd_cluster.operations.commands.init.identities import AGENT, LoginKey, candidate_keys
+from etcd_cluster.operations.commands.init.logins import KeyNames, key_choices
 from etcd_cluster.operations.commands.init.members import Keys, SurveyedHost
+from etcd_cluster.operations.commands.init.passwords import read_password
 from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.stack_file import members_text
 from etcd_cluster.operations.commands.init.survey import Survey, resolve_hosts
@@ -33,26 +37,42 @@ class ExistingStack:
     names: tuple[str, ...] = ()
     addresses: Mapping[Address, str] = field(default_factory=dict)  # to the name of the member
     host_keys: Mapping[str, str] = field(default_factory=dict)  # to the name of the member
-    jump: Keys | None = None
-    key: LoginKey | None = None  # None if it cannot be read
+    common: Keys = field(default_factory=dict)  # `ssh`, as the file has it
+    ssh: Ssh | None = None  # with its secrets; None if they cannot be read
 
 
 def member_lines(request: InitRequest) -> Answer:
     """The lines for `members`. What to do with them goes to standard error."""
     hosts = resolve_hosts(request.typed_hosts)
     stack = _read_stack(request.stack)
-    stored = [stack.key] if stack.key and stack.key.private_key else []
-    survey = Survey(candidate_keys(request.identity, hosts, stored), yes=request.yes)
+    ssh = stack.ssh or Ssh()
+    stored = [
+        LoginKey(_key_title(name), key, ssh.identity_file)
+        for key, name in _key_names(ssh).items()
+        if key or ssh.identity_file
+    ]
+    survey = Survey(
+        candidate_keys(request.identity, hosts, stored),
+        yes=request.yes,
+        sudo_password=read_password(request.sudo_password_file) or ssh.sudo_password,
+    )
     survey.trust_hosts(hosts)
-    key, surveyed = survey.describe_hosts(hosts)
+    surveyed = survey.describe_hosts(hosts)
     members.common_architecture(surveyed)
     for host in surveyed:
         _refuse_member(host, stack)
     names = members.member_names(surveyed, stack.names)
     addresses = choose_addresses(surveyed, request, stack.addresses)
-    declared = dict(zip(names, map(members.member_keys, surveyed, addresses), strict=True))
-    tell(_advice(stack, declared, key))
-    declared = members.without_jump(declared, stack.jump)
+    choices = key_choices(survey.keys, _key_names(ssh))
+    declared = {}
+    for name, host, address in zip(names, surveyed, addresses, strict=True):
+        declared[name] = members.member_keys(host, address, choices)
+        password = survey.passwords.get(host.destination, survey.sudo_password)
+        if host.destination.user != "root" and password != ssh.sudo_password:
+            key = f"{NAMESPACE}:{key_path(('ssh', 'sudo_passwords', name))}"
+            tell(f"Store the password of {name}:\n  pulumi config set --secret --path '{key}'")
+    tell(_advice(stack, declared, survey))
+    declared = members.without_common(declared, stack.common)
     if request.json:
         return Answer(json.dumps({"members": declared}, indent=2))
     return Answer(members_text(declared))
@@ -73,13 +93,14 @@ def _read_stack(name: str) -> ExistingStack:
         with suppress(Malformed, LookupError, TypeError):
             addresses[parse_address(keys["address"])] = str(member)
             host_keys[parse_host_key(str(keys["host_key"]))] = str(member)
+    spec = current_config.read_spec(name, str(_value_at(file, "name")))
     return ExistingStack(
         file=file.name,
         names=tuple(map(str, declared)),
         addresses=addresses,
         host_keys=host_keys,
-        jump=_mapping_at(file, "ssh").get("jump"),
-        key=_stack_key(name, str(_value_at(file, "name"))),
+        common=_mapping_at(file, "ssh"),
+        ssh=spec.ssh if spec else None,
     )
 
 
@@ -93,12 +114,13 @@ def _mapping_at(file: Path, key: str) -> Keys:
     return value if isinstance(value, dict) else {}
 
 
-def _stack_key(stack: str, cluster: str) -> LoginKey | None:
-    spec = current_config.read_spec(stack, cluster)
-    if spec is None:
-        return None
-    private_key = spec.ssh.private_key
-    return LoginKey("ssh.private_key of the stack", private_key) if private_key else AGENT
+def _key_names(ssh: Ssh) -> KeyNames:
+    further = {key: name for name, key in ssh.private_keys.items() if key != ssh.private_key}
+    return dict([(ssh.private_key, None), *further.items()])
+
+
+def _key_title(name: str | None) -> str:
+    return f"ssh.private_keys.{name} of the stack" if name else "the key of the stack"
 
 
 def _refuse_member(host: SurveyedHost, stack: ExistingStack) -> None:
@@ -116,7 +138,7 @@ def _refuse_member(host: SurveyedHost, stack: ExistingStack) -> None:
             )
 
 
-def _advice(stack: ExistingStack, declared: Mapping[str, Keys], key: LoginKey) -> str:
+def _advice(stack: ExistingStack, declared: Mapping[str, Keys], survey: Survey) -> str:
     lines = []
     size = len(stack.names) + len(declared)
     if stack.names and size % 2 == 0:
@@ -124,12 +146,18 @@ def _advice(stack: ExistingStack, declared: Mapping[str, Keys], key: LoginKey) -
             f"{size} members survive no more failures than {size - 1}. "
             "Add or remove one more member, or add even_size to the list `allow`."
         )
-    if stack.key and stack.key.name != key.name:
-        lines.append(
-            f"This login used {key.name}, but 'pulumi up' uses {stack.key.name}. "
-            "Make sure that the host accepts that key too."
-        )
-    if stack.jump and not all("jump" in keys for keys in declared.values()):
-        lines.append("This login used no jump host, but 'pulumi up' uses ssh.jump.")
+    for key in dict.fromkeys(survey.keys.values()):
+        if stack.ssh and key.private_key not in _key_names(stack.ssh) and not key.identity_file:
+            used = "ssh.private_key of the stack" if stack.ssh.private_key else AGENT.name
+            lines.append(
+                f"This login used {key.name}, but 'pulumi up' uses {used}. "
+                "Make sure that the host accepts that key too."
+            )
+    routes = {"jump": "jump host", "proxy_command": "proxy command"}
+    if not all(routes.keys() & keys.keys() for keys in declared.values()):
+        lines += [
+            f"This login used no {routes[route]}, but 'pulumi up' uses ssh.{route}."
+            for route in routes.keys() & stack.common.keys()
+        ]
     lines.append(f"Add these lines to {NAMESPACE}:members in {stack.file}. Then run 'pulumi up'.")
     return "\n".join(lines)

@@ -6,7 +6,6 @@ from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.commands.init.identities import LoginKey
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.evaluate import all_findings
@@ -18,7 +17,6 @@ from etcd_cluster.operations.state.desired import (
     Desired,
     DesiredMember,
     DesiredPreflight,
-    SshAccess,
 )
 
 
@@ -27,7 +25,7 @@ def valid_spec(config: Mapping[str, object]) -> ClusterSpec:
     # The user sets the login to the store later.
     without_backup = {key: value for key, value in config.items() if key != "backup"}
     try:
-        return parse(without_backup)
+        return parse(without_backup, secrets=["ssh"])
     except InvalidConfigError as invalid:
         lines = [
             f"{one.key.partition(':')[2]} {one.value or ''} {one.problem}; {one.fix}."
@@ -36,9 +34,9 @@ def valid_spec(config: Mapping[str, object]) -> ClusterSpec:
         raise InvalidInputError("\n".join(["the configuration is not valid.", *lines])) from None
 
 
-async def preflight_findings(spec: ClusterSpec, key: LoginKey) -> list[Finding]:
+async def preflight_findings(spec: ClusterSpec) -> list[Finding]:
     """The findings of all hosts. It logs in with the values that are written."""
-    desired = desired_state(spec, key)
+    desired = desired_state(spec)
     async with Uploads(desired.members, desired.limits, patience=0) as hosts:
         visit = await visit_hosts(desired, hosts)
         if spec.release.pushed:
@@ -55,12 +53,12 @@ async def preflight_findings(spec: ClusterSpec, key: LoginKey) -> list[Finding]:
     return findings
 
 
-def desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
+def desired_state(spec: ClusterSpec) -> Desired:
     """The hosts of this configuration with their logins, and what the preflight needs."""
     members = []
     for name, member in spec.members.items():
         if isinstance(member, SshMember):
-            login = _login(spec, member, key)
+            login = host_access(spec.ssh, name, member, member.login_address)
             address = str(member.address)
             members.append(DesiredMember(name=name, address=address, host=login, host_identity=""))
     preflight = DesiredPreflight(
@@ -77,8 +75,3 @@ def desired_state(spec: ClusterSpec, key: LoginKey) -> Desired:
         open_firewall=spec.networks.opens_host,
         adopt=spec.adopt or "",
     )
-
-
-def _login(spec: ClusterSpec, member: SshMember, key: LoginKey) -> SshAccess:
-    ssh = spec.ssh.model_copy(update={"private_key": key.private_key})
-    return host_access(ssh, "", member, member.login_address)

@@ -31,6 +31,11 @@ class InitOptions(InitRequest):
             "(default: the SSH agent, or else the key that ssh uses)"
         )
         parser.add_argument("--identity", "-i", type=str.strip, metavar="KEY", help=identity)
+        sudo = (
+            "a file with the password for sudo; the stack stores it as a secret "
+            "(default: ask in a terminal, if sudo needs one)"
+        )
+        parser.add_argument("--sudo-password-file", metavar="FILE", help=sudo)
         release = f"the release of etcd, with SHA256SUMS beside it (default: {ETCD_VERSION})"
         parser.add_argument("--release", type=str.strip, metavar=SOURCE, help=release)
         store = "make regular backups in s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH or /PATH"

@@ -2,9 +2,9 @@
 
 import asyncio
 import socket
-from collections.abc import Awaitable, Mapping, Sequence
-from contextlib import suppress
-from typing import TypeVar
+from collections.abc import AsyncIterator, Awaitable, Mapping, Sequence
+from contextlib import ExitStack, asynccontextmanager, suppress
+from typing import Any, TypeVar
 
 from etcd_cluster.operations.commands.init import openssh
 from etcd_cluster.operations.commands.init.host_keys import PresentedKey, key_type, wanted_types
@@ -13,6 +13,7 @@ from etcd_cluster.operations.errors import OperationError, UnreachableError
 from etcd_cluster.operations.ssh.auth import RSA_SIGNATURES, failure_reason
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.library import asyncssh
+from etcd_cluster.operations.ssh.proxy import ProxyProcess
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
 
 ANSWER = 10.0  # seconds
@@ -41,19 +42,21 @@ class FirstConnections(Connections):
         """The address that the connection goes to; empty if it is not known."""
         access = self._access[name]
         async with self._connection_to(name) as connection, asyncio.timeout(ANSWER):
-            if access.jump is None:
+            if access.jump is None and not access.proxy_command:
                 return str(connection.get_extra_info("peername")[0])
             if _is_address(access.address):
                 return access.address
-            # Only the jump host resolves this name. A script cannot ask: sudo hides the variable.
+            # This machine does not resolve the name. A script cannot ask: sudo hides the variable.
             result = await connection.run(f"echo {MARK} $SSH_CONNECTION", errors="replace")
         fields = str(result.stdout).partition(MARK)[2].split()
         return "".join(fields[2:3])
 
-    def jump_address(self, name: str) -> str:
-        """The address of the jump host of an open connection; empty if it has none."""
-        jump = self._access[name].jump
-        return str(self._open[jump].get_extra_info("peername")[0]) if jump else ""
+    async def jump_address(self, name: str) -> str:
+        """The address of this jump host, or its name if this machine does not resolve that."""
+        access, connection = self._access[name], await self.log_in(name)
+        if access.jump or access.proxy_command:
+            return access.address  # it may run no program, so it cannot be asked
+        return str(connection.get_extra_info("peername")[0])
 
 
 def _is_address(host: str) -> bool:
@@ -96,6 +99,8 @@ async def read_host_keys(
 
 async def _presented_key(host: Destination, tunnel: Tunnel) -> PresentedKey:
     known_as, known = await _known_keys(host)
+    if key := await _certified_key(host, tunnel):
+        return PresentedKey(key=key, known_as=known_as, known=known, is_certified=True)
     wanted = wanted_types(known)
     # Without a common type of key, a host may close the connection without a reason.
     key = await _scan(host, [*wanted, *RSA_SIGNATURES], tunnel)
@@ -111,15 +116,85 @@ async def _presented_key(host: Destination, tunnel: Tunnel) -> PresentedKey:
 
 async def _known_keys(host: Destination) -> tuple[str, list[KnownKey]]:
     """The lines of known_hosts for the name of the host. Without any, those for its address."""
-    if known := openssh.read_known_keys(host.known_as, host.known_hosts_files):
+    if known := _own_keys(host.known_as, host):
         return host.known_as, known
     is_own_name = host.known_as == openssh.known_hosts_name(host.hostname, host.port)
-    if is_own_name and host.jump is None:
+    if is_own_name and host.jump is None and not host.proxy_command:
         for address in await _addresses(host.hostname):
             name = openssh.known_hosts_name(address, host.port)
-            if known := openssh.read_known_keys(name, host.known_hosts_files):
+            if known := _own_keys(name, host):
                 return name, known
     return host.known_as, []
+
+
+def _own_keys(name: str, host: Destination) -> list[KnownKey]:
+    known = openssh.read_known_keys(name, host.known_hosts_files)
+    return [entry for entry in known if not entry.is_authority]
+
+
+class _VerifiedKey(asyncssh.SSHClient):
+    """Has the key of the host, if asyncssh has accepted it and goes on to the login."""
+
+    key = ""
+
+    def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:
+        self._connection = conn
+
+    def begin_auth(self, _username: str) -> None:
+        if key := self._connection.get_server_host_key():
+            self.key = " ".join(key.export_public_key().decode().split()[:2])
+
+
+async def _certified_key(host: Destination, tunnel: Tunnel) -> str:
+    """The key in the certificate of the host, if an authority of known_hosts has signed that."""
+    principal = host.key_alias or host.hostname
+    names = {host.known_as, principal}
+    known = [one for name in names for one in openssh.read_known_keys(name, host.known_hosts_files)]
+    # Only ssh reads the list of RevokedHostKeys, so then the user decides.
+    if host.has_revocation_list or not any(one.is_authority for one in known):
+        return ""
+    lines = [f"@cert-authority * {one.key}\n" for one in known if one.is_authority]
+    lines += [f"@revoked * {one.key}\n" for one in known if one.is_revoked]
+    verified = _VerifiedKey()
+    with suppress(OSError, asyncssh.Error):  # without a key, the login is refused
+        async with _way_to(host, tunnel) as way:
+            connection = await asyncssh.connect(
+                **way,
+                username=host.user,
+                known_hosts="".join(lines).encode(),
+                host_key_alias=principal,
+                server_host_key_algs=[f"{kind}-cert-v01@openssh.com" for kind in wanted_types([])],
+                client_factory=lambda: verified,
+                client_keys=None,
+                preferred_auth="publickey",
+            )
+            connection.abort()
+    return verified.key
+
+
+@asynccontextmanager
+async def _way_to(host: Destination, tunnel: Tunnel) -> AsyncIterator[dict[str, Any]]:
+    """The options of asyncssh for one short connection."""
+    options = {"host": host.hostname, "port": host.port, "tunnel": tunnel, "config": None}
+    with ExitStack() as stack:
+        if host.proxy_command:
+            proxy = ProxyProcess(bare_access(host))
+            stack.callback(proxy.end)
+            stack.enter_context(proxy.connecting(ANSWER))
+            options["sock"] = proxy.socket
+        async with asyncio.timeout(ANSWER):
+            yield options
+
+
+def bare_access(host: Destination) -> SshAccess:
+    """The login without its keys and jump hosts."""
+    return SshAccess(
+        address=host.hostname,
+        port=host.port,
+        user=host.user,
+        host_key="",
+        proxy_command=host.proxy_command,
+    )
 
 
 async def _addresses(hostname: str) -> list[str]:
@@ -133,14 +208,8 @@ async def _addresses(hostname: str) -> list[str]:
 async def _scan(host: Destination, algorithms: Sequence[str], tunnel: Tunnel) -> str:
     """The key of the first of these algorithms that the host has."""
     try:
-        async with asyncio.timeout(ANSWER):
-            key = await asyncssh.get_server_host_key(
-                host.hostname,
-                host.port,
-                tunnel=tunnel,
-                server_host_key_algs=list(algorithms),
-                config=None,
-            )
+        async with _way_to(host, tunnel) as way:
+            key = await asyncssh.get_server_host_key(**way, server_host_key_algs=list(algorithms))
     except TimeoutError:
         raise UnreachableError(host.typed, f"no answer within {ANSWER:g} s") from None
     except socket.gaierror:

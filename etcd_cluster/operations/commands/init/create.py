@@ -3,6 +3,7 @@
 import os
 from dataclasses import replace
 
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.operations.commands.init import backend, installation, report
 from etcd_cluster.operations.commands.init.backend import NewStack
 from etcd_cluster.operations.commands.init.folder import ENVIRONMENT, plan_folder, write_folder
@@ -29,9 +30,10 @@ def create_stack(request: InitRequest) -> Answer:
     proposal = replace(proposal, config=config)
     folder = replace(folder, project_files={**folder.project_files, **releases})
     passphrase = backend.ask_for_passphrase() if asks_passphrase else None
-    secrets = {}
-    if proposal.key.private_key:
-        secrets["ssh.private_key"] = proposal.key.private_key.get_secret_value()
+    secrets = {
+        key_path(("ssh", *place)): secret.get_secret_value()
+        for place, secret in proposal.secrets.items()
+    }
     print_progress(f"creating the stack {stack}")
     write_folder(folder, stack_text(proposal.config), NewStack(stack, passphrase), secrets)
     has_own_environment = os.path.lexists(ENVIRONMENT) and not folder.needs_environment

@@ -23,11 +23,12 @@ class PresentedKey:
     known_as: str
     known: Sequence[KnownKey]
     rsa_key: str = ""  # what it presents instead, if known_hosts has only its RSA key
+    is_certified: bool = False  # by an authority of known_hosts
 
     @property
     def is_known(self) -> bool:
-        """Whether known_hosts has this key."""
-        return any(entry.key == self.key for entry in self.known)
+        """Whether known_hosts has this key, or its authority."""
+        return self.is_certified or any(entry.key == self.key for entry in self.known)
 
     @property
     def contradiction(self) -> KnownKey | None:
@@ -37,7 +38,7 @@ class PresentedKey:
             if entry.is_revoked and entry.key in keys:
                 return entry
         trusted = [entry for entry in self.known if not entry.is_revoked]
-        if any(entry.key in keys for entry in trusted):
+        if self.is_certified or any(entry.key in keys for entry in trusted):
             return None
         return next(iter(trusted), None)
 

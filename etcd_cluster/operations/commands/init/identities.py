@@ -1,60 +1,95 @@
-"""The keys with which a stack could log in. It uses the SSH agent, or one key that it stores."""
+"""The keys with which a stack could log in: the SSH agent, stored keys and certificates."""
 
 import asyncio
 import os
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from pydantic import SecretStr
 
 from etcd_cluster.config.rules.access import HAS_PASSPHRASE
-from etcd_cluster.operations.commands.init.openssh import Destination
+from etcd_cluster.operations.commands.init.openssh import Destination, short_path
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from etcd_cluster.operations.ssh.auth import NoAccessError, login_keys
+from etcd_cluster.operations.ssh.identity_file import CERTIFICATE, identity_keys
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.state.desired import SshAccess
 
 
 @dataclass(frozen=True)
 class LoginKey:
-    """A private key, or all keys of the SSH agent."""
+    """A private key, a certificate, or all keys of the SSH agent."""
 
     name: str  # for messages
     private_key: SecretStr | None = None
+    identity_file: str | None = None
 
 
 AGENT = LoginKey("the SSH agent")
 
 
 def candidate_keys(
-    identity: str | None, hosts: Sequence[Destination], stored: Sequence[LoginKey] = ()
-) -> list[LoginKey]:
-    """The keys to try, in their order; OperationError if there is none.
-
-    The agent is preferred, because then the stack stores no key.
-    """
-    agent = [AGENT] if asyncio.run(_has_agent_keys()) else []
-    if identity:
-        return [_named_key(identity, has_agent=bool(agent))]
-    files = identity_files(hosts)
-    keys = [key for file in files if (key := _usable_key(file))]
-    # An agent with many keys uses up the attempts that sshd allows.
-    prefers_files = any(host.identities_only for host in hosts)
-    candidates = [*stored, *keys, *agent] if prefers_files else [*stored, *agent, *keys]
-    if not candidates:
-        raise RefusalError(
-            "there is no SSH key: no SSH agent has one, and ssh has no key without a passphrase.\n"
-            f"Name a key with --identity KEY, or load it into an agent:\n{agent_command(files)}"
-        )
+    identity: str | None,
+    hosts: Sequence[Destination],
+    stored: Sequence[LoginKey] = (),
+    further_jumps: Sequence[Destination] = (),
+) -> dict[Destination, list[LoginKey]]:
+    """The keys to try for each host and jump host, in order; OperationError if one has none."""
+    has_agent = asyncio.run(_has_agent_keys(common_agent(hosts)))
+    candidates = {}
+    for hop in dict.fromkeys(hop for host in (*hosts, *further_jumps) for hop in host.hops):
+        keys = [*stored, *_keys_of_ssh(hop, has_agent=has_agent)]
+        if identity:
+            named = _named_keys(identity, has_agent=has_agent)
+            keys = named if hop in hosts else [*named, *keys]
+        if not keys:
+            raise RefusalError(
+                "there is no SSH key: no SSH agent has one, and ssh has no key without a "
+                "passphrase.\nName a key with --identity KEY, or load it into an agent:\n"
+                + agent_command(list(filter(os.path.isfile, hop.identity_files)))
+            )
+        candidates[hop] = list(dict.fromkeys(keys))
     return candidates
 
 
-def identity_files(hosts: Sequence[Destination]) -> list[Path]:
-    """The existing files of the keys that ssh tries for these hosts and their jump hosts."""
-    jumps = [host.jump for host in hosts if host.jump]
-    files = [file for host in [*hosts, *jumps] for file in host.identity_files]
-    return list(filter(os.path.isfile, dict.fromkeys(files)))
+def common_agent(hosts: Iterable[Destination]) -> str | None:
+    """The first IdentityAgent of these hosts and their jump hosts. A stack has only one."""
+    return next((hop.agent for host in hosts for hop in reversed(host.hops) if hop.agent), None)
+
+
+def _keys_of_ssh(host: Destination, *, has_agent: bool) -> list[LoginKey]:
+    """Certificates and the agent are preferred, because then the stack stores no key."""
+    beside = [Path(f"{file}{CERTIFICATE}") for file in host.identity_files]
+    files = [key for file in host.identity_files if (key := _usable_key(file))]
+    certificates = [
+        _with_private_key(certificate, files)
+        for certificate in _public_files([*host.certificate_files, *beside])
+    ]
+    if not has_agent:
+        return [*certificates, *files]
+    if not host.identities_only:
+        return [*certificates, AGENT, *files]
+    # An agent with many keys uses up the attempts that sshd allows.
+    locked = [str(file) for file in host.identity_files if not _usable_key(file)]
+    public = _public_files([Path(f"{name.removesuffix('.pub')}.pub") for name in locked])
+    return [*certificates, *files, AGENT, *public]
+
+
+def _public_files(files: Sequence[Path]) -> list[LoginKey]:
+    names = map(short_path, filter(os.path.isfile, files))
+    return [LoginKey(name, identity_file=name) for name in names]
+
+
+def _with_private_key(certificate: LoginKey, files: Sequence[LoginKey]) -> LoginKey:
+    """The stack stores the key of a certificate only if that is in a file with another name."""
+    if identity_keys(certificate.name, []):
+        return certificate
+    for secret in (key.private_key for key in files if key.private_key):
+        pairs = asyncssh.load_keypairs([asyncssh.import_private_key(secret.get_secret_value())])
+        if identity_keys(certificate.name, pairs):
+            return replace(certificate, private_key=secret)
+    return certificate
 
 
 def agent_command(files: Sequence[Path]) -> str:
@@ -63,14 +98,8 @@ def agent_command(files: Sequence[Path]) -> str:
     return f"  {start}ssh-add {' '.join(map(short_path, files)) or 'KEY'}"
 
 
-def short_path(path: Path) -> str:
-    """The path with ~ for the home directory."""
-    home = Path.home()
-    return f"~/{path.relative_to(home)}" if path.is_relative_to(home) else str(path)
-
-
-def _named_key(typed: str, *, has_agent: bool) -> LoginKey:
-    file = Path(os.path.expanduser(typed))
+def _named_keys(typed: str, *, has_agent: bool) -> list[LoginKey]:
+    file = Path(os.path.expanduser(typed.removesuffix(CERTIFICATE)))
     if file.suffix == ".pub" and os.path.isfile(file.with_suffix("")):
         file = file.with_suffix("")
     try:
@@ -79,8 +108,9 @@ def _named_key(typed: str, *, has_agent: bool) -> LoginKey:
         raise InvalidInputError(
             f"the key {file} cannot be read: {error.strerror}. Correct --identity."
         ) from None
+    certificates = _public_files([Path(f"{file}{CERTIFICATE}").absolute()])
     if key := _usable_key(file):
-        return key
+        return [*certificates, key]
     if not HAS_PASSPHRASE.search(text):
         raise InvalidInputError(f"{file} is not a private key for SSH. Correct --identity.")
     if not has_agent:
@@ -88,7 +118,7 @@ def _named_key(typed: str, *, has_agent: bool) -> LoginKey:
             f"the key {file} has a passphrase, so a stack can use it only through an SSH agent.\n"
             f"Load the key, then run the command again:\n{agent_command([file])}"
         )
-    return AGENT
+    return [*certificates, AGENT]
 
 
 def _usable_key(file: Path) -> LoginKey | None:
@@ -101,9 +131,9 @@ def _usable_key(file: Path) -> LoginKey | None:
     return LoginKey(short_path(file), SecretStr(text))
 
 
-async def _has_agent_keys() -> bool:
+async def _has_agent_keys(agent: str | None) -> bool:
     try:
-        async with login_keys(SshAccess(address="", user="", host_key="")):
+        async with login_keys(SshAccess(address="", user="", host_key="", agent=agent)):
             return True
     except NoAccessError:
         return False

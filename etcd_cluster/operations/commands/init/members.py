@@ -5,12 +5,12 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
-from typing import Any
+from typing import Any, NamedTuple
 
 from etcd_cluster.config.addresses import Subnet
 from etcd_cluster.config.rules.membership import MOST_MEMBERS
 from etcd_cluster.config.rules.names import HOST_NAME, IN_ETC_HOSTS
-from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination
+from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination, with_tokens
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from etcd_cluster.operations.state.lines import values_by_word
 
@@ -33,6 +33,14 @@ class HostDescription:
     devices: Mapping[Interface, str]  # the device of each address
 
 
+class SurveyedJump(NamedTuple):
+    """A jump host to which the login has worked."""
+
+    destination: Destination
+    address: str  # or its name
+    host_key: str
+
+
 @dataclass(frozen=True, kw_only=True)
 class SurveyedHost:
     """A host to which the login has worked."""
@@ -41,8 +49,7 @@ class SurveyedHost:
     host_key: str
     login_address: str
     description: HostDescription
-    jump_address: str = ""
-    jump_key: str = ""
+    jumps: Sequence[SurveyedJump] = ()  # in the order of the connections
 
 
 def parse_description(printed: str) -> HostDescription:
@@ -106,7 +113,8 @@ def possible_addresses(host: SurveyedHost, network: Subnet | None) -> list[Inter
             )
     else:
         outer = [one for one in devices if one.ip == login or not INNER_DEVICE.match(devices[one])]
-        addresses = [address for address in outer if address.version == login.version] or outer
+        version = 4 if login.is_loopback else login.version  # a proxy command can end at ::1
+        addresses = [address for address in outer if address.version == version] or outer
     return sorted(addresses, key=lambda address: address.ip != login) or [ip_interface(login)]
 
 
@@ -130,20 +138,44 @@ def _possible_names(host: SurveyedHost) -> list[str]:
     return [name for name in usable if name.lower() not in {*IN_ETC_HOSTS, "default"}]
 
 
-def member_keys(host: SurveyedHost, address: str) -> Keys:
-    """The configuration of the member on this host, without the keys that have their default."""
+def member_keys(
+    host: SurveyedHost, address: str, choices: Mapping[Destination, Keys] | None = None
+) -> Keys:
+    """The configuration of the member on this host, without the keys that have their default.
+
+    `choices` has `key` and `identity_file` of the hosts and jump hosts that need them.
+    """
+
+    def login_keys(hop: Destination, written_address: str, host_key: str) -> Keys:
+        chosen = (choices or {}).get(hop, {})
+        return _login_keys(hop, host_key) | chosen | _proxy_keys(hop, written_address)
+
     keys: Keys = {"kind": "ssh", "address": address}
-    if ip_address(host.login_address) != ip_address(address):
+    if ip_address(host.login_address) != ip_address(address) and not host.destination.proxy_command:
         keys["ssh_address"] = _login_address(host.destination, host.login_address)
-    keys |= _login_keys(host.destination, host.host_key)
-    if jump := host.destination.jump:
-        jump_address = _login_address(jump, host.jump_address)
-        keys["jump"] = {"address": jump_address, **_login_keys(jump, host.jump_key)}
+    keys |= login_keys(host.destination, address, host.host_key)
+    if host.jumps:
+        *via, last = (
+            {"address": _login_address(jump.destination, jump.address), **login_keys(*jump)}
+            for jump in host.jumps
+        )
+        keys["jump"] = last | {"via": via} if via else last
     return keys
 
 
+def _proxy_keys(host: Destination, address: str) -> Keys:
+    """In a stack, %h is the address. The command may need the name that ssh gives it."""
+    if not host.proxy_command:
+        return {}
+    tokens = {} if host.hostname == address else {"h": host.hostname}
+    return {"proxy_command": with_tokens(host.proxy_command, tokens)}
+
+
 def _login_address(host: Destination, address: str) -> str:
-    parsed = ip_address(address)
+    try:
+        parsed = ip_address(address)
+    except ValueError:
+        return address
     if parsed.is_loopback or parsed.is_link_local:
         raise RefusalError(
             f"ssh reaches {host.typed} at {address}, but a stack needs an address of a network.\n"
@@ -161,15 +193,19 @@ def _login_keys(host: Destination, host_key: str) -> Keys:
     return keys | {"host_key": host_key}
 
 
-def without_jump(members: Mapping[str, Keys], jump: Keys | None) -> dict[str, Keys]:
-    """The members without `jump`, where it is this one of `ssh.jump`."""
+def without_common(members: Mapping[str, Keys], ssh: Keys) -> dict[str, Keys]:
+    """The members without the values that `ssh` has for all hosts."""
     return {
-        name: {key: value for key, value in keys.items() if (key, value) != ("jump", jump)}
+        name: {key: value for key, value in keys.items() if ssh.get(key) != value}
         for name, keys in members.items()
     }
 
 
-def common_jump(members: Mapping[str, Keys]) -> Keys | None:
-    """The jump host, if all members have the same."""
-    first, *others = (keys.get("jump") for keys in members.values())
-    return first if all(jump == first for jump in others) else None
+def common_keys(members: Mapping[str, Keys]) -> Keys:
+    """The keys of `ssh` that are the same for all members."""
+    first, *others = members.values()
+    return {
+        key: first[key]
+        for key in ("identity_file", "proxy_command", "jump")
+        if key in first and all(keys.get(key) == first[key] for keys in others)
+    }

@@ -3,8 +3,10 @@
 import os
 import pwd
 import re
+import socket
 import subprocess
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -12,8 +14,9 @@ from etcd_cluster.operations.errors import InvalidInputError, OperationError, Re
 from etcd_cluster.operations.state.lines import values_by_word
 
 SSH_PORT = 22
+MOST_JUMPS = 8
 DESTINATION = re.compile(
-    r"(?:ssh://)?(?:(?P<user>[\w.][\w.-]*)@)?"
+    r"(?:ssh://)?(?:(?P<user>[\w.][\w.@\\+-]*)@)?"
     r"(?:(?:\[(?P<bracketed>\w?[\w.:-]+)\]|(?P<name>\w[\w.+-]*))(?::(?P<port>[0-9]{1,5}))?"
     r"|(?P<ipv6>[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*))"
 )
@@ -33,7 +36,17 @@ class Destination:
     known_hosts_files: tuple[Path, ...] = ()
     identity_files: tuple[Path, ...] = ()
     identities_only: bool = False
+    certificate_files: tuple[Path, ...] = ()
+    agent: str | None = None  # its socket, if that is not SSH_AUTH_SOCK
+    key_alias: str = ""
+    has_revocation_list: bool = False
+    proxy_command: str | None = None  # with no other tokens than those of `ssh.proxy_command`
     jump: "Destination | None" = None
+
+    @property
+    def hops(self) -> "tuple[Destination, ...]":
+        """Its jump hosts in the order of the connections, then the host itself."""
+        return (*self.jump.hops, self) if self.jump else (self,)
 
     @property
     def place(self) -> str:
@@ -49,21 +62,31 @@ class KnownKey:
     key: str  # "ssh-ed25519 AAAA..."
     file: Path
     is_revoked: bool = False
+    is_authority: bool = False
 
 
 def resolve_destination(typed: str) -> Destination:
-    """The host with its jump host; OperationError if a stack cannot log in like this."""
-    destination, jump_name = _resolve_hop(typed)
-    if not jump_name:
-        return destination
-    if "," not in jump_name:
-        jump, next_jump_name = _resolve_hop(jump_name)
-        if not next_jump_name:
-            return replace(destination, jump=jump)
-    raise RefusalError(
-        f"{typed} is behind several jump hosts, but a stack can use only one.\n"
-        "Run the command on a machine that reaches the hosts through one jump host."
-    )
+    """The host with its jump hosts; OperationError if a stack cannot log in like this."""
+    return _resolve_chain([typed], MOST_JUMPS)
+
+
+def _resolve_chain(names: Sequence[str], jumps_left: int) -> Destination:
+    """The last of these hosts. As for ssh, only the first has its own ProxyJump or ProxyCommand."""
+    *before, last = names
+    host, own_jumps = _resolve_hop(last)
+    if not before and not own_jumps:
+        return host
+    if not jumps_left:
+        raise InvalidInputError(
+            f"the jump hosts of {last} lead in a circle. Correct ProxyJump in ~/.ssh/config."
+        )
+    jump = _resolve_chain(before or own_jumps.split(","), jumps_left - 1)
+    return replace(host, jump=jump, proxy_command=None)
+
+
+def with_tokens(text: str, tokens: Mapping[str, str]) -> str:
+    """The text with the values of these tokens, such as %h. Other tokens stay."""
+    return re.sub("%(.)", lambda token: tokens.get(token[1], token[0]), text)
 
 
 def _resolve_hop(typed: str) -> tuple[Destination, str]:
@@ -78,10 +101,10 @@ def _resolve_hop(typed: str) -> tuple[Destination, str]:
     if parts["port"]:
         options += ["-p", parts["port"]]
     settings = _read_settings(alias, options)
-    if settings["proxycommand"]:
+    if settings["proxycommand"] and "yes" in settings["proxyusefdpass"]:
         raise RefusalError(
-            f"ssh reaches {typed} with ProxyCommand, which a stack cannot use.\n"
-            "Name the jump host with ProxyJump in ~/.ssh/config."
+            f"ssh reaches {typed} with ProxyUseFdpass, which a stack cannot use.\n"
+            "Write a ProxyCommand that uses its standard input and output."
         )
     return _destination(typed, alias, settings), "".join(settings["proxyjump"])
 
@@ -97,7 +120,10 @@ def _destination(typed: str, alias: str, settings: Settings) -> Destination:
     hostname = settings["hostname"][0]
     port = int(settings["port"][0])
     user = settings["user"][0]
-    tokens = {"h": hostname, "n": alias, "p": str(port), "r": user, "d": "~", "%": "%"}
+    tokens = {"h": hostname, "p": str(port), "r": user, "d": "~", "%": "%"}
+    key_alias = "".join(settings["hostkeyalias"])
+    names = {"n": alias, "k": key_alias or alias}
+    tokens |= names | _local_tokens()
     known_hosts = " ".join([*settings["userknownhostsfile"], *settings["globalknownhostsfile"]])
     return Destination(
         typed=typed,
@@ -105,11 +131,36 @@ def _destination(typed: str, alias: str, settings: Settings) -> Destination:
         hostname=hostname,
         port=port,
         user=user,
-        known_as="".join(settings["hostkeyalias"]) or known_hosts_name(hostname, port),
+        known_as=key_alias or known_hosts_name(hostname, port),
         known_hosts_files=tuple(_local_path(name, tokens) for name in known_hosts.split()),
         identity_files=tuple(_local_path(name, tokens) for name in settings["identityfile"]),
         identities_only="yes" in settings["identitiesonly"],
+        certificate_files=tuple(_local_path(name, tokens) for name in settings["certificatefile"]),
+        agent=_agent_socket("".join(settings["identityagent"])),
+        key_alias=key_alias,
+        has_revocation_list=bool(settings["revokedhostkeys"]),
+        proxy_command=with_tokens("".join(settings["proxycommand"]), names) or None,
     )
+
+
+def _local_tokens() -> dict[str, str]:
+    machine = socket.gethostname()
+    tokens = {"i": str(os.getuid()), "l": machine, "L": machine.partition(".")[0]}
+    with suppress(KeyError):
+        tokens["u"] = pwd.getpwuid(os.getuid()).pw_name
+    return tokens
+
+
+def _agent_socket(setting: str) -> str | None:
+    if setting in ("", "none", "SSH_AUTH_SOCK"):
+        return None
+    return setting if setting.startswith("$") else short_path(_local_path(setting, {}))
+
+
+def short_path(path: Path) -> str:
+    """The path with ~ for the home directory."""
+    home = Path.home()
+    return f"~/{path.relative_to(home)}" if path.is_relative_to(home) else str(path)
 
 
 def known_hosts_name(hostname: str, port: int) -> str:
@@ -118,13 +169,15 @@ def known_hosts_name(hostname: str, port: int) -> str:
 
 
 def read_known_keys(name: str, files: Sequence[Path]) -> list[KnownKey]:
-    """The keys that these files have for a host, without those of certificate authorities."""
+    """The keys that these files have for a host, with those of certificate authorities."""
     keys = []
     for file in filter(os.path.isfile, files):
         for line in _run_openssh("ssh-keygen", "-F", name, "-f", str(file)).stdout.splitlines():
             match line.split():
                 case ["@revoked", _, kind, key, *_]:
                     keys.append(KnownKey(key=f"{kind} {key}", file=file, is_revoked=True))
+                case ["@cert-authority", _, kind, key, *_]:
+                    keys.append(KnownKey(key=f"{kind} {key}", file=file, is_authority=True))
                 case [hosts, kind, key, *_] if not hosts.startswith(("#", "@")):
                     keys.append(KnownKey(key=f"{kind} {key}", file=file))
     return keys
@@ -153,7 +206,7 @@ def _config_options() -> list[str]:
 
 def _local_path(name: str, tokens: Mapping[str, str]) -> Path:
     """`ssh -G` prints the names of keys as they are written, with ~ and tokens such as %h."""
-    expanded = re.sub("%(.)", lambda token: tokens.get(token[1], token[0]), name)
+    expanded = os.path.expandvars(with_tokens(name, tokens))
     path = Path(os.path.expanduser(expanded))
     folders = _moved_folders()
     if folders and path.is_relative_to(folders[0]):

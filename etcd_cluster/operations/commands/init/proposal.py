@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from etcd_cluster.config.backup import SFTP, parse_store
 from etcd_cluster.etcd.model import Malformed
@@ -15,9 +15,17 @@ from etcd_cluster.operations.commands.init.checks import (
     valid_spec,
 )
 from etcd_cluster.operations.commands.init.firewall import agrees_to_open
-from etcd_cluster.operations.commands.init.identities import LoginKey, candidate_keys
+from etcd_cluster.operations.commands.init.identities import LoginKey, candidate_keys, common_agent
+from etcd_cluster.operations.commands.init.logins import (
+    Secrets,
+    key_choices,
+    key_names,
+    login_secrets,
+    with_secrets,
+)
 from etcd_cluster.operations.commands.init.members import Keys, SurveyedHost
 from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination, resolve_destination
+from etcd_cluster.operations.commands.init.passwords import read_password
 from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.stack_file import KUBERNETES_SETTINGS, cluster_name
 from etcd_cluster.operations.commands.init.survey import SECONDS, Survey, resolve_hosts
@@ -34,8 +42,9 @@ class StackProposal:
 
     config: Keys  # without the namespace, and without secrets
     hosts: dict[str, SurveyedHost]  # by the name of the member
-    key: LoginKey
+    keys: Sequence[LoginKey]
     findings: Sequence[Finding]
+    secrets: Secrets = field(default_factory=dict)
     cluster: FoundCluster | None = None  # it runs on the hosts already
 
 
@@ -51,17 +60,23 @@ def requested_hosts(request: InitRequest) -> list[Destination]:
 
 def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]) -> StackProposal:
     """Asks the hosts, and the user where they leave a choice."""
-    survey = Survey(candidate_keys(request.identity, hosts), yes=request.yes)
     store = _backup_store(request)
     store_host = _sftp_host(store, hosts[0].jump)
+    store_jumps = [store_host.jump] if store_host and store_host.jump else []
+    survey = Survey(
+        candidate_keys(request.identity, hosts, further_jumps=store_jumps),
+        yes=request.yes,
+        sudo_password=read_password(request.sudo_password_file),
+    )
     survey.trust_hosts(hosts, store_host)
-    key, surveyed = survey.describe_hosts(hosts)
+    surveyed = survey.describe_hosts(hosts)
     architecture = members.common_architecture(surveyed)
     by_name = dict(zip(members.member_names(surveyed), surveyed, strict=True))
-    member_keys = _member_keys(by_name, request)
+    member_keys = _member_keys(by_name, request, survey)
+    secrets = _secrets(by_name, survey)
 
     def with_delivery(source: Keys) -> Keys:
-        return asyncio.run(_with_delivery(source, survey, hosts, key))
+        return asyncio.run(_with_delivery(source, survey, hosts))
 
     print_progress("reading the checksum of etcd")
     release = software.find_etcd(request.release, architecture)
@@ -75,23 +90,26 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
     if request.open_firewall:
         config["open_firewall"] = True
     config["settings"] = KUBERNETES_SETTINGS
-    spec = valid_spec(config)
+    spec = valid_spec(with_secrets(config, secrets))
     print_progress("checking the hosts")
-    findings = asyncio.run(preflight_findings(spec, key))
+    findings = asyncio.run(preflight_findings(spec))
     if not request.open_firewall and agrees_to_open(findings, yes=request.yes):
         config["open_firewall"] = True
         findings = [finding for finding in findings if finding.check != "firewall"]
-    proposal = StackProposal(config=config, hosts=by_name, key=key, findings=findings)
+    keys = list(dict.fromkeys(_used_keys(by_name, survey).values()))
+    proposal = StackProposal(
+        config=config, hosts=by_name, keys=keys, findings=findings, secrets=secrets
+    )
     has_other_etcd = any(one.check == "leftovers" and one.level == "error" for one in findings)
-    cluster = asyncio.run(find_cluster(desired_state(spec, key))) if has_other_etcd else None
+    cluster = asyncio.run(find_cluster(desired_state(spec))) if has_other_etcd else None
     if cluster is None:
         return proposal
     if not request.release and cluster.version not in {"", release["version"]}:
         config["release"] = with_delivery(software.find_etcd(cluster.version, architecture))
-    return _for_adoption(proposal, cluster)
+    return _for_adoption(proposal, cluster, survey)
 
 
-def _for_adoption(proposal: StackProposal, cluster: FoundCluster) -> StackProposal:
+def _for_adoption(proposal: StackProposal, cluster: FoundCluster, survey: Survey) -> StackProposal:
     """With the names and the settings of the cluster. Only the user writes the key `adopt`."""
     declared = proposal.config["members"]
     names = {name: cluster.names.get(keys["address"]) or name for name, keys in declared.items()}
@@ -99,26 +117,45 @@ def _for_adoption(proposal: StackProposal, cluster: FoundCluster) -> StackPropos
         "members": {names[name]: keys for name, keys in declared.items()},
         "settings": {**proposal.config["settings"], **cluster.settings},
     }
-    spec = valid_spec(config | {"adopt": cluster.cluster_id})
+    hosts = {names[name]: host for name, host in proposal.hosts.items()}
+    secrets = _secrets(hosts, survey)
+    spec = valid_spec(with_secrets(config, secrets) | {"adopt": cluster.cluster_id})
     return StackProposal(
         config=config,
-        hosts={names[name]: host for name, host in proposal.hosts.items()},
-        key=proposal.key,
-        findings=asyncio.run(preflight_findings(spec, proposal.key)),
+        hosts=hosts,
+        keys=proposal.keys,
+        secrets=secrets,
+        findings=asyncio.run(preflight_findings(spec)),
         cluster=cluster,
     )
 
 
-def _member_keys(hosts: dict[str, SurveyedHost], request: InitRequest) -> Keys:
-    """`members`, and `ssh` if all have one jump host."""
+def _member_keys(hosts: dict[str, SurveyedHost], request: InitRequest, survey: Survey) -> Keys:
+    """`members`, and `ssh` with what all have in common."""
     addresses = choose_addresses(list(hosts.values()), request)
+    used = _used_keys(hosts, survey)
+    choices = key_choices(used, key_names(used))
     declared = {
-        name: members.member_keys(hosts[name], address)
+        name: members.member_keys(hosts[name], address, choices)
         for name, address in zip(hosts, addresses, strict=True)
     }
-    if jump := members.common_jump(declared):
-        return {"members": members.without_jump(declared, jump), "ssh": {"jump": jump}}
+    ssh = members.common_keys(declared)
+    agent = common_agent(survey.candidates)
+    if agent and not all(key.private_key for key in used.values()):
+        ssh["agent"] = agent
+    if ssh:
+        return {"members": members.without_common(declared, ssh), "ssh": ssh}
     return {"members": declared}
+
+
+def _used_keys(hosts: dict[str, SurveyedHost], survey: Survey) -> dict[Destination, LoginKey]:
+    hops = [hop for host in hosts.values() for hop in reversed(host.destination.hops)]
+    return {hop: survey.keys[hop] for hop in hops}
+
+
+def _secrets(hosts: dict[str, SurveyedHost], survey: Survey) -> Secrets:
+    passwords = {name: survey.passwords.get(host.destination) for name, host in hosts.items()}
+    return login_secrets(key_names(_used_keys(hosts, survey)), survey.sudo_password, passwords)
 
 
 def _backup_store(request: InitRequest) -> str:
@@ -136,16 +173,14 @@ def _sftp_host(store: str, jump: Destination | None) -> Destination | None:
     if parts is None:
         return None
     host = resolve_destination(f"{parts['user']}@{parts['host']}:{parts['port'] or SSH_PORT}")
-    return replace(host, jump=host.jump or jump)
+    return host if host.proxy_command else replace(host, jump=host.jump or jump)
 
 
-async def _with_delivery(
-    source: Keys, survey: Survey, hosts: Sequence[Destination], key: LoginKey
-) -> Keys:
+async def _with_delivery(source: Keys, survey: Survey, hosts: Sequence[Destination]) -> Keys:
     """The source with `delivery: push`, unless every host can download it."""
     if "url" not in source:
         return source
-    async with survey.connections(hosts, key) as connections:
+    async with survey.connections(hosts) as connections:
         can_download = await _can_all_download(connections, source["url"])
     return source if can_download else source | {"delivery": "push"}
 

@@ -81,8 +81,10 @@ def _members_table(proposal: StackProposal) -> str:
         destination = host.destination
         login = f"{destination.user}@{host.login_address} port {destination.port}"
         login = login.removesuffix(" port 22")
-        if destination.jump:
-            login += f", behind {host.jump_address}"
+        if host.jumps:
+            login += f", behind {' and '.join(jump.address for jump in host.jumps)}"
+        if destination.hops[0].proxy_command:
+            login += ", through a proxy command"
         rows.append((name, proposal.config["members"][name]["address"], login))
     name_width = max(LABEL_WIDTH - 2, *(len(row[0]) for row in rows))
     address_width = max(len(row[1]) for row in rows)
@@ -107,11 +109,16 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
         yield "backups", f"none; {manual_page('backup')} shows how to add them"
     if config.get("open_firewall"):
         yield "firewall", "'pulumi up' keeps the rules for etcd in firewalld and ufw"
-    key = result.proposal.key
-    if key.private_key:
-        yield "SSH key", f"{key.name}; {result.folder.stack_file} has an encrypted copy"
-    else:
-        yield "SSH key", "from the SSH agent, which every later run needs too"
+    for key in result.proposal.keys:
+        if key.identity_file:
+            yield "SSH key", f"{key.name}, which every later run reads"
+        if key.private_key:
+            name = "its private key" if key.identity_file else key.name
+            yield "SSH key", f"{name}; {result.folder.stack_file} has an encrypted copy"
+        elif not key.identity_file:
+            yield "SSH key", "from the SSH agent, which every later run needs too"
+    if ("sudo_password",) in result.proposal.secrets:
+        yield "sudo", f"with a password; {result.folder.stack_file} has an encrypted copy"
     yield "state", _backend_text(result.folder.backend_url)
     yield "team", f"{manual_page('team')} shows how to share the project and its state"
     yield "written", ", ".join(result.folder.new_names)

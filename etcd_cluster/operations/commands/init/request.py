@@ -14,6 +14,7 @@ class InitRequest(CommandOptions):
 
     hosts: list[str]
     identity: str | None
+    sudo_password_file: str | None
     release: str | None
     backup: str | None
     restic: str | None

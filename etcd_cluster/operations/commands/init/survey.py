@@ -3,37 +3,50 @@
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import zip_longest
 from typing import TypeVar
+
+from pydantic import SecretStr
 
 from etcd_cluster.operations.commands.init import host_keys, identities
 from etcd_cluster.operations.commands.init.contact import (
     FirstConnections,
     Tunnel,
+    bare_access,
     gather_results,
     read_host_keys,
 )
 from etcd_cluster.operations.commands.init.host_keys import PresentedKey
 from etcd_cluster.operations.commands.init.identities import LoginKey
-from etcd_cluster.operations.commands.init.members import SurveyedHost, parse_description
+from etcd_cluster.operations.commands.init.members import (
+    SurveyedHost,
+    SurveyedJump,
+    parse_description,
+)
 from etcd_cluster.operations.commands.init.openssh import Destination, resolve_destination
+from etcd_cluster.operations.commands.init.passwords import valid_password
+from etcd_cluster.operations.commands.init.terminal import ask_secret
+from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, UnreachableError
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.ssh.auth import ADVICE
+from etcd_cluster.operations.ssh.auth import REJECTED, UNUSABLE
+from etcd_cluster.operations.ssh.connections import NEEDS_PASSWORD, SET_PASSWORD
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.ssh.sudo import CORRECT_PASSWORD
 from etcd_cluster.operations.state.desired import SshAccess
 
 SECONDS = 30.0  # for one script
-REJECTED = ADVICE["PermissionDenied"]
 
 T = TypeVar("T")
+Work = Callable[[FirstConnections, Destination], Awaitable[T]]
 
 
 def resolve_hosts(typed: Sequence[str]) -> list[Destination]:
     """The hosts as ssh sees them; InvalidInputError if two names are one host."""
     hosts = [resolve_destination(name) for name in typed]
-    first_at_place: dict[str, Destination] = {}
+    first_at_place: dict[object, Destination] = {}
     for host in hosts:
-        first = first_at_place.setdefault(host.place, host)
+        first = first_at_place.setdefault((host.place, host.proxy_command), host)
         if first is not host:
             raise InvalidInputError(
                 f"{first.typed} and {host.typed} are the same host, {host.place}.\n"
@@ -44,109 +57,150 @@ def resolve_hosts(typed: Sequence[str]) -> list[Destination]:
 
 @dataclass
 class Survey:
-    """The trusted keys of hosts, and the keys that may log in to them."""
+    """The keys that may log in to hosts, and what has worked."""
 
-    candidates: Sequence[LoginKey]
+    candidates: Mapping[Destination, Sequence[LoginKey]]
     yes: bool
+    sudo_password: SecretStr | None = None  # for all hosts that have none in `passwords`
+    passwords: dict[Destination, SecretStr] = field(default_factory=dict)
     trusted: dict[Destination, str] = field(default_factory=dict)
+    keys: dict[Destination, LoginKey] = field(default_factory=dict)
+    jump_addresses: dict[Destination, str] = field(default_factory=dict)
 
     # Questions are asked outside of asyncio.run, where Ctrl-C would not end them.
 
     def trust_hosts(self, hosts: Sequence[Destination], store: Destination | None = None) -> None:
         """Finds the keys of the hosts and of the backup store; OperationError without trust."""
         everything = [*hosts, store] if store else hosts
-        jumps = list(dict.fromkeys(host.jump for host in everything if host.jump))
-        if jumps:
-            self._trust(asyncio.run(read_host_keys(jumps, {})))
-        presented = asyncio.run(self._read_keys_behind(jumps, everything))
+        for level in zip_longest(*(host.hops[:-1] for host in everything)):
+            jumps = list(dict.fromkeys(filter(None, level)))
+            self._trust(asyncio.run(self._read_keys(jumps)))
+            addresses, failures = asyncio.run(self._with_first_keys(jumps, _jump_address))
+            self._refuse(failures)
+            self.jump_addresses |= addresses
+        presented = asyncio.run(self._read_keys(everything))
         host_keys.refuse_same_keys([(host.typed, presented[host].key) for host in hosts])
         self._trust(presented)
 
-    def describe_hosts(self, hosts: Sequence[Destination]) -> tuple[LoginKey, list[SurveyedHost]]:
-        """The first key that logs in to all hosts, and what they say about themselves."""
+    def describe_hosts(self, hosts: Sequence[Destination]) -> list[SurveyedHost]:
+        """What the hosts say about themselves. It finds their keys, and asks for passwords."""
         print_progress(f"logging in to {len(hosts)} {'hosts' if hosts[1:] else 'host'}")
-        key, described = asyncio.run(self._with_first_key(hosts, self._describe))
-        return key, list(described.values())
+        described, failures = asyncio.run(self._with_first_keys(hosts, self._describe))
+        can_ask = is_terminal() and not self.yes
+        if not can_ask or not all(NEEDS_PASSWORD in reason for reason in failures.values()):
+            self._refuse(failures)
+        for host in failures:  # one at a time: a directory service counts a mistake on each host
+            described[host] = self._describe_with_password(host)
+        return [described[host] for host in hosts]
 
-    def connections(self, hosts: Sequence[Destination], key: LoginKey) -> FirstConnections:
-        """Connections to these hosts, by their typed names."""
-        return FirstConnections({host.typed: self._login(host, key) for host in hosts})
+    def connections(self, hosts: Sequence[Destination]) -> FirstConnections:
+        """Connections to these hosts."""
+        return FirstConnections({_connection_name(host): self._login(host) for host in hosts})
 
-    def _login(self, host: Destination, key: LoginKey) -> SshAccess:
-        return SshAccess(
-            address=host.hostname,
-            port=host.port,
-            user=host.user,
-            host_key=self.trusted[host],
-            private_key=key.private_key,
-            jump=self._login(host.jump, key) if host.jump else None,
-        )
+    def _describe_with_password(self, host: Destination) -> SurveyedHost:
+        question = f"Password for sudo of {host.user} on {host.alias}"
+        if self.sudo_password is None:
+            self.sudo_password = valid_password(ask_secret(f"{question}:"))
+        elif typed := ask_secret(f"{question} (Enter: the same as the first):"):
+            self.passwords[host] = valid_password(typed)
+        described, failures = asyncio.run(self._on_hosts([host], self._describe))
+        self._refuse(failures)
+        return described[host]
+
+    def _login(self, host: Destination) -> SshAccess:
+        password = self.passwords.get(host, self.sudo_password)
+        found = {
+            "host_key": self.trusted[host],
+            "private_key": self.keys[host].private_key,
+            "identity_file": self.keys[host].identity_file,
+            "agent": identities.common_agent(self.candidates),
+            "sudo_password": None if host.user == "root" else password,
+            "jump": self._login(host.jump) if host.jump else None,
+        }
+        return bare_access(host).model_copy(update=found)
 
     def _trust(self, presented: Mapping[Destination, PresentedKey]) -> None:
         host_keys.refuse_contradictions(presented)
         host_keys.confirm_unknown_keys(presented, yes=self.yes)
         self.trusted |= {host: shown.key for host, shown in presented.items()}
 
-    async def _read_keys_behind(
-        self, jumps: Sequence[Destination], hosts: Sequence[Destination]
-    ) -> dict[Destination, PresentedKey]:
-        key, _ = await self._with_first_key(jumps, lambda open_, jump: open_.log_in(jump.typed))
-        async with self.connections(jumps, key) as connections:
+    async def _read_keys(self, hosts: Sequence[Destination]) -> dict[Destination, PresentedKey]:
+        jumps = [host.jump for host in hosts if host.jump]
+        async with self.connections(jumps) as connections:
             tunnels: dict[Destination | None, Tunnel] = {}
             for jump in jumps:
-                tunnels[jump] = await connections.log_in(jump.typed)
+                tunnels[jump] = await connections.log_in(_connection_name(jump))
             return await read_host_keys(hosts, tunnels)
 
     async def _describe(self, connections: FirstConnections, host: Destination) -> SurveyedHost:
-        printed = await connections.run(host.typed, Script("describe_host"), SECONDS)
-        login_address = await connections.connected_address(host.typed)
+        name = _connection_name(host)
+        printed = await connections.run(name, Script("describe_host"), SECONDS)
+        login_address = await connections.connected_address(name)
         if not login_address:
             raise UnreachableError(host.typed, "its address is not known: name it by its address")
+        jumps = [
+            SurveyedJump(hop, self.jump_addresses[hop], self.trusted[hop]) for hop in host.hops[:-1]
+        ]
         return SurveyedHost(
             destination=host,
             host_key=self.trusted[host],
             login_address=login_address,
-            jump_address=connections.jump_address(host.typed),
-            jump_key=self.trusted[host.jump] if host.jump else "",
+            jumps=jumps,
             description=parse_description(printed),
         )
 
-    async def _with_first_key(
-        self,
-        hosts: Sequence[Destination],
-        work: Callable[[FirstConnections, Destination], Awaitable[T]],
-    ) -> tuple[LoginKey, dict[Destination, T]]:
-        """A stack has one key for all hosts, so the work is done with the first that fits all."""
-        attempts: list[dict[Destination, str]] = []
-        for key in self.candidates:
-            async with self.connections(hosts, key) as connections:
-                pending = {host: work(connections, host) for host in hosts}
-                results, failures = await gather_results(pending)
-            if not failures:
-                return key, results
-            attempts.append(failures)
-        raise self._login_error(hosts, attempts)
+    async def _on_hosts(
+        self, hosts: Sequence[Destination], work: Work[T]
+    ) -> tuple[dict[Destination, T], dict[Destination, str]]:
+        async with self.connections(hosts) as connections:
+            return await gather_results({host: work(connections, host) for host in hosts})
 
-    def _login_error(
-        self, hosts: Sequence[Destination], attempts: Sequence[Mapping[Destination, str]]
-    ) -> OperationError:
-        load_keys = identities.agent_command(identities.identity_files(hosts))
-        lines = []
-        for host in hosts:
-            reasons = [failures.get(host, "") for failures in attempts]
-            if all(reasons):
-                # Any other reason is from a key that the host has accepted.
-                reason = min(reasons, key=lambda text: REJECTED in text)
-                lines.append(f"{host.typed} (user {host.user} at {host.place}): {reason}.")
-        if not lines:
-            return OperationError(
-                "the hosts accept different keys, but a stack stores only one.\n"
-                f"Load all keys into an SSH agent, then run the command again:\n{load_keys}"
-            )
-        if any(REJECTED in line for line in lines):
-            tried = ", ".join(key.name for key in self.candidates)
+    async def _with_first_keys(
+        self, hosts: Sequence[Destination], work: Work[T]
+    ) -> tuple[dict[Destination, T], dict[Destination, str]]:
+        """The results and the failures of the work, with the first key that each host accepts."""
+        results: dict[Destination, T] = {}
+        failures: dict[Destination, str] = {}
+        untried = {host: list(self.candidates[host]) for host in hosts}
+        while untried:
+            self.keys |= {host: keys.pop(0) for host, keys in untried.items()}
+            done, failed = await self._on_hosts(list(untried), work)
+            results |= done
+            for host, reason in failed.items():
+                # An earlier reason can say more, for example that a certificate has expired.
+                failures[host] = failures.get(host, reason) if reason == REJECTED else reason
+            again = [host for host in failed if failed[host].startswith((REJECTED, UNUSABLE))]
+            untried = {host: untried[host] for host in again if untried[host]}
+        return results, {host: failures[host] for host in failures if host not in results}
+
+    def _refuse(self, failures: Mapping[Destination, str]) -> None:
+        """OperationError if there is a failure."""
+        if not failures:
+            return
+        lines = [
+            f"{host.typed} (user {host.user} at {host.place}): {_for_init(reason)}."
+            for host, reason in failures.items()
+        ]
+        if rejecting := [host for host in failures if REJECTED in failures[host]]:
+            names = dict.fromkeys(key.name for host in rejecting for key in self.candidates[host])
             lines.append(
-                f"These keys were tried: {tried}. Name another user with USER@HOST, or another key "
-                "with --identity KEY. Load a key with a passphrase into the SSH agent (ssh-add)."
+                f"These keys were tried: {', '.join(names)}. Name another user with USER@HOST, or "
+                "another key with --identity KEY. Load a key with a passphrase into the SSH agent "
+                "(ssh-add)."
             )
-        return OperationError("\n".join(["the login does not work on every host.", *lines]))
+        raise OperationError("\n".join(["the login does not work on every host.", *lines]))
+
+
+def _for_init(reason: str) -> str:
+    """There is no stack yet, whose secret could be set."""
+    reason = reason.replace(SET_PASSWORD, "give the password with --sudo-password-file FILE")
+    return reason.replace(CORRECT_PASSWORD.format("sudo_password"), "Give the right password")
+
+
+def _connection_name(host: Destination) -> str:
+    """One name can be another host behind another jump host."""
+    return " behind ".join(hop.typed for hop in reversed(host.hops))
+
+
+async def _jump_address(connections: FirstConnections, jump: Destination) -> str:
+    return await connections.jump_address(_connection_name(jump))

@@ -93,12 +93,20 @@ def test_an_alias_has_its_key_and_its_jump_host(ssh_folder: Path) -> None:
     assert (host.jump.user, host.jump.hostname, host.jump.port) == ("me", "192.0.2.9", 23)
 
 
+def test_only_the_first_jump_host_of_a_list_has_its_own_way(ssh_folder: Path) -> None:
+    config = "Host db1\n ProxyJump b,c\nHost b\n ProxyJump a\nHost a c\n ProxyCommand connect %n %h 5%%\n"
+    (ssh_folder / "config").write_text(config)
+    hops = [(hop.alias, hop.proxy_command) for hop in resolve_destination("db1").hops]
+    assert hops == [("a", "connect a %h 5%%"), ("b", None), ("c", None), ("db1", None)]
+
+
 @pytest.mark.parametrize(
-    ("setting", "error"), [("ProxyJump a,b", "several jump hosts"), ("ProxyCommand nc %h %p", "with ProxyJump")]
+    ("setting", "error"),
+    [("ProxyJump a\nHost a\n ProxyJump db1", "in a circle"), ("ProxyCommand x\n ProxyUseFdpass yes", "ProxyUseFdpass")],
 )
 def test_a_login_that_a_stack_cannot_repeat_is_refused(ssh_folder: Path, setting: str, error: str) -> None:
     (ssh_folder / "config").write_text(f"Host db1\n {setting}\n")
-    with pytest.raises(RefusalError, match=error):
+    with pytest.raises(OperationError, match=error):
         resolve_destination("db1")
 
 

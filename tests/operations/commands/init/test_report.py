@@ -17,7 +17,7 @@ RESULT = InitResult(
     proposal=StackProposal(
         config={"release": SOURCE | {"version": "3.6.18"}, "backup": {"store": "s3:https://s3/b", "restic": SOURCE}},
         hosts={},
-        key=AGENT,
+        keys=[AGENT],
         findings=[Finding(host=name, check="programs", level="error", found="no nft", fix=ADVICE) for name in "ab"],
     ),
     folder=ProjectFolder(
