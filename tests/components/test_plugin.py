@@ -52,6 +52,7 @@ def test_values_have_the_types_in_which_people_write_them() -> None:
 
 def test_only_single_values_that_decide_no_resource_can_be_outputs() -> None:
     assert {path for path, schema in ARGUMENTS.items() if not schema["plain"]} == {
+        *("ssh.private_keys.*", "ssh.sudo_password", "ssh.sudo_passwords.*"),
         *(f"members.*.{key}" for key in ("address", "ssh_address", "host_key", "machine_id")),
         *(f"{owner}.jump.{key}" for owner in ("members.*", "ssh", CLIENT_HOST) for key in ("address", "host_key")),
         *(f"{CLIENT_HOST}.{key}" for key in ("address", "host_key")),
