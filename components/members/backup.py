@@ -12,6 +12,7 @@ import pulumi
 
 from etcd_cluster.components import outputs
 from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.members.timers import settings_file
 from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
@@ -57,18 +58,18 @@ def backup_password(
 
 
 def backup_installation(
-    late: LateSpec, member: Member, uploaded: str, password: pulumi.Output[str]
+    late: LateSpec, member: Member, restic: Software | None, password: pulumi.Output[str]
 ) -> BackupInstallation:
     """The part that installs the backups of a member, or removes them."""
     backup = late.spec.backup
-    if backup is None:
+    if backup is None or restic is None:
         return BackupInstallation()
 
     def plain_bundle(spec: ClusterSpec) -> str:
         return pack(plain_files(spec, spec.backup or backup, member))
 
     scripts = script_files(backup, drill_time(late.spec.name, member.name))
-    download_url = "" if uploaded else str(backup.restic.url)
+    download_url = "" if restic.uploaded else str(backup.restic.url)
     with_login = late.value(lambda spec: spec.backup or backup, ("backup", "credentials"))
     secrets = pulumi.Output.all(with_login, password).apply(lambda both: _secrets_line(*both))
     return BackupInstallation(
@@ -76,8 +77,8 @@ def backup_installation(
         variables={"SCRIPTS": pack(scripts)},
         arguments=[
             str(paths.RELEASES / backup.restic.store),
-            uploaded,
-            str(backup.restic.sha256),
+            restic.uploaded,
+            restic.sha256,
             late.value(plain_bundle, ("backup", "host_key")),
         ],
         stdin=pulumi.Output.concat(download_url, "\n", secrets, "\n"),

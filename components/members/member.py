@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from pathlib import Path
 
 import pulumi
 
@@ -14,11 +13,12 @@ from etcd_cluster.components.members.credentials import Credentials, served_name
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.operation_input import MemberInput, RevisionInput, member_input
 from etcd_cluster.components.pki.certificates import Issuers
-from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.spec import ClusterSpec, SoftwareSpec
 from etcd_cluster.etcd import files, paths
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state.client_copies import ExpiryByClient
 from etcd_cluster.remote import commands
+from etcd_cluster.remote.artifacts import Upload
 from etcd_cluster.remote.bundle import pack_public
 from etcd_cluster.remote.commands import InstallScript
 from etcd_cluster.remote.host import SshTarget
@@ -33,7 +33,7 @@ class SharedInputs:
     issuers: Issuers
     password: pulumi.Output[str]  # of the backups
     client_expiry: pulumi.Output[ExpiryByClient]
-    uploads: Mapping[str, Path]  # each file is read only once, to check it
+    uploads: Mapping[str, Upload]  # each file is read only once, to check it
 
 
 class MemberFiles(Component):
@@ -69,9 +69,9 @@ class MemberFiles(Component):
         shown = {files.CONFIG: settings.apply(lambda own: own[files.CONFIG])}
         super().__init__("etcd:members:MemberFiles", f"{name}-files", opts, shown=shown)
 
-        def upload(part: str, store: str) -> Software:
+        def upload(part: str, software: SoftwareSpec) -> Software:
             return Software(
-                f"{name}-{part}", host, store, shared.uploads, installed, opts=self.child()
+                f"{name}-{part}", host, software, shared.uploads, installed, opts=self.child()
             )
 
         credentials = Credentials(
@@ -84,21 +84,20 @@ class MemberFiles(Component):
             root_tools=spec.root_tools,
             opts=self.child(),
         )
-        etcd = upload("software", spec.release.store)
+        etcd = upload("software", spec.release)
         uploads = list(etcd.resources)
-        restic_archive = ""
+        restic = None
         if spec.backup:
-            restic = upload("restic", spec.backup.restic.store)
+            restic = upload("restic", spec.backup.restic)
             uploads += restic.resources
-            restic_archive = restic.uploaded
         script = install_script(
             spec,
             host,
             member,
-            uploaded=etcd.uploaded,
+            etcd=etcd,
             settings=settings,
             credentials=credentials.stored,
-            backups=backup.backup_installation(late, member, restic_archive, shared.password),
+            backups=backup.backup_installation(late, member, restic, shared.password),
             client_expiry=shared.client_expiry,
         )
         refuse_csh = pulumi.ResourceHook(f"{name}-shell", installed.refuse_csh)
@@ -160,7 +159,7 @@ def install_script(
     host: SshTarget,
     member: Member,
     *,
-    uploaded: str,
+    etcd: Software,
     settings: SettingsFiles,
     credentials: pulumi.Input[str],
     backups: backup.BackupInstallation,
@@ -176,7 +175,7 @@ def install_script(
     parts = ("prepare.sh", "time.sh", "release.sh", backups.script, "timers.sh", "store.sh")
     checksums = [f"{sha256}  {binary}" for binary, sha256 in sorted(release.checksums.items())]
     # The URL may have a token. Standard input is in no argument, and is encrypted in the state.
-    download_url = "" if uploaded else str(release.url)
+    download_url = "" if etcd.uploaded else str(release.url)
 
     def text(own_files: Mapping[str, str], expiry: ExpiryByClient) -> str:
         return commands.script_text(
@@ -194,8 +193,8 @@ def install_script(
             host.data_device,
             " ".join(spec.time_servers),
             str(paths.RELEASES / release.store),
-            uploaded,
-            release.sha256 or "",
+            etcd.uploaded,
+            etcd.sha256,
             str(release.version),
             *backups.arguments,
             settings.apply(lambda own: str(paths.SETTINGS / files.settings_digest(own))),

@@ -21,6 +21,7 @@ from etcd_cluster.operations.preflight.network_checks import sftp_error
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
 from etcd_cluster.remote import artifacts, commands
+from etcd_cluster.remote.artifacts import Upload
 from etcd_cluster.remote.host import SshTarget
 
 CACHE = Path(".cache/uploads")  # relative, as state outlives a checkout
@@ -31,23 +32,27 @@ class Software(Component):
     """The upload of a release, or nothing if the host downloads it."""
 
     uploaded: str  # the file on the host; empty if the host downloads the release
+    sha256: str  # of the file that the host gets; empty if each program in it has one
     resources: list[pulumi.Input[pulumi.Resource]]  # they must exist before it is installed
 
     def __init__(
         self,
         name: str,
         host: SshTarget,
-        store: str,
-        files: Mapping[str, Path],
+        software: SoftwareSpec,
+        files: Mapping[str, Upload],
         installed: HostInstallation,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:members:Software", name, opts)
+        store = software.store
         self.uploaded = ""
+        self.sha256 = software.sha256 or ""
         self.resources = list(host.resources)
-        if file := files.get(store):
-            self.resources = [self._upload(f"{name}-upload", host, store, file, installed)]
+        if upload := files.get(store):
+            self.sha256 = upload.sha256
+            self.resources = [self._upload(f"{name}-upload", host, store, upload.file, installed)]
         self.register_outputs({})
 
     def _upload(
@@ -77,7 +82,7 @@ def warn_of_known_faults(spec: ClusterSpec) -> None:
         pulumi.log.warn(fault)
 
 
-def files_to_upload(spec: ClusterSpec) -> dict[str, Path]:
+def files_to_upload(spec: ClusterSpec) -> dict[str, Upload]:
     """The checked files of etcd and restic that hosts do not download, by their stores."""
     programs: list[SoftwareSpec] = [spec.release]
     if spec.backup:
@@ -85,16 +90,19 @@ def files_to_upload(spec: ClusterSpec) -> dict[str, Path]:
     return {program.store: _artifact(program) for program in programs if program.pushed}
 
 
-def _artifact(release: SoftwareSpec) -> Path:
+def _artifact(release: SoftwareSpec) -> Upload:
     """The file that is uploaded; RunError if it is not available."""
     target = CACHE / release.store
     try:
         if isinstance(release, ReleaseSpec) and release.directory is not None:
-            return artifacts.pack_directory(Path(release.directory), release.checksums, target)
+            file = artifacts.pack_directory(Path(release.directory), release.checksums, target)
+            return Upload(file, "")
         assert release.sha256 is not None  # noqa: S101  archives without a checksum are refused
         if release.archive is not None:
-            return artifacts.verify_file(Path(release.archive), release.sha256)
-        return artifacts.download_file(str(release.url), release.sha256, target)
+            file = artifacts.verify_file(Path(release.archive), release.sha256)
+        else:
+            file = artifacts.download_file(str(release.url), release.sha256, target)
+        return artifacts.unpack_for_hosts(Upload(file, release.sha256), CACHE)
     except artifacts.ArtifactError as error:
         raise pulumi.RunError(str(error)) from error
     except OSError as error:
