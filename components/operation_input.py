@@ -20,6 +20,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.downloads import download_programs
 from etcd_cluster.remote.host import SshLogin, SshTarget
 
 
@@ -165,6 +166,7 @@ class PreflightInput(InputRecord):
     skip: Sequence[Check]
     url: str | None = None
     release: str | None = None
+    programs: Sequence[str] | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -263,11 +265,20 @@ def preflight_input(spec: ClusterSpec) -> PreflightInput:
         existing=sorted(existing),
         timed=bool(spec.time_servers),
         skip=sorted(spec.preflight.skip),
+        programs=_backup_programs(spec) or None,
     )
     if spec.release.pushed:
         return preflight  # the upload of another release is no reason to check the hosts again
     directory = paths.RELEASES / spec.release.store
     return replace(preflight, url=spec.release.url, release=str(directory))
+
+
+def _backup_programs(spec: ClusterSpec) -> list[str]:
+    if spec.backup is None:
+        return []
+    restic = spec.backup.restic
+    programs = [] if restic.pushed else list(download_programs(str(restic.url)))
+    return [*programs, "ssh"] if spec.backup.store.startswith("sftp:") else programs
 
 
 def member_input(host: SshTarget) -> MemberInput:

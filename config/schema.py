@@ -46,7 +46,7 @@ class Time(Strict):
         default=(),
         description="NTP servers for chrony on every host, "
         "in addition to those that chrony already uses. "
-        "If chrony is missing, it is installed with apt. "
+        "If chrony is missing, it is installed with apt or dnf. "
         "If not set, chrony uses only its other servers. chrony is never uninstalled.",
         examples=[["ntp.example.org"]],
     )

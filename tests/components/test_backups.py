@@ -8,6 +8,7 @@ import pytest
 
 from etcd_cluster.components import outputs
 from etcd_cluster.components.members.backup import plain_files, secret_files
+from etcd_cluster.components.operation_input import preflight_input
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.remote.shell_input import readable_input
@@ -112,3 +113,10 @@ def test_each_character_of_a_path_reaches_restic(store: str, repository: str) ->
     files = plain(spec(store=store, credentials="ID:SECRET" if store.startswith("s3") else None))
     assert files["repository"] == f"{repository}\n"
     assert files.get("former_repository") == (None if store == repository else f"{store}\n")
+
+
+def test_the_preflight_gets_the_programs_that_only_backups_need() -> None:
+    pulled = {"url": "https://example.org/restic.bz2?token=a.b", "sha256": "a" * 64}
+    sftp = {"store": "sftp:user@192.0.2.9:/backups", "host_key": host_key(9), "credentials": KEY}
+    assert preflight_input(spec(restic=pulled, **sftp)).programs == ["curl", "bzip2", "ssh"]
+    assert preflight_input(spec(store="/srv/backups", restic=pulled | {"delivery": "push"})).programs is None

@@ -19,7 +19,8 @@ esac
 """
 SYSTEMD_RUN = """#!/bin/bash
 cd "${0%/*}/.."
-while [[ "$1" != bash ]]; do echo "$1" >>options; shift; done
+while [[ "$1" == -* ]]; do echo "$1" >>options; shift; done
+echo "$1" >program
 export PATH=$PWD/current/bin:$PATH
 cd scratch
 rm -rf ./*

@@ -59,6 +59,7 @@ def test_the_sandbox_needs_no_bus_and_gets_no_descriptor(host: Drilled) -> None:
     assert host.drill().returncode == 0
     options = (host.root / "options").read_text().splitlines()
     assert [one for one in options if not one.startswith("--property=")] == ["--quiet", "--unit=etcd-drill-sandbox"]
+    assert (host.root / "program").read_text() == "env\n", "after a shell, SELinux keeps the restored data"
     assert not [one for one in options if one.startswith("--property=Standard")]
 
 

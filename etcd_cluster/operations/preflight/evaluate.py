@@ -3,13 +3,21 @@
 from collections.abc import Iterator
 
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.preflight import adoption, firewall_checks, host_checks, network_checks
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.preflight import (
+    adoption,
+    firewall_checks,
+    host_checks,
+    network_checks,
+    programs,
+)
 from etcd_cluster.operations.preflight.facts import HostVisit, UnreachableHost
 from etcd_cluster.operations.preflight.finding import Finding, error, findings_table
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 
 NO_ROUTE = ("Network is unreachable", "No route to host")
+REPAIR_HOST = f"repair this cause on the host. {manual_page('systems')} lists what a host needs"
 
 
 def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
@@ -31,8 +39,7 @@ def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
 def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
     name = target.name
     if name in visit.unreachable:
-        unreachable = visit.unreachable[name]
-        yield error("ssh", unreachable.why, _how_to_connect(target, unreachable))
+        yield from _check_without_facts(target, desired, visit.unreachable[name])
     if name not in visit.hosts:
         return
     facts = visit.hosts[name]
@@ -40,8 +47,10 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
         facts = adoption.without_former_etcd(facts)
         if not desired.adopt:
             yield adoption.former_etcd_error(process)
+    if name in visit.failed_scripts:
+        yield error("system", visit.failed_scripts[name], REPAIR_HOST)
     yield from host_checks.check_system(target, facts)
-    yield from host_checks.check_programs(target, facts, pushed=not desired.preflight.url)
+    yield from programs.check_programs(target, facts, desired.preflight)
     yield from host_checks.check_architecture(facts, visit.hosts)
     yield from host_checks.check_name_and_address(target, facts)
     yield from network_checks.check_ports(facts, desired.ports)
@@ -62,12 +71,24 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from host_checks.check_leftovers(facts)
 
 
+def _check_without_facts(
+    target: DesiredMember, desired: Desired, host: UnreachableHost
+) -> Iterator[Finding]:
+    if host.lacks:
+        manager = host.package_manager
+        yield from programs.check_missing(target, host.lacks, manager, desired.preflight)
+    elif host.script_failed:
+        yield error("ssh", host.why, REPAIR_HOST)
+    else:
+        yield error("ssh", host.why, _how_to_connect(target, host))
+
+
 def _how_to_connect(target: DesiredMember, unreachable: UnreachableHost) -> str:
     place = f"{target.host.address} port {target.host.port}"
     if not any(text in unreachable.why for text in NO_ROUTE):
         return (
             f"make sure that the user '{target.host.user}' can log in at {place}, "
-            "and is root or can use sudo without a password"
+            "and is root or can use sudo"
         )
     fix = f"make sure that the host runs, and that this machine has a route to {place}"
     if not target.data_volume:

@@ -1,5 +1,7 @@
 """The facts that the preflight gathers from hosts."""
 
+from pydantic import Field
+
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.operations.preflight.firewall_facts import HostFirewall, parse_firewalls
 from etcd_cluster.operations.state.lines import values_by_word
@@ -28,6 +30,9 @@ class UnreachableHost(Strict):
 
     why: str
     refuses: bool  # the host answers, but the scripts cannot run as root
+    script_failed: bool = False  # the login has worked
+    lacks: tuple[str, ...] = ()  # all missing programs, if the script needs one of them
+    package_manager: str = ""
 
     @property
     def reason(self) -> str:
@@ -46,6 +51,7 @@ class Facts(Strict):
     memory: int  # bytes
     addresses: tuple[str, ...]
     lacks: tuple[str, ...]  # programs that are not installed
+    package_manager: str = ""  # apt, dnf or none
     no_firewall: str  # why nft fails, if it is installed
     table: str  # the firewall table `inet etcd`, if it is loaded
     firewalls: tuple[HostFirewall, ...] = ()
@@ -102,6 +108,7 @@ class HostVisit(Strict):
     # What the login prints before SFTP starts, which breaks uploads.
     # Empty if the SSH server offers no SFTP.
     failed_uploads: dict[str, str]
+    failed_scripts: dict[str, str] = Field(default_factory=dict)  # after the facts of the host
 
     @property
     def has_no_cluster(self) -> bool:
@@ -111,6 +118,19 @@ class HostVisit(Strict):
         return not any(
             facts.is_running or facts.marks or facts.foreign for facts in self.hosts.values()
         )
+
+
+def parse_incomplete(printed: str) -> UnreachableHost | None:
+    """The host, if it lacks a program with which the script gathers facts."""
+    lines = values_by_word(printed)
+    if not lines["incomplete"]:
+        return None
+    return UnreachableHost(
+        why="programs are missing",
+        refuses=True,
+        lacks=tuple(lines["lacks"]),
+        package_manager="".join(lines["package_manager"]),
+    )
 
 
 def parse_facts(printed: str) -> Facts:
@@ -129,6 +149,7 @@ def parse_facts(printed: str) -> Facts:
         memory=int(lines["memory"][0]) * 1024,
         addresses=tuple(lines["address"]),
         lacks=tuple(lines["lacks"]),
+        package_manager="".join(lines["package_manager"]),
         no_firewall="".join(lines["no_firewall"][:1]),
         table="\n".join(lines["table"]),
         firewalls=parse_firewalls(lines),

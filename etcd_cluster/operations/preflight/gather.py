@@ -17,7 +17,9 @@ from etcd_cluster.operations.preflight.facts import (
     Reach,
     UnreachableHost,
     parse_facts,
+    parse_incomplete,
 )
+from etcd_cluster.operations.preflight.programs import PROGRAMS
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
@@ -34,6 +36,24 @@ class _Destination(NamedTuple):
     port: int
 
 
+class _Questions:
+    """A session after its facts. If the script fails, the host keeps them."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self.failure = ""
+
+    async def ask(self, question: str) -> str:
+        """The answer; empty if there is none, because then this check has no result."""
+        try:
+            return await self._session.ask(question, SHORT)
+        except UnreachableError:
+            return ""
+        except ScriptError as error:
+            self.failure = self.failure or _host_with_failed_script(error).why
+            return ""
+
+
 async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> HostVisit:
     """The facts of all hosts; a host without facts is listed as unreachable."""
     began = time.time()
@@ -46,7 +66,7 @@ async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> 
             {name: _ask_facts(sessions[name], seconds) for name in sessions}
         )
         facts, without_facts = _split_unreachable(answers)
-        working = {name: sessions[name] for name in facts}
+        working = {name: _Questions(sessions[name]) for name in facts}
         clocks = await _clock_offsets(working)
         reaches = await _try_connections(desired, facts, working)
         failed_downloads = await _failed_downloads(desired, working)
@@ -62,6 +82,7 @@ async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> 
         reaches=reaches,
         failed_downloads=failed_downloads,
         failed_uploads={},
+        failed_scripts={name: host.failure for name, host in working.items() if host.failure},
         ended=time.time(),
     )
 
@@ -87,18 +108,21 @@ def _split_unreachable(
 async def _open_session(name: str, desired: Desired, hosts: Hosts) -> Session | UnreachableHost:
     ports = (desired.client_port, desired.peer_port, desired.metrics_port)
     values = {"PORTS": " ".join(map(str, ports)), "ADDRESS": desired.target(name).address}
-    script = Script("preflight", values)
+    script = Script("preflight", values | {"PROGRAMS": " ".join(PROGRAMS)})
     try:
         return await hosts.open_session(name, script)
     except UnreachableError as error:
         return _unreachable_host(error)
     except ScriptError as error:
-        return UnreachableHost(why=f"the script 'preflight' failed: {error.reason}", refuses=True)
+        return _host_with_failed_script(error)
 
 
 async def _ask_facts(session: Session, seconds: float) -> Facts | UnreachableHost:
     try:
-        return parse_facts(await session.ask("facts", seconds))
+        printed = await session.ask("facts", seconds)
+        return parse_incomplete(printed) or parse_facts(printed)
+    except ScriptError as error:
+        return _host_with_failed_script(error)
     except UnreachableError as error:
         return _unreachable_host(error)
     except (ValueError, LookupError) as error:
@@ -106,28 +130,33 @@ async def _ask_facts(session: Session, seconds: float) -> Facts | UnreachableHos
         return UnreachableHost(why=why, refuses=True)
 
 
+def _host_with_failed_script(error: ScriptError) -> UnreachableHost:
+    why = f"the script 'preflight' failed: {error.reason}"
+    return UnreachableHost(why=why, refuses=True, script_failed=True)
+
+
 def _unreachable_host(error: UnreachableError) -> UnreachableHost:
     why = error.reason if error.refused else f"the host is unreachable: {error.reason}"
     return UnreachableHost(why=why, refuses=error.refused)
 
 
-async def _clock_offsets(sessions: Mapping[str, Session]) -> dict[str, tuple[float, float]]:
+async def _clock_offsets(sessions: Mapping[str, _Questions]) -> dict[str, tuple[float, float]]:
     offsets = await _gather_by_name({name: _clock_offset(sessions[name]) for name in sessions})
     return {name: offset for name, offset in offsets.items() if offset}
 
 
-async def _clock_offset(session: Session) -> tuple[float, float] | None:
+async def _clock_offset(session: _Questions) -> tuple[float, float] | None:
     """How many seconds the host's clock is ahead of the operator's clock: minimum and maximum."""
     try:
         asked_at = time.time()
-        host_time = float(await session.ask("clock", SHORT))
+        host_time = float(await session.ask("clock"))
         return host_time - time.time(), host_time - asked_at
-    except (UnreachableError, ValueError):
+    except ValueError:
         return None
 
 
 async def _try_connections(
-    desired: Desired, facts: Mapping[str, Facts], sessions: Mapping[str, Session]
+    desired: Desired, facts: Mapping[str, Facts], sessions: Mapping[str, _Questions]
 ) -> tuple[Reach, ...]:
     """All attempts to connect from one host to another, in the order of the hosts.
 
@@ -173,12 +202,12 @@ def _is_allowed(address: str, target: Facts) -> bool:
 
 
 async def _connect_from(
-    source: str, destinations: Mapping[str, _Destination], desired: Desired, session: Session
+    source: str, destinations: Mapping[str, _Destination], desired: Desired, session: _Questions
 ) -> list[Reach]:
     """The attempts of one host. Each peer port that it reaches also gets large packets."""
     if not destinations:
         return []
-    printed = await _ask(session, " ".join(["reach", *destinations]))
+    printed = await session.ask(" ".join(["reach", *destinations]))
     reaches = list(_parse_reaches(source, destinations, printed))
     connected = {(reach.target, reach.port) for reach in reaches if not reach.failure}
     peers = {
@@ -186,7 +215,7 @@ async def _connect_from(
         for address_and_port, destination in destinations.items()
         if destination.port == desired.peer_port and destination in connected
     }
-    printed = await _ask(session, " ".join(["lost_packets", *peers]))
+    printed = await session.ask(" ".join(["lost_packets", *peers]))
     losses = {
         (loss.target, desired.peer_port): loss for loss in parse_losses(source, peers, printed)
     }
@@ -213,7 +242,7 @@ def _parse_reaches(
         )
 
 
-async def _failed_downloads(desired: Desired, sessions: Mapping[str, Session]) -> dict[str, str]:
+async def _failed_downloads(desired: Desired, sessions: Mapping[str, _Questions]) -> dict[str, str]:
     """Why hosts cannot download the release. Hosts that already have it are not checked."""
     preflight = desired.preflight
     if not preflight.url:
@@ -222,13 +251,5 @@ async def _failed_downloads(desired: Desired, sessions: Mapping[str, Session]) -
     return {name: error.strip() for name, error in errors.items() if error.strip()}
 
 
-async def _ask_all(sessions: Mapping[str, Session], question: str) -> dict[str, str]:
-    return await _gather_by_name({name: _ask(sessions[name], question) for name in sessions})
-
-
-async def _ask(session: Session, question: str) -> str:
-    """The answer; empty if the host does not answer, because then this check has no result."""
-    try:
-        return await session.ask(question, SHORT)
-    except UnreachableError:
-        return ""
+async def _ask_all(sessions: Mapping[str, _Questions], question: str) -> dict[str, str]:
+    return await _gather_by_name({name: sessions[name].ask(question) for name in sessions})

@@ -1,8 +1,9 @@
-"""Checks of the system, programs, disk, memory, data and leftovers of a host. Pure."""
+"""Checks of the system, disk, memory, data and leftovers of a host. Pure."""
 
 import math
 from collections.abc import Iterator, Mapping
 
+from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.facts import Facts
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
@@ -27,16 +28,6 @@ NETWORK_FILESYSTEMS = (
     "fuse.glusterfs",
 )
 MEMORY_FILESYSTEMS = ("tmpfs", "ramfs")
-PROGRAMS = {  # the package of each program, and why it is needed
-    "nft": ("nftables", "the firewall for etcd's ports needs it"),
-    "ip": ("iproute2", "the preflight reads the addresses of the host with it"),
-    "ss": ("iproute2", "the preflight finds the programs that use a port with it"),
-    "openssl": (
-        "openssl",
-        "without it, the certificates of the ports are not checked after a renewal",
-    ),
-    "curl": ("curl", "the host downloads the release with it. Or set `release.delivery: push`"),
-}
 RELEASE_SPACE = {  # the free space that a release needs during its installation, and why
     "upload": (64 * MIB, "the release is uploaded to this directory"),
     "release": (256 * MIB, "the release is unpacked in this directory"),
@@ -78,39 +69,6 @@ def check_system(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
         yield shell_error
 
 
-def check_programs(target: DesiredMember, facts: Facts, *, pushed: bool) -> Iterator[Finding]:
-    """The host must have some programs, and nft must work. `pushed`: the release is uploaded."""
-    # A package that was installed in a VM by hand is lost when the VM is recreated.
-    how = "use an image that has" if target.data_volume else "install"
-    for program in facts.lacks:
-        if program == "curl" and pushed:
-            continue
-        if program == "nft" and target.data_volume:
-            yield _missing_nft_of_vm(facts)
-            continue
-        package, use = PROGRAMS[program]
-        finding = warning if program == "openssl" else error
-        yield finding(
-            "programs", f"{program} is not installed", f"{how} the package {package}: {use}"
-        )
-    if facts.no_firewall:
-        yield error(
-            "programs",
-            f"nft cannot read the firewall: {facts.no_firewall}",
-            "if this host is a container, start it with the capability CAP_NET_ADMIN. "
-            "Otherwise load the kernel module nf_tables",
-        )
-
-
-def _missing_nft_of_vm(facts: Facts) -> Finding:
-    """`install` adds nftables to a new VM. It does not notice if the package is removed later."""
-    if facts.marks or facts.is_running:
-        package, use = PROGRAMS["nft"]
-        return error("programs", "nft is not installed", f"install the package {package}: {use}")
-    found = "nft is not installed: 'pulumi up' installs the package nftables with apt"
-    return Finding(check="programs", level="ok", found=found)
-
-
 def check_architecture(facts: Facts, hosts: Mapping[str, Facts]) -> Iterator[Finding]:
     """All hosts get the same release, so they need the same architecture."""
     architecture = facts.architecture
@@ -133,7 +91,7 @@ def check_name_and_address(target: DesiredMember, facts: Facts) -> Iterator[Find
             "name",
             f"the hostname is {facts.hostname}",
             "check that this is the right machine; "
-            f"'hostnamectl hostname {target.name}' changes its hostname",
+            f"'hostnamectl set-hostname {target.name}' changes its hostname",
         )
     if target.address not in facts.addresses and "ip" not in facts.lacks:
         yield error(
@@ -208,7 +166,7 @@ def check_data_directory(target: DesiredMember, facts: Facts) -> Iterator[Findin
     yield error(
         "data",
         f"the data directory is on {facts.mount}, a {facts.filesystem} file system",
-        f"move the data directory to a local disk: {reason}",
+        f"move the data directory to a local disk: {reason}. Read {manual_page('disk')}",
     )
 
 
@@ -224,7 +182,7 @@ def check_latency(facts: Facts) -> Iterator[Finding]:
             "fdatasync",
             measured,
             "use a faster disk, or a separate disk: "
-            f"etcd needs less than {SLOW_WRITE * 1000:.0f} ms",
+            f"etcd needs less than {SLOW_WRITE * 1000:.0f} ms. Read {manual_page('disk')}",
         )
     else:
         yield Finding(check="fdatasync", level="ok", found=measured)

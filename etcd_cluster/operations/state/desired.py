@@ -193,6 +193,7 @@ class DesiredPreflight(Record):
     release: str = ""  # the directory for the release on a host
     timed: bool = False  # this program sets up chrony on the hosts
     skip: tuple[Check, ...] = ()
+    programs: tuple[str, ...] = ()  # those that only the backups of this configuration need
 
 
 class Desired(Record):

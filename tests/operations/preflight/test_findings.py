@@ -184,9 +184,27 @@ def test_the_table_has_a_row_for_each_finding() -> None:
 def test_a_missing_program_of_a_vm_belongs_into_its_image() -> None:
     asked, seen = wanted(), look(lacks=("ss",))
     virtual = asked.members[0].model_copy(update={"data_volume": True})
-    for first, words in ((asked.members[0], "install the package"), (virtual, "use an image that has the package")):
+    for first in (asked.members[0], virtual):
         told = all_findings(asked.model_copy(update={"members": (first, *asked.members[1:])}), seen)
-        assert [one.fix.partition(" iproute2")[0] for one in told if one.check == "programs"] == [words]
+        assert ["use an image with" in one.fix for one in told if one.check == "programs"] == [first is virtual]
+
+
+@pytest.mark.parametrize(
+    "command", ["apt install diffutils iproute2 openssl passwd", "dnf install diffutils iproute openssl shadow-utils"]
+)
+def test_one_command_installs_all_missing_programs(command: str) -> None:
+    lacks = ("ip", "ss", "cmp", "useradd", "openssl", "mkfs.ext4", "ssh", "bzip2", "dpkg-deb")
+    [found] = bad(look(f"package_manager {command[:3]}", lacks=lacks))
+    assert (found.level, found.found) == ("error", "cmp, ip, openssl, ss, useradd are not installed")
+    assert found.fix == f"run '{command}' on this host"
+
+
+def test_downloads_and_backups_need_further_programs() -> None:
+    needs = wanted().preflight.model_copy(update={"url": "https://example.org/etcd.deb?a=b", "programs": ("ssh",)})
+    told = all_findings(wanted().model_copy(update={"preflight": needs}), look(lacks=("ssh", "bzip2", "dpkg-deb")))
+    [found] = [one for one in told if one.check == "programs"]
+    assert found.found == "dpkg-deb, ssh are not installed"
+    assert found.fix.endswith("With `delivery: push` in `release` and `backup.restic`, hosts need no dpkg-deb")
 
 
 @pytest.mark.parametrize(("marks", "level"), [((), "ok"), (("identity.json",), "error")])

@@ -14,6 +14,7 @@ import pytest
 from etcd_cluster.operations.preflight.facts import parse_facts
 from etcd_cluster.operations.preflight.gather import ROUTE
 from etcd_cluster.operations.ssh.script import Script
+from tests.minimal_host import path_without
 
 STUBS = {
     "getent": """#!/bin/bash
@@ -199,3 +200,11 @@ def test_facts_are_gathered_even_if_programs_are_missing(place: Path) -> None:
         (place / "bin" / name).write_text("#!/bin/bash\nexit 127\n")
         (place / "bin" / name).chmod(0o755)
     assert parse_facts(asked(place, "facts")[0]).addresses == ()
+
+
+@pytest.mark.parametrize(("file", "answer"), [("etcd.tar.gz", "yes\n"), ("etcd.deb", "")])
+def test_init_lets_a_host_download_only_what_it_can_unpack(tmp_path: Path, file: str, answer: str) -> None:
+    (tmp_path / file).write_text("content")
+    script = Script("try_download", {"URL": (tmp_path / file).as_uri()})
+    path = path_without(tmp_path / "bin", "tar", "dpkg-deb")
+    assert subprocess.check_output(["bash", "-s"], input=script.text, text=True, env={"PATH": path}) == answer

@@ -1,12 +1,14 @@
 # shellcheck shell=bash
 # Answers questions about this host, which arrive on descriptor 3, until the connection closes. A
 # dot ends each answer. Leaves no files, and writes none at all if the member's etcd runs. Needs
-# ROOT, UNIT, PORTS, ADDRESS.
+# ROOT, UNIT, PORTS, ADDRESS, and for `facts` PROGRAMS.
 source "$LIBRARY/download.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/host_firewall_facts.sh"
 source "$LIBRARY/login.sh"
+source "$LIBRARY/packages.sh"
 source "$LIBRARY/packets.sh"
+source "$LIBRARY/unpack.sh"
 
 running="" listening=""
 trap 'if [[ -n "$listening" ]]; then unlisten; fi' EXIT
@@ -36,9 +38,11 @@ system() {
 
 programs() {
   local program output
-  for program in nft ip ss openssl curl; do
+  for program in ${PROGRAMS:-}; do
+    if [[ "$program" == bzip2 ]] && bzip2_reader >/dev/null; then continue; fi
     if ! type -P "$program" >/dev/null; then report lacks "$program"; fi
   done
+  report package_manager "$(package_manager || true)"
   if type -P nft >/dev/null && ! output=$(nft list tables 2>&1); then
     report no_firewall "${output%%$'\n'*}"
   fi
@@ -136,13 +140,15 @@ measure() { # DIRECTORY
 
 # Prints one fact on each line: a word, then its value.
 facts() {
+  programs
+  # The other facts need these.
+  type -P awk getent grep sed >/dev/null || { report incomplete yes && return; }
   processes
   # The measurement mostly waits for the disk, so the other facts are gathered at the same time.
   if [[ -z "$running" ]]; then
     exec 4< <(measure "$(nearest_directory "$ROOT/data")")
   fi
   system
-  programs
   synchronised
   holders
   print_host_firewalls "$ADDRESS"

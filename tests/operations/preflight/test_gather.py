@@ -1,0 +1,59 @@
+"""A host on which the script cannot do its work gets the cause, and is not called unreachable."""
+
+import asyncio
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.operations.errors import ScriptError
+from etcd_cluster.operations.preflight.gather import visit_hosts
+from etcd_cluster.operations.ssh.script import Script
+from tests.minimal_host import path_without
+from tests.operations.looks import PRINTED, bad, wanted
+
+
+@dataclass
+class Host:
+    name: str
+    script: Script
+    dies_at: str = ""
+    path: str = ""  # with it, the facts are from the real script
+    is_dead: bool = False
+
+    async def ask(self, question: str, _: float) -> str:
+        if self.is_dead or question.split(maxsplit=1)[0] == self.dies_at:
+            reason, self.is_dead = "" if self.is_dead else "no memory", True
+            raise ScriptError(self.name, "preflight", 1, reason)
+        return self.facts() if question == "facts" else ""
+
+    def facts(self) -> str:
+        if not self.path:
+            return PRINTED.format(name=self.name, address=f"192.0.2.{self.name[1:]}")
+        text = f"{self.script.text}facts\n"
+        return subprocess.check_output(["bash", "-s"], input=text, text=True, env={"PATH": self.path})
+
+    async def end(self) -> None:
+        pass
+
+
+def findings(**first: str):
+    class Hosts:
+        async def open_session(self, name: str, script: Script) -> Host:
+            return Host(name, script, **(first if name == "m1" else {}))
+
+    return bad(asyncio.run(visit_hosts(wanted(), Hosts())))
+
+
+@pytest.mark.parametrize("question", ["facts", "clock", "listen"])
+def test_a_script_that_dies_is_an_error_of_its_host(question: str) -> None:
+    [found] = findings(dies_at=question)
+    assert (found.host, found.level, found.found) == ("m1", "error", "the script 'preflight' failed: no memory")
+    assert "log in" not in found.fix
+
+
+def test_programs_that_the_preflight_needs_itself_are_named_with_the_others(tmp_path: Path) -> None:
+    [found] = findings(path=path_without(tmp_path / "bin", "awk", "sed", "cmp", "nft", "systemctl"))
+    assert (found.check, found.level) == ("programs", "error")
+    assert {"awk", "cmp", "nft", "sed"} <= set(found.found.replace(",", "").split())
