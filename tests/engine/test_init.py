@@ -20,6 +20,8 @@ from tests.engine.stack import Run
 ARCHIVE = f"etcd-v{VERSION}-linux-amd64.tar.gz"
 PORT = 8037
 UP = "pulumi up --yes --skip-preview --suppress-outputs"
+CLIENT = 'etcdctl --endpoints "$(cat endpoints)" --cacert ca.crt --cert client.crt --key client.key'
+STARTED = "systemctl show -p InvocationID etcd"
 
 
 @dataclass(frozen=True)
@@ -46,11 +48,15 @@ class User:
     def config(self, key: str) -> Any:
         return yaml.safe_load((self.folder / f"Pulumi.{self.stack}.yaml").read_text())["config"][f"etcd-cluster:{key}"]
 
+    def configure(self, values: dict[str, str]) -> None:
+        options = [f"--plaintext=etcd-cluster:{key}={value}" for key, value in values.items()]
+        self.succeed(f"pulumi config set-all --path {shlex.join(options)}")
+
 
 @pytest.fixture(scope="module")
 def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
-    """Three machines for members, and a fourth as jump host."""
-    with made("init", 4) as those:
+    """Three machines for members, each with another system, and a fourth as jump host and for a client."""
+    with made("init", 4, stand_ins=("el", "ubuntu")) as those:
         yield those
 
 
@@ -107,7 +113,7 @@ def test_hosts_that_are_named_by_address_become_a_cluster(user: User, machines: 
     assert (unknown.code, unknown.text.count("SHA256:")) == (3, 3), unknown.text
     assert list(user.folder.iterdir()) == []
 
-    printed = user.succeed(f"{init} --yes")
+    printed = user.succeed(f"{init} --yes --open-firewall")
     assert printed.endswith("\n  pulumi up\n")
     assert list(user.config("members")) == ["m1", "m2", "m3"]
     assert "delivery" not in user.config("release")
@@ -124,10 +130,12 @@ def test_hosts_that_are_named_by_address_become_a_cluster(user: User, machines: 
     assert "is the host of the member m1" in user.run(f"etcd-cluster init --yes --add {hosts[0]}").text
 
 
-def test_aliases_behind_a_jump_host_become_a_cluster_with_backups(user: User, machines: Machines, mirror: str) -> None:
+def create_from_aliases_behind_a_jump_host(user: User, machines: Machines, mirror: str) -> None:
     *hosts, jump = machines.machines
     for host in hosts:
         lab("machines", "wipe", "--set", machines.name, host["name"])
+    machines.run("m2", "echo admin:of-ubuntu | chpasswd && echo 'admin ALL=(ALL) ALL' >/etc/sudoers.d/admin")
+    for host in hosts:
         # The operator's machine is also the mirror, so this host can neither download nor be reached directly.
         operator = mirror.split("/")[2].partition(":")[0]
         drop = f"ip saddr {operator} tcp dport 22 tcp flags syn reject with tcp reset"
@@ -145,10 +153,58 @@ def test_aliases_behind_a_jump_host_become_a_cluster_with_backups(user: User, ma
     restic = Path(lab("restic").strip()).with_name("restic.deb")
 
     backup = f"--backup /srv/shared/backups --restic {restic}"
-    user.succeed(f"etcd-cluster init --stack {user.stack} --release {mirror} {backup} db-m1 db-m2 db-m3")
+    options = f"{backup} --open-firewall --sudo-password-file <(echo of-ubuntu)"
+    user.succeed(f"etcd-cluster init --stack {user.stack} --release {mirror} {options} db-m1 db-m2 db-m3")
     assert user.config("ssh")["jump"] == {"address": jump["address"], "user": "admin", "host_key": jump["host_key"]}
     assert user.config("release")["delivery"] == "push"
 
     user.succeed(UP)
     assert healthy_members(user) == endpoints(machines)
+
+
+def on_member(machines: Machines, name: str, command: str) -> str:
+    """Only the jump host reaches the SSH server of a member."""
+    return machines.run("m4", f"ssh {name}.inside {shlex.quote(command)}")
+
+
+def on_client(machines: Machines, arguments: str) -> str:
+    return machines.run("m4", f"cd /etc/app && {CLIENT} {arguments} 2>&1")
+
+
+def add_a_client_and_change_a_setting(user: User, machines: Machines) -> None:
+    *hosts, client = machines.machines
+    names = [host["name"] for host in hosts]
+    known = (user.home / ".ssh/known_hosts").read_text()
+    machines.run("m4", f"umask 077; echo '{machines.key}' >.ssh/id_ed25519; echo '{known}' >.ssh/known_hosts")
+    machines.run("m4", "scp m3.inside:/opt/etcd/current/bin/etcdctl /usr/local/bin/")
+    before = {on_member(machines, name, STARTED) for name in names}
+    user.configure(
+        {f"members.{name}.endpoint_name": f"{name}.inside" for name in names}
+        | {f"clients.app.hosts.app.{key}": client[key] for key in ("address", "host_key")}
+        | {"clients.app.directory": "/etc/app", "clients.app.check": f"{CLIENT} get key", "settings.quota": "1GiB"}
+    )
+    user.succeed(UP)
+    assert before.isdisjoint(on_member(machines, name, STARTED) for name in names)
+    health = on_client(machines, "endpoint health")
+    assert all(f"https://{name}.inside:2379 is healthy" in health for name in names), health
+
+
+def back_up_and_restore(user: User, machines: Machines) -> None:
+    on_client(machines, "put key saved")
     user.succeed(f"etcd-cluster backup --stack {user.stack}")
+    user.succeed(f"etcd-cluster drill --stack {user.stack}")
+    for stand_in in ("m1", "m2"):  # the commands choose one host
+        on_member(machines, stand_in, "cd /opt/etcd && backup/bin/backup now && backup/bin/drill && check/defrag")
+    on_client(machines, "put key lost")
+    user.succeed(f"etcd-cluster restore --yes --stack {user.stack}")
+    assert on_client(machines, "get key --print-value-only") == "saved\n"
+
+
+def test_three_systems_serve_a_client_by_name_from_init_to_destroy(user: User, machines: Machines, mirror: str) -> None:
+    create_from_aliases_behind_a_jump_host(user, machines, mirror)
+    add_a_client_and_change_a_setting(user, machines)
+    back_up_and_restore(user, machines)
+    rules = "firewall-cmd --list-rich-rules; firewall-cmd --permanent --list-rich-rules"
+    assert "2379" in on_member(machines, "m1", rules)
+    user.succeed("pulumi destroy --yes --skip-preview")
+    assert on_member(machines, "m1", rules).strip() == ""
