@@ -11,13 +11,9 @@ update_host_firewall() {
   local openings
   ! is_host_firewall_current "$(<"$ROOT/firewall.nft")" || return 0
   openings=$(wanted_openings)
-  if [[ -z "$openings" ]]; then
-    close_host_firewall
-  else
-    put_file "$ROOT/firewall.opened" <<<unfinished
-    set_openings "$openings"
-    host_firewall_state | put_file "$ROOT/firewall.opened"
-  fi
+  put_file "$ROOT/firewall.opened" <<<unfinished
+  set_openings "$openings"
+  host_firewall_state | put_file "$ROOT/firewall.opened"
 }
 
 close_host_firewall() {

@@ -18,10 +18,8 @@ host_firewall_state() {
   } | sort
 }
 
+# Without `open_firewall`, former rules stay: members and clients may have no others.
 is_host_firewall_current() { # TEXT of firewall.nft
-  if [[ -e "$ROOT/firewall.opened" ]]; then
-    [[ "$(<"$ROOT/firewall.opened")" == "$(host_firewall_state)" ]]
-  else
-    [[ "$1" != *$'\n# open '* ]]
-  fi
+  [[ "$1" == *$'\n# open '* ]] || return 0
+  [[ -e "$ROOT/firewall.opened" && "$(<"$ROOT/firewall.opened")" == "$(host_firewall_state)" ]]
 }

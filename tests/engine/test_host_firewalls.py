@@ -1,6 +1,5 @@
 """Real firewalld on m1 and real ufw on m2. The client on m4 knows the members by DNS names."""
 
-import json
 import re
 import shutil
 from collections.abc import Iterator
@@ -15,7 +14,7 @@ from tests.engine.stack import PROJECT, Stack
 ETCDCTL = f"{SHARED}/etcdctl --cacert ca.crt --cert client.crt --key client.key"
 CHECK = f'{ETCDCTL} --endpoints "$(cat endpoints)" endpoint health'
 LISTS = {
-    "m1": "firewall-cmd --list-all-zones && firewall-cmd --permanent --list-all-zones",
+    "m1": "firewall-cmd --list-all-zones",
     "m2": "ufw status verbose && ufw app list",
 }
 
@@ -115,16 +114,36 @@ def restore_and_shrink(machines: Machines, stack: Stack) -> None:
     assert [text.count(address(machines, "m3")) for text in rules(machines)] == [0, 1]
 
 
-def follow_the_advice(machines: Machines, stack: Stack) -> None:
-    def findings() -> list[dict[str, str]]:
-        return [one for one in json.loads(stack.operation("preflight").stdout) if one["check"] in {"firewall", "reach"}]
+def change_networks_while_firewalls_are_off(machines: Machines, stack: Stack) -> None:
+    machines.run("m1", "firewall-cmd --runtime-to-permanent && systemctl stop firewalld")
+    machines.run("m2", "ufw disable")
+    stack.configure({"client_networks": [f"{address(machines, 'm4')}/32", "198.51.100.0/24"]})
+    stack.up()
+    machines.run("m1", "! systemctl is-active firewalld && systemctl start firewalld && firewall-cmd --reload")
+    machines.run("m2", "ufw status | grep inactive && ufw --force enable")
+    assert all("198.51.100.0/24" in text and "0.0.0.0/0" not in text for text in rules(machines))
+    assert len(working_names(machines)) == 2
+    stack.operation("converge")
+    machines.run("m1", "systemctl restart firewalld && firewall-cmd --reload")
+    machines.run("m2", "ufw reload")
+    assert "update the firewall" not in stack.operation("status").stdout
 
-    first, second = findings()
-    assert "each zone that has members or clients: internal" in first["way_out"]
-    for finding in (first, second):
-        [command] = re.findall("run '(.*?)' on this host", finding["way_out"])
-        machines.run(finding["host"], f"{command} && {command.replace('public', 'internal')}")
-    assert not findings()
+
+def remove_the_key(machines: Machines, stack: Stack) -> None:
+    stack.configure({"open_firewall": False, "on_leave": "delete_data"})
+    stack.up()
+    assert len(working_names(machines)) == 2
+
+
+def follow_the_advice(machines: Machines, stack: Stack) -> None:
+    cells = re.findall(r"│([^│]*)│$", stack.failed_up(), re.MULTILINE)
+    advice = " ".join(map(str.strip, cells))
+    assert "each zone that has members or clients: internal" in advice
+    firewalld, ufw = sorted(set(re.findall("run '([^']*)' on this host", advice)))
+    machines.run("m1", f"{firewalld} && {firewalld} --permanent && {firewalld.replace('public', 'internal')}")
+    machines.run("m2", ufw)
+    machines.run("m4", "rm -r /etc/app")
+    assert "has no rule" not in stack.up()
     assert len(working_names(machines)) == 2
 
 
@@ -134,15 +153,13 @@ def test_a_client_reaches_members_by_name_through_firewalld_and_ufw(machines: Ma
     own_rules = rules(machines)
     refuse_one_member(machines, stack)
     assert rules(machines) == own_rules
-    for step in (create, repair_deleted_rules, change_names, restore_and_shrink):
-        step(machines, stack)
-    stack.configure({"open_firewall": False})
-    stack.up()
+    create(machines, stack)
+    repair_deleted_rules(machines, stack)
+    change_names(machines, stack)
+    restore_and_shrink(machines, stack)
+    change_networks_while_firewalls_are_off(machines, stack)
+    remove_the_key(machines, stack)
+    stack.pulumi("destroy", "--yes", "--skip-preview")
+    machines.run("m1", "! firewall-cmd --list-all-zones | grep 2379 && firewall-cmd --reload")
     assert rules(machines) == own_rules
     follow_the_advice(machines, stack)
-    own_rules = rules(machines)
-    stack.configure({"open_firewall": True})
-    stack.up()
-    assert rules(machines) != own_rules
-    stack.pulumi("destroy", "--yes", "--skip-preview")
-    assert rules(machines) == own_rules

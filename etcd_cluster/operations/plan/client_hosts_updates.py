@@ -23,7 +23,7 @@ from etcd_cluster.operations.state.client_hosts import (
 )
 from etcd_cluster.operations.state.client_texts import CA
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.endpoints import named_endpoints
+from etcd_cluster.operations.state.endpoints import host_in, named_endpoints
 from etcd_cluster.operations.state.observed import Observation
 
 Pair = tuple[ClientTarget, ObservedClientHost]
@@ -234,9 +234,12 @@ def _reason(
 def _endpoint_changes(
     before: Collection[str], after: Collection[str], seen: Observation, desired: Desired
 ) -> list[str]:
+    served = {name for host in seen.hosts for name in host.names} - {"localhost"}
+    has_names = any(member.endpoint_name for member in desired.voters)
+    if has_names or not served.isdisjoint(map(host_in, before)):
+        return [f"endpoints become {' and '.join(map(host_in, after))}"]
     names = {entry.client_url: entry.name for entry in seen.member_list}
     names |= {member.client_url: member.name for member in desired.voters}
     added = [f"with {names.get(url, url)}" for url in after if url not in before]
-    renamed = {member.client_url for member in desired.voters if member.endpoint in after}
-    removed = [f"without {names.get(url, url)}" for url in before if url not in {*after, *renamed}]
+    removed = [f"without {names.get(url, url)}" for url in before if url not in after]
     return [f"endpoints {' and '.join([*added, *removed])}"]

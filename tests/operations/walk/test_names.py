@@ -41,7 +41,7 @@ def test_clients_get_names_after_the_certificates_and_the_plan_says_so() -> None
     progress = succeed(world, *UP)
     assert "restart m" not in progress
     [plan, *_] = [line for line in progress.splitlines() if "plan: " in line]
-    assert "update db on db1 with a reload (endpoints with https://m1.a:2379 and with" in plan
+    assert "update db on db1 with a reload (endpoints become m1.a and m2.a and m3.a)" in plan
     assert (names(world), processes(world)) == ({"m1.a m2.a m3.a"}, [2, 2, 2])
     succeed(world, *STATUS)
 
