@@ -34,6 +34,7 @@ from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
 from etcd_cluster.components.last_backup import back_up_on_destroy
 from etcd_cluster.components.late_spec import LateSpec, read_arguments
+from etcd_cluster.components.login_check import check_logins_on_destroy
 from etcd_cluster.components.members.backup import backup_password
 from etcd_cluster.components.members.member import SharedInputs, member_files
 from etcd_cluster.components.members.release import files_to_upload, warn_of_known_faults
@@ -163,7 +164,8 @@ class Cluster(Component, ClusterOutputs):
         everything += [*members.values(), running]
         removal = client_files.remove_with_stack(spec.name, files, self._part(*everything))
         last_backup = back_up_on_destroy(late, hosts, password, self._part(removal))
-        first_deleted = last_backup or removal
+        check = check_logins_on_destroy(spec.name, hosts, self._part(last_backup or removal))
+        first_deleted = check or last_backup or removal
         protection.protect_data(spec, self._part(first_deleted), is_wanted=bool(self._protect))
 
         # Files on this machine

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.engine.conftest import PROJECT, VERSION, Machines, made
+from tests.engine.conftest import PROJECT, VERSION, Machines, lab, made
 from tests.engine.project import Project
 from tests.engine.sshd import FAILLOCK, FAILLOCK_RECORD, PROXY
 from tests.engine.stack import Run
@@ -35,7 +35,10 @@ class Operator:
 
     def run(self, command: str) -> Run:
         home = shlex.quote(str(self.home))
-        return Project(self.home).run(f"export HOME={home} XDG_STATE_HOME={home} && cd etcd && {command}")
+        done = Project(self.home).run(f"export HOME={home} XDG_STATE_HOME={home} && cd etcd && {command}")
+        with (self.home / "log").open("a") as log:
+            log.write(f"$ {command}\n{done.text}")
+        return done
 
     def succeed(self, command: str) -> str:
         done = self.run(command)
@@ -141,7 +144,8 @@ def test_each_login_works_from_init_to_destroy_with_a_changed_password(user: Ope
     assert m1["address"] in machines.run("m4", "cat /etc/app/endpoints")
 
     require_password(machines, "changed", *MEMBERS)
-    assert WRONG in user.fail(STATUS)
+    assert WRONG in user.fail(DESTROY)
+    assert list(user.folder.glob(".clients/logins/*/*.key"))
     assert wrong_passwords(machines) == [1, 1, 1]
     store_password(user, "changed")
     user.succeed(DESTROY)
@@ -167,6 +171,7 @@ def test_a_running_cluster_changes_its_login_without_a_restart(user: Operator, m
 
     require_password(machines, "second", *MEMBERS)
     assert WRONG in user.fail(DESTROY)
+    assert list(user.folder.glob(".clients/logins/*/*.key"))
     assert wrong_passwords(machines) == [2, 2, 2]
     store_password(user, "second")
     machines.run("m2", "rm /opt/etcd/releases/*/etcdutl")
@@ -178,3 +183,12 @@ def test_a_running_cluster_changes_its_login_without_a_restart(user: Operator, m
     user.succeed(UP)
     user.succeed(STATUS)
     assert etcd_processes(machines) == processes
+
+    # A host that is down keeps its former resources, and so does not stop the others.
+    lab("machines", "kill", "--set", machines.name, "m3")
+    store_password(user, "second")
+    assert "relay failed" not in user.run(UP).text
+    lab("machines", "start", "--set", machines.name, "m3")
+    user.succeed(UP)
+    user.succeed("pulumi preview --expect-no-changes")
+    assert etcd_processes(machines)[:2] == processes[:2]

@@ -29,6 +29,7 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
+from etcd_cluster.operations.state.unreachable import host_problem
 
 # Machines are replaced before the plan starts, so only a run without this change repairs others.
 REPAIR_FIRST = way(
@@ -40,7 +41,7 @@ REPAIR_FIRST = way(
 
 def unreachable_newcomer(name: str, reason: str, fix: Fix) -> Refusal:
     """The host of a new member is unreachable."""
-    return refusal(f"{name} cannot join: the host is unreachable ({reason}).", *fix)
+    return refusal(f"{name} cannot join: {host_problem(reason)} ({reason}).", *fix)
 
 
 def joining_unseen_cluster(

@@ -27,6 +27,7 @@ from etcd_cluster.operations.state.fixes import (
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
+from etcd_cluster.operations.state.unreachable import hosts_problem
 
 DATA = "/opt/etcd/data/member"
 IDENTITY = "/opt/etcd/identity.json"
@@ -124,7 +125,7 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
 def unreachable_before_bootstrap(unreachable_text: str, fix: Fix) -> Refusal:
     """An unreachable host may hold the data of a cluster."""
     return refusal(
-        f"these hosts are unreachable: {unreachable_text}. "
+        f"{hosts_problem(unreachable_text)}: {unreachable_text}. "
         "A new cluster is bootstrapped only when every host answers, "
         "because an unreachable host may hold data.",
         *fix,
@@ -380,7 +381,7 @@ def unreachable_host(
     """A host of an existing cluster is unreachable."""
     state = "The cluster has quorum" if quorum else "The cluster does not answer"
     return refusal(
-        f"these hosts are unreachable: {unreachable_text}. {state}.", *fix, issues=issues
+        f"{hosts_problem(unreachable_text)}: {unreachable_text}. {state}.", *fix, issues=issues
     )
 
 

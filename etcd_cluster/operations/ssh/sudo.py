@@ -25,7 +25,7 @@ MINUTES = 15  # for so long, pam_faillock counts a wrong password
 ANSWER = 60.0  # seconds for sudo
 ENDING = 2.0  # seconds until a killed sudo has ended
 NOT_ALLOWED = re.compile("sudoers|not allowed|may not run|can't do that")
-CORRECT_PASSWORD = "Correct the secret ssh.{}; `etcd-cluster` gets it with the next 'pulumi up'"  # noqa: S105
+CORRECT_PASSWORD = "Correct the secret ssh.{} (other commands get it from 'pulumi up')"  # noqa: S105
 SHOWN = 300  # characters
 
 Start = Callable[[str], Awaitable["asyncssh.SSHClientProcess[str]"]]

@@ -61,7 +61,7 @@ def test_the_table_is_refreshed_over_one_connection_until_ctrl_c(
     os.close(other_end)
     last += os.read(terminal, 65536).decode()
     os.close(terminal)
-    assert "m1: the host is unreachable: the script 'observe' failed: no etcd" in last
+    assert "m1: the host cannot be checked: the script 'observe' failed: no etcd" in last
     assert "m2: the host is unreachable: Connection refused" in last
 
 

@@ -8,6 +8,7 @@ from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import host_problem
 
 
 def with_only_members(desired: Desired, *names: str) -> Desired:
@@ -34,4 +35,4 @@ async def read_healthy_urls(seen: Observation, desired: Desired, hosts: Hosts) -
 def not_stopped_text(name: str, seen: Observation) -> str:
     """The progress line for a member whose host is unreachable."""
     reason = seen.why_unreachable[name]
-    return f"{name}: etcd was not stopped, because the host is unreachable ({reason})"
+    return f"{name}: etcd was not stopped, because {host_problem(reason)} ({reason})"

@@ -32,6 +32,7 @@ MODULES = {  # in the order of --help
     "vacate": "members.vacate",
     "guard": "members.guard",
     "relay": "members.relay",
+    "check-logins": "members.check_logins",
     "last-backup": "backups.last_backup",
     "pre-destroy": "pre_destroy",
     "run-etcdctl": "run_etcdctl",

@@ -1,0 +1,29 @@
+"""Stops `pulumi destroy` before it deletes anything, if a host refuses the login."""
+
+from dataclasses import replace
+
+import pulumi
+
+from etcd_cluster.components.hosts.hosts import ClusterHosts
+from etcd_cluster.components.operation import command_line, local_command
+from etcd_cluster.components.operation_input import member_input
+
+
+def check_logins_on_destroy(
+    cluster: str, hosts: ClusterHosts, opts: pulumi.ResourceOptions
+) -> pulumi.Resource | None:
+    """A resource that does this when it is deleted. `opts` makes Pulumi delete it first.
+
+    None if all hosts need only a key. Passwords and certificates expire, and a machine can lack the
+    program of a proxy command.
+    """
+    targets = [host for _, host in sorted(hosts.hosts.items()) if host.needs_relay]
+    if not targets:
+        return None
+    members = [member_input(host).without_identity() for host in targets]
+    return local_command(
+        f"{cluster}-logins",
+        stdin=replace(hosts.common_input, members=members).as_stdin(),
+        delete=command_line("check-logins"),
+        opts=opts,
+    )
