@@ -129,7 +129,7 @@ def test_a_wrong_password_is_tried_once_by_all_runs_together(server: Server) -> 
     assert server.wrong_passwords == 1
     assert user_of(server.login("asked", sudo_password=PASSWORD)) == "root"
 
-    Path(errors[0].reason.rpartition("until you delete ")[2]).unlink()
+    Path(errors[0].reason.rpartition("until you delete ")[2]).expanduser().unlink()
     asyncio.run(several_runs())
     assert server.wrong_passwords == 2
 

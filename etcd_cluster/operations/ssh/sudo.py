@@ -72,6 +72,8 @@ async def start_root_shell(
 
 def _refusal_text(access: SshAccess, file: str) -> str:
     key = f"sudo_passwords.{access.password_name}" if access.password_name else "sudo_password"
+    if Path(file).is_relative_to(Path.home()):  # a table cuts a long path
+        file = f"~/{Path(file).relative_to(Path.home())}"
     return (
         f"sudo does not accept the password of {access.user}. {CORRECT_PASSWORD.format(key)}. "
         f"To avoid a locked account, this password is not tried again for {MINUTES} minutes, "
