@@ -199,7 +199,7 @@ def test_a_script_that_dies_is_not_an_unreachable_host(server: Server, tmp_path,
     error = rf"dying failed on the host \(exit code {code}\): last words"
 
     async def use() -> None:
-        async with connected(server.login("asked", sudo_password=PASSWORD)) as hosts:
+        async with connected(server.login()) as hosts:
             session = await hosts.open_session("m1", Script("dying"))
             with pytest.raises(ScriptError, match=error):
                 await session.ask("facts", 30)
