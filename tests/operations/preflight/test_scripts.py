@@ -208,3 +208,7 @@ def test_init_lets_a_host_download_only_what_it_can_unpack(tmp_path: Path, file:
     script = Script("try_download", {"URL": (tmp_path / file).as_uri()})
     path = path_without(tmp_path / "bin", "tar", "dpkg-deb")
     assert subprocess.check_output(["bash", "-s"], input=script.text, text=True, env={"PATH": path}) == answer
+
+
+def test_init_tests_a_download_without_a_directory_for_the_release(place: Path) -> None:
+    assert asked(place, f"download http://127.0.0.1:{free_port()}/release ")[0].startswith("(7) Failed to connect")

@@ -203,9 +203,9 @@ reach() { # TARGETS...
 
 # Prints why the first byte of URL cannot be downloaded. Does nothing if DIRECTORY, which is for the
 # release, already exists.
-download() { # URL DIRECTORY
+download() { # URL [DIRECTORY]
   local output cut=23 # curl's exit code if its output is closed
-  if [[ -d "$2" ]] || ! type -P curl >/dev/null; then return; fi
+  if [[ -d "${2:-}" ]] || ! type -P curl >/dev/null; then return; fi
   output=$({ curl_url "$1" --retry 1 --max-time 10 --range 0-0 | head --bytes=1 >/dev/null; } 2>&1) ||
     [[ $? == "$cut" ]] || echo "${output##*curl: }"
 }
