@@ -16,6 +16,7 @@ from etcd_cluster.operations.state.client_hosts import (
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import HAS_ANSWERED
 
 
 class ClientHostStatus(Record):
@@ -40,7 +41,7 @@ class ClientHostStatus(Record):
 
     def __str__(self) -> str:
         """In one line, without the problem."""
-        parts = ["unreachable"]
+        parts = ["not checked" if HAS_ANSWERED.search(self.problem) else "unreachable"]
         if self.files_current is not None:
             outdated = ", ".join(self.outdated_files) or "not checked"
             parts = ["files current" if self.files_current else f"files OUTDATED ({outdated})"]
