@@ -65,7 +65,8 @@ def test_edits_a_snapshot_above_the_quota_and_deleted_data(stack: Stack, machine
 
 def restore_the_only_member_from_its_process(stack: Stack, machines: Machines) -> str:
     """Returns the file with its snapshot."""
-    machines.run("m1", "rm -r /opt/etcd/data/member; etcdctl put last write")
+    # Every 30 s, etcd looks for old files to purge, and ends if their directories are gone.
+    machines.run("m1", "find /opt/etcd/data/member -type f -delete; etcdctl put last write")
     printed = stack.attempt_operation("status").stdout
     assert printed.startswith("told: 0 of 1 members healthy"), printed
     assert ("UNHEALTHY" in printed, "remove m1" in printed) == (True, False), printed
