@@ -17,6 +17,7 @@ import pulumi
 from pulumi.runtime import mocks
 
 from etcd_cluster.operations.stack.export import COMPONENT
+from etcd_cluster.remote.shell_input import readable_input
 
 SLOWLY = 1.0  # seconds: a resource that does not wait for a slow one is registered before it
 PROJECT = Path(__file__).parents[1]
@@ -52,6 +53,11 @@ class Registered:
     former_parent: str  # by an alias; without one, the same
     trigger_dependencies: list[str]  # if one of them is replaced, Pulumi deletes this resource first
     outputs: dict[str, Any]  # that a component has registered
+
+    @property
+    def script_arguments(self) -> str:
+        """The line in which `install` sets them."""
+        return readable_input(self.inputs["stdin"]["value"]).partition("\n")[0]
 
 
 Program = dict[str, Registered]

@@ -12,7 +12,7 @@ import pulumi
 from etcd_cluster.components.component import gather
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import member_input
-from etcd_cluster.remote.commands import InstallScript
+from etcd_cluster.remote.commands import LOGIN_HOME, InstallScript
 from etcd_cluster.remote.host import SshTarget
 
 
@@ -27,9 +27,7 @@ def run_script(
     opts: pulumi.ResourceOptions,
 ) -> pulumi.Resource:
     """Runs a script on a host, and again if its text, arguments, input or trigger change."""
-    line = pulumi.Output.all(*script.arguments).apply(
-        lambda values: command_line("relay", "--", shlex.join(values))
-    )
+    line = command_line("relay", "--", shlex.join(LOGIN_HOME))
     return local_command(
         name,
         stdin=_request(host, shell_input=script.shell_input(recorded_input), is_shown=shown),

@@ -20,6 +20,8 @@ from etcd_cluster.shell.arguments import quote_argument
 
 SCRIPTS = Path(__file__).parent / "scripts"
 DIAL_SECONDS = 15
+# Pulumi prints a command line above its error. So that line has only what root cannot know.
+LOGIN_HOME = ("~/",)
 
 
 def connection_args(host: SshTarget) -> command.remote.ConnectionArgs:
@@ -99,7 +101,7 @@ def command_line(user: str, arguments: Sequence[str]) -> str:
 
 @dataclass(frozen=True, kw_only=True)
 class InstallScript:
-    """A script for a host. Previews and errors print its arguments, so they are short."""
+    """A script for a host. Its first line sets its arguments, from LOGIN_HOME."""
 
     text: pulumi.Input[str]
     arguments: Sequence[pulumi.Input[str]]
@@ -107,8 +109,14 @@ class InstallScript:
 
     def shell_input(self, recorded: str) -> pulumi.Output[str]:
         """The input of its shell. `recorded` is the input that the state has, if any."""
-        text_and_input = pulumi.Output.all(self.text, self.stdin)
-        return text_and_input.apply(lambda values: shell_input(values[0], values[1], recorded))
+
+        def with_arguments(values: list[str]) -> str:
+            text, stdin, *arguments = values
+            quoted = " ".join(quote_argument(argument, home='"$1"') for argument in arguments)
+            one_line = quoted.replace("\n", r"'$'\n''")
+            return shell_input(f"set -- {one_line}\n{text}", stdin, recorded)
+
+        return pulumi.Output.all(self.text, self.stdin, *self.arguments).apply(with_arguments)
 
 
 def run_script(
@@ -127,11 +135,10 @@ def run_script(
 
     A delete changes nothing on the host, because uploaded files do not affect the running member.
     """
-    arguments = pulumi.Output.all(*script.arguments)
     return command.remote.Command(
         name,
         connection=connection_args(host),
-        create=arguments.apply(lambda values: command_line(host.user, values)),
+        create=command_line(host.user, LOGIN_HOME),
         stdin=script.shell_input(recorded_input),
         triggers=[trigger],
         add_previous_output_in_env=False,

@@ -3,8 +3,8 @@
 import shlex
 
 
-def quote_argument(argument: str) -> str:
-    """`~/` is the home of the user who logs in."""
+def quote_argument(argument: str, home: str = '"$HOME"/') -> str:
+    """`~/` is the home of the user who logs in. The shell has it in `home`."""
     if argument.startswith("~/"):
-        return f'"$HOME"/{shlex.quote(argument[2:])}'
+        return home + (shlex.quote(argument[2:]) if argument[2:] else "")
     return shlex.quote(argument)

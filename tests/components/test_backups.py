@@ -47,7 +47,8 @@ def test_secrets_are_only_on_standard_input(installed: Program) -> None:
     assert f"==> password 0600\n{PASSWORD}\n" in bundle
     assert "aws_access_key_id = ID\naws_secret_access_key = SE:CRET\n" in bundle
     assert not [word for word in (PASSWORD, "SE:CRET", "t0ken") if word in str(inputs)]
-    assert "s3:https://s3.example.org:9000/backups" in inputs["create"]
+    arguments = readable_input(stdin).partition("\n")[0]
+    assert re.search("s3:https://s3.example.org:9000/backups.* /opt/etcd/settings/", arguments)
 
 
 @pytest.mark.slow

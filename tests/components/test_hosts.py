@@ -143,9 +143,9 @@ def test_etcd_is_uninstalled_from_an_existing_host_after_all_other_steps(on_host
 @pytest.mark.slow
 def test_time_servers_are_arguments_of_the_installation_also_when_there_are_none(on_hosts: Program) -> None:
     served = run({"name": "c", "release": RELEASE, "members": existing("m1"), "time": {"servers": ["ntp.example.org"]}})
-    with_servers, without = (program["c-m1-install"].inputs["create"] for program in (served, on_hosts))
-    assert "bash -s -- '' ntp.example.org /opt/etcd/releases/" in with_servers
-    assert "bash -s -- '' '' /opt/etcd/releases/" in without
+    with_servers, without = (program["c-m1-install"].script_arguments for program in (served, on_hosts))
+    assert "set -- '' ntp.example.org /opt/etcd/releases/" in with_servers
+    assert "set -- '' '' /opt/etcd/releases/" in without
     assert "c-m1-install" in on_hosts["c-m1-membership"].depends_on
 
 

@@ -115,3 +115,9 @@ def test_the_check_of_ownership_uses_the_look_for_lost_files_but_starts_none(hos
 
     host_has()
     assert asyncio.run(answers(recorded())) == [False, True, False]
+
+
+def test_lost_stores_are_found_in_the_first_line_of_the_script() -> None:
+    script = f"set -- '' {RELEASE} {SETTINGS}\nls /opt/etcd/releases/other\n{DATA}"
+    lost = COMPLETE.model_copy(update={"stores": frozenset({RELEASE, CREDENTIALS})})
+    assert lost.missing("bash -s", script) == (SETTINGS,)

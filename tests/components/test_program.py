@@ -74,7 +74,7 @@ def test_settings_are_not_secret_and_do_not_contain_other_members(on_hosts: Prog
 
 
 def test_the_command_line_that_pulumi_prints_above_an_error_of_install_is_short(on_hosts: Program) -> None:
-    assert len(on_hosts["c-m1-install"].inputs["create"]) < 250
+    assert len(on_hosts["c-m1-install"].inputs["create"]) < 40
 
 
 def _plain(value: Any) -> Any:

@@ -59,7 +59,9 @@ class Inventory(Record):
         """What is missing of all that `install` has installed with this command line and input."""
         if is_installation_hidden(self.unmounted):
             return ()
-        stores = NAMED_STORE.findall(command)
+        # Before 0.4.0, the arguments were in the command line.
+        arguments = stdin.partition("\n")[0] if stdin.startswith("set -- ") else command
+        stores = NAMED_STORE.findall(arguments)
         stores += [str(paths.CREDENTIALS / name) for name in CREDENTIALS.findall(stdin)]
         missing = [store for store in stores if self.is_missing(store)]
         had_list = str(paths.INSTALLED) in stdin  # earlier releases wrote none

@@ -62,7 +62,7 @@ class RelayConnections(Connections):
 
 @dataclass(frozen=True, kw_only=True)
 class RelayOptions(CommandOptions):
-    """The arguments of the script are in the command line, so that a preview shows them."""
+    """The options of `relay`."""
 
     arguments: list[str]
 
@@ -99,7 +99,7 @@ COMMAND = Subcommand(
     name="relay",
     group=CommandGroup.PULUMI,
     summary="upload or install the files of a member, if Pulumi cannot log in to its host",
-    example="-- /opt/etcd/credentials",
+    example="-- '~/'",
     options=RelayOptions,
     action=relay,
     stack_option=None,
