@@ -6,6 +6,9 @@ import re
 import subprocess
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
+
+import yaml
 
 from etcd_cluster.remote.artifacts import file_sha256
 from tests.vm.apparmor import allowed_files
@@ -36,6 +39,13 @@ def configure(**settings: str) -> None:
     """Sets keys in the configuration. Two underscores in a name stand for a dot. The next `up` applies the keys."""
     for key, value in settings.items():
         pulumi("config", "set", "--path", f"etcd-cluster:{key.replace('__', '.')}", value)
+
+
+def dev_configuration() -> dict[str, Any]:
+    """The keys of the dev stack, as the lab has adapted them to this machine."""
+    argv = ["env", "STACK=dev", "PULUMI_OPTION_CONFIG_FILE=", "./lab/run", "cat", ".lab/Pulumi.dev.yaml"]
+    text = subprocess.run(argv, cwd=PROJECT, capture_output=True, check=True).stdout
+    return {key.partition(":")[2]: value for key, value in yaml.safe_load(text)["config"].items()}
 
 
 def up() -> str:
