@@ -94,6 +94,7 @@ def test_the_preflight_leaves_no_files_on_an_empty_host(place: Path) -> None:
 def test_existing_data_units_and_listeners_are_reported(place: Path) -> None:
     (place / "opt/data/member").mkdir(parents=True)
     (place / "opt/data/left-2026").mkdir()
+    (place / "opt/data/before-a-restore").mkdir()
     (place / "etcd.service").write_text("[Service]\nExecStart=/usr/bin/etcd\n")
     with socket.create_server(("127.0.0.1", 0)) as held:
         facts = parse_facts(asked(place, "facts", ports=str(held.getsockname()[1]))[0])

@@ -110,7 +110,7 @@ leftovers() {
 
 directory() {
   local place="$ROOT/data" kept
-  kept=$({ ls -A "$place" 2>/dev/null || true; } | grep -vE '^(lost\+found|left-.*|\.preflight\..*)$' | paste -sd ' ' || true)
+  kept=$({ ls -A "$place" 2>/dev/null || true; } | grep -vE '^(lost\+found|(left|before)-.*|\.preflight\..*)$' | paste -sd ' ' || true)
   if [[ -n "$kept" ]]; then report data "$kept"; fi
   for kept in identity.json initial.yml; do
     if [[ -e "$ROOT/$kept" ]]; then report mark "$kept"; fi
