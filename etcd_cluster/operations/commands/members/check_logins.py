@@ -24,26 +24,42 @@ from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, way
 from etcd_cluster.operations.state.subject import is_in_program
 
 REPAIR = ByHand(task="repair_login", words="repair these logins")
+REMOVE_PROXY = ByHand(
+    task="remove_proxy", words="remove each `proxy_command` from the configuration"
+)
 
 
 async def check_logins(_options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """RefusalError if a host exists, but gives no access. An unreachable host may be gone."""
+    """RefusalError if a host exists, but gives no access. An unreachable host may be gone.
+
+    If all are unreachable, their proxy command is the likelier cause.
+    """
     names = [member.name for member in desired.members if not member.data_volume]
-    problems = await asyncio.gather(*(_login_problem(name, desired, hosts) for name in names))
-    if any(problems):
-        lines = ["not every login works, so nothing is deleted:", *filter(None, problems), ""]
+    results = await asyncio.gather(*(_login_error(name, desired, hosts) for name in names))
+    errors = list(filter(None, results))
+    if refused := [str(error) for error in errors if error.exists]:
+        lines = ["not every login works, so nothing is deleted:", *refused, ""]
         fix = way(REPAIR, UP, AGAIN) if is_in_program(desired) else way(REPAIR, AGAIN)
         raise RefusalError("\n".join(lines), fix)
+    # In a program, nobody could remove the command: that needs a run, and so the hosts.
+    if all(results) and _has_proxy_command(desired) and not is_in_program(desired):
+        lines = ["no host answers, so nothing is deleted:", *map(str, errors), ""]
+        give_up = way(REMOVE_PROXY, AGAIN, when="all hosts are lost for good")
+        raise RefusalError("\n".join(lines), way(REPAIR, AGAIN), give_up)
     return NO_RESULT
 
 
-async def _login_problem(name: str, desired: Desired, hosts: Hosts) -> str:
+def _has_proxy_command(desired: Desired) -> bool:
+    return any(hop.proxy_command for one in desired.members for hop in one.host.with_jump_hosts)
+
+
+async def _login_error(name: str, desired: Desired, hosts: Hosts) -> UnreachableError | None:
     try:
         with suppress(ScriptError):
             await hosts.run(name, Script("clock"), desired.limits.observe)
     except UnreachableError as error:
-        return str(error) if error.exists else ""
-    return ""
+        return error
+    return None
 
 
 COMMAND = Subcommand(

@@ -1,0 +1,37 @@
+"""A proxy command that fails does not make `pulumi destroy` give up a running cluster."""
+
+import asyncio
+
+import pytest
+
+from etcd_cluster.operations.errors import RefusalError, UnreachableError
+from etcd_cluster.operations.state.desired import Desired
+from tests.operations.commands.calls import answer_on
+from tests.program import PUBLIC_KEY
+
+
+class Silent:
+    def __init__(self, *names: str) -> None:
+        self.names = names
+
+    async def run(self, name: str, *_: object) -> str:
+        if name in self.names:
+            raise UnreachableError(name, "no answer")
+        return ""
+
+
+def check(hosts: Silent, proxy_command: str | None) -> int:
+    login = {"address": "127.0.0.1", "host_key": PUBLIC_KEY, "proxy_command": proxy_command}
+    members = [{"name": f"m{number}", "address": f"127.0.0.{number}", "host": login} for number in (1, 2)]
+    desired = Desired.model_validate({"cluster": "c", "stack": "o/p/s", "members": members})
+    return asyncio.run(answer_on(hosts, desired, "check-logins")).code
+
+
+def test_a_destroy_is_refused_while_no_host_answers_through_a_proxy_command() -> None:
+    with pytest.raises(RefusalError, match=r"(?s)nothing is deleted.*m2: .*lost for good, remove each `proxy_command`"):
+        check(Silent("m1", "m2"), "sleep 60")
+    assert check(Silent("m1", "m2"), None) == 0
+
+
+def test_one_lost_host_behind_a_proxy_command_stops_no_destroy() -> None:
+    assert check(Silent("m1"), "nc %h %p") == 0
