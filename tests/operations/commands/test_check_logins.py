@@ -21,8 +21,10 @@ class Silent:
 
 
 def check(hosts: Silent, proxy_command: str | None) -> int:
-    login = {"address": "127.0.0.1", "host_key": PUBLIC_KEY, "proxy_command": proxy_command}
-    members = [{"name": f"m{number}", "address": f"127.0.0.{number}", "host": login} for number in (1, 2)]
+    login = {"address": "127.0.0.1", "user": "root", "host_key": PUBLIC_KEY, "proxy_command": proxy_command}
+    members = [
+        {"name": f"m{number}", "address": f"127.0.0.{number}", "host": login, "host_identity": ""} for number in (1, 2)
+    ]
     desired = Desired.model_validate({"cluster": "c", "stack": "o/p/s", "members": members})
     return asyncio.run(answer_on(hosts, desired, "check-logins")).code
 
