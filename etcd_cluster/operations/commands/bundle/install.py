@@ -24,8 +24,7 @@ ARCHITECTURES = {"x86_64": "amd64", "x64": "amd64", "aarch64": "arm64"}
 OLDEST_GLIBC = (2, 28)  # Enterprise Linux 8
 OLDEST_MACOS = (13, 0)
 FAILED, REFUSED, INTERRUPTED = 1, 3, 130
-LAUNCHER = """\
-#!/bin/sh
+LAUNCHER = """#!/bin/sh
 # `pulumi install` takes python3 from PATH, and always asks pip for newer packages.
 export PATH={folder}/bin:"$PATH"
 export PIP_NO_INDEX="${{PIP_NO_INDEX-1}}" PIP_FIND_LINKS="{wheels} ${{PIP_FIND_LINKS-}}"
