@@ -16,7 +16,7 @@ import pytest
 
 from tests.components.stacks import host_key
 from tests.engine.conftest import PROJECT, VERSION, Machines, made
-from tests.engine.project import Project, copy_checkout
+from tests.engine.project import PIP, Project, copy_checkout
 
 PROVIDERS = ("pulumi-command", "pulumi-libvirt", "pulumi-tls")  # the toolchain has one version of their plugins
 PROJECT_FILE = """\
@@ -142,7 +142,9 @@ def test_the_example_in_yaml_creates_a_cluster(clone: Path) -> None:
     pulumi = f"PATH=$PATH:{language_host} PULUMI_IGNORE_AMBIENT_PLUGINS=false pulumi"
     with made("yaml") as machines, with_stack(clone / "examples/yaml") as project:
         fill_in_example(project.folder, machines)
-        project.succeed(f"{pulumi} package add ../../plugin")
+        wheels = clone / "wheels"  # Pulumi installs the plugin again, and the lab reaches no index
+        subprocess.run([*PIP, "download", "--dest", wheels, "pip", "setuptools", "wheel"], check=True)
+        project.succeed(f"PIP_NO_INDEX=1 PIP_FIND_LINKS={wheels} {pulumi} package add ../../plugin")
         project.succeed(f"{pulumi} config set --secret private_key", machines.key)
         assert f"https://{machines.machines[2]['address']}:2379" in project.succeed(f"{pulumi} up --yes")
         project.succeed(f"{pulumi} preview --expect-no-changes")
