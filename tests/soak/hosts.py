@@ -5,6 +5,7 @@ import subprocess
 from collections.abc import Collection
 from pathlib import Path
 
+from etcd_cluster.operations.ssh.script import LOCK
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import fresh
 from tests.engine.stack import PROJECT
@@ -47,6 +48,11 @@ class Hosts:
 
     def run(self, name: str, command: str) -> subprocess.CompletedProcess[str]:
         return self.machines.attempt(self._machine[name], command)
+
+    def wait_for_scripts(self) -> None:
+        """A host finishes the script of a killed command. Its changes are not those of the next command."""
+        for name in {*self.names} - self.off:
+            self.run(name, f"[ ! -e {LOCK} ] || flock -w 60 {LOCK} true")
 
     def switch_off(self, name: str, *, for_good: bool = False) -> None:
         self._lab("kill", self._machine[name])

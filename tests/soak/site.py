@@ -191,6 +191,8 @@ class Site:
         if code is None and time.monotonic() >= end:
             self.say(f"    $ {' '.join(command)}", done.text)
             raise FindingError(f"a command did not end within {SECONDS} s")
+        if code is None:
+            self.hosts.wait_for_scripts()
         if code is None and command[0] == "pulumi":
             self.stack.run("cancel", "--yes")  # Pulumi itself asks for this
         return done
