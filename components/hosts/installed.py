@@ -30,6 +30,7 @@ from etcd_cluster.remote.shell_input import readable_input
 # For a preview. `pulumi up` leaves a host out only after the configured limits.
 QUICK = DesiredLimits(connect=0, observe=10)
 TRIGGER = re.compile(r"(.*?)(?: \(repeated (\d+)\))?", re.DOTALL)
+WRITERS = ("software-upload", "restic-upload", "install")  # the ends of their names
 RELAYED = "relayed"  # marks the outputs of a resource that runs the command `relay`
 
 Recorded = Mapping[str, Any]  # the outputs of a resource in the state
@@ -241,20 +242,24 @@ def installations(
 
 
 def _recorded_commands(memory: Memory, host: SshTarget) -> dict[str, Recorded]:
-    """The outputs of commands, by name. Those of `relay` get the form of pulumi-command.
+    """The outputs of its commands, by name. Those of `relay` get the form of pulumi-command.
 
     If a run that changed the login has failed, the state has both types with one name.
     """
+    prefix = f"{memory.cluster}-{host.name}"
+    writers = {f"{prefix}-{part}" for part in WRITERS}
+    own = {*writers, f"{prefix}-preflight"}
     recorded: dict[str, Recorded] = {}
     for urn, resource in memory.resources.items():
         name, outputs = stack_state.resource_name(urn), resource["outputs"]
+        if name not in own or not resource["type"].startswith("command:"):
+            continue
         is_local = resource["type"] == LOCAL_COMMAND
-        if is_local and name.endswith(("-install", "-upload")):
+        if is_local and name in writers:
             request = json.loads(outputs.get("stdin", "{}"))
             work = {"stdin": request.get("shell_input"), "remotePath": request.get("remote_path")}
             outputs = {**outputs, **work, RELAYED: True}
-        is_preferred = name not in recorded or is_local == host.needs_relay
-        if resource["type"].startswith("command:") and is_preferred:
+        if name not in recorded or is_local == host.needs_relay:
             recorded[name] = outputs
     return recorded
 

@@ -1,14 +1,19 @@
 """The triggers that run the preflight, the upload and `install` again on a host that has lost files."""
 
 import asyncio
+import json
 
 import pulumi
 import pytest
 
 from etcd_cluster.components.hosts import installed
+from etcd_cluster.components.memory import Memory
+from etcd_cluster.config.parse import parse
+from etcd_cluster.operations.stack.export import LOCAL_COMMAND
 from etcd_cluster.operations.state.inventory import Inventory
 from etcd_cluster.remote.host import SshTarget
 from etcd_cluster.remote.shell_input import shell_input
+from tests.components import stacks
 
 HOST = SshTarget(
     name="m1", address="192.0.2.1", user="root", host_key="key", identity="machine", data_identity="machine"
@@ -121,3 +126,12 @@ def test_lost_stores_are_found_in_the_first_line_of_the_script() -> None:
     script = f"set -- '' {RELEASE} {SETTINGS}\nls /opt/etcd/releases/other\n{DATA}"
     lost = COMPLETE.model_copy(update={"stores": frozenset({RELEASE, CREDENTIALS})})
     assert lost.missing("bash -s", script) == (SETTINGS,)
+
+
+@pytest.mark.parametrize("foreign", ["kubeadm-install", "c-m1-kubelet-install"])
+def test_a_command_of_the_user_is_not_read_as_an_installation(foreign: str) -> None:
+    inputs = {foreign: "echo no JSON", "c-m1-install": json.dumps({"shell_input": STDIN})}
+    resources = {f"urn::{name}": {"type": LOCAL_COMMAND, "outputs": {"stdin": text}} for name, text in inputs.items()}
+    memory = Memory(cluster="c", is_stack_cluster=True, last={}, resources=resources)
+    spec = parse({"name": "c", "release": stacks.RELEASE, "members": stacks.existing("m1")})
+    assert installed.installations(spec, {"m1": HOST}, memory)["m1"].recorded_input == STDIN
