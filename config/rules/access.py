@@ -8,7 +8,7 @@ from pydantic import SecretStr
 
 from etcd_cluster.config.certificates import Lifetime
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
-from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.etcd.quantities import format_duration
 
@@ -91,7 +91,7 @@ def check_private_key(draft: Draft) -> Iterator[Violation]:
     """The private key is stored as a secret, is valid, and has no passphrase."""
     if draft.ssh is None or draft.ssh.private_key is None:
         return
-    set_secret = f"pulumi config set --secret --path '{NAMESPACE}:ssh.private_key' < KEYFILE"
+    set_secret = f"{set_secret_command('ssh.private_key')} < KEYFILE"
     if "ssh" not in draft.secrets:
         yield Violation(
             key="ssh.private_key",

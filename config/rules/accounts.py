@@ -6,7 +6,7 @@ from itertools import permutations
 from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.errors import HIDDEN, Violation
-from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
 
@@ -97,7 +97,7 @@ def check_passwords(draft: Draft) -> Iterator[Violation]:
             fix = "remove this key, or write `gateway: true`"
             yield Violation(key=key, value=HIDDEN, problem=problem, fix=fix)
         elif "clients" not in draft.secrets:
-            fix = f"set it with `pulumi config set --secret --path '{NAMESPACE}:{key}'`"
+            fix = f"set it with `{set_secret_command(key)}`"
             yield Violation(key=key, value=HIDDEN, problem="is not a secret", fix=fix)
 
 

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.files import Files
-from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.rules.access import check_usable_key
 from etcd_cluster.config.rules.releases import check_archive, check_download
 
-SET_SECRET = f"pulumi config set --secret --path '{NAMESPACE}:backup.credentials' < FILE"
+SET_SECRET = f"{set_secret_command('backup.credentials')} < FILE"
 STORE_KINDS = {"s3:": "an S3 server", "sftp:": "an SFTP server", "/": "a directory"}
 STORES_OF_KEY = {
     "credentials": ("s3:", "sftp:"),
@@ -88,7 +88,7 @@ def check_password(draft: Draft) -> Iterator[Violation]:
             value=HIDDEN,
             problem="is not a secret: "
             "everyone who can read the stack's file and the store can read all data",
-            fix=f"set it with `pulumi config set --secret --path '{NAMESPACE}:backup.password'`",
+            fix=f"set it with `{set_secret_command('backup.password')}`",
         )
 
 

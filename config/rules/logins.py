@@ -6,7 +6,7 @@ from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.logins import JumpHop, Ssh
-from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.rules.access import check_usable_key
 from etcd_cluster.config.schema_walk import Place, key_path
@@ -36,10 +36,6 @@ def _chains(
             yield [(place, host)]
 
 
-def _set_secret(key: str) -> str:
-    return f"pulumi config set --secret --path '{NAMESPACE}:{key}'"
-
-
 def check_one_way(draft: Draft) -> Iterator[Violation]:
     """A proxy command runs on this machine, so it leads only to the first host of a chain."""
     for chain in _chains(draft):
@@ -61,7 +57,7 @@ def check_key_names(draft: Draft) -> Iterator[Violation]:
     for chain in _chains(draft):
         for place, host in chain:
             if not isinstance(host, Ssh) and host.key and host.key not in draft.ssh.private_keys:
-                command = _set_secret(f"ssh.private_keys.{host.key}")
+                command = set_secret_command(f"ssh.private_keys.{host.key}")
                 yield Violation(
                     key=key_path((*place, "key")),
                     value=format_value(host.key),
@@ -77,12 +73,12 @@ def check_login_secrets(draft: Draft) -> Iterator[Violation]:
     commands = {}
     for name, secret in draft.ssh.private_keys.items():
         key = f"ssh.private_keys.{name}"
-        commands[key] = f"{_set_secret(key)} < KEYFILE"
+        commands[key] = f"{set_secret_command(key)} < KEYFILE"
         yield from check_usable_key(key, secret, commands[key])
     passwords = [key_path(("ssh", "sudo_passwords", name)) for name in draft.ssh.sudo_passwords]
     if draft.ssh.sudo_password:
         passwords.append("ssh.sudo_password")
-    commands |= {key: _set_secret(key) for key in passwords}
+    commands |= {key: set_secret_command(key) for key in passwords}
     if "ssh" in draft.secrets:
         return
     for key, command in commands.items():

@@ -6,8 +6,7 @@ import pulumi
 import pulumi_tls as tls
 
 from etcd_cluster.components.memory import Memory
-
-PRIVATE_KEY = "tls:index/privateKey:PrivateKey"
+from etcd_cluster.components.pki.recorded import KEY
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -34,7 +33,7 @@ def is_from_earlier_release(member: str, memory: Memory) -> bool:
     Another seed replaces the VM. Even a new image cannot bring other host keys: the first member
     would join with the new keys of all VMs, while the other VMs still have their former ones.
     """
-    return memory.recorded(PRIVATE_KEY, f"-{member}-host-key").get("algorithm") == "ED25519"
+    return memory.recorded(KEY, f"-{member}-host-key").get("algorithm") == "ED25519"
 
 
 def create_ecdsa_key(name: str, opts: pulumi.ResourceOptions) -> tls.PrivateKey:

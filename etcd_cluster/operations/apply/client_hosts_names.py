@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.apply.client_hosts_checks import SPARE
 from etcd_cluster.operations.errors import OperationError
@@ -69,5 +70,4 @@ def name_fault(member: Member, answer: str, members: Sequence[Member]) -> str:
 
 
 def _remove_name(member: Member) -> RemoveKey:
-    entry = f'["{member.name}"]' if "." in member.name else f".{member.name}"
-    return RemoveKey(key=f"members{entry}.endpoint_name")
+    return RemoveKey(key=key_path(("members", member.name, "endpoint_name")))

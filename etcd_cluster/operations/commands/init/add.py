@@ -9,7 +9,7 @@ from pathlib import Path
 from etcd_cluster.config.addresses import Address, parse_address
 from etcd_cluster.config.host_keys import parse_host_key
 from etcd_cluster.config.logins import Ssh
-from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.namespace import NAMESPACE, set_secret_command
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.operations.commands.init import members
@@ -69,8 +69,8 @@ def member_lines(request: InitRequest) -> Answer:
         declared[name] = members.member_keys(host, address, choices)
         password = survey.passwords.get(host.destination, survey.sudo_password)
         if host.destination.user != "root" and password != ssh.sudo_password:
-            key = f"{NAMESPACE}:{key_path(('ssh', 'sudo_passwords', name))}"
-            tell(f"Store the password of {name}:\n  pulumi config set --secret --path '{key}'")
+            key = key_path(("ssh", "sudo_passwords", name))
+            tell(f"Store the password of {name}:\n  {set_secret_command(key)}")
     tell(_advice(stack, declared, survey))
     declared = members.without_common(declared, stack.common)
     if request.json:

@@ -29,9 +29,8 @@ OTHER_SYSTEM = re.compile("darwin|windows|freebsd")
 ELF_MACHINES = {b"\x3e\0": "amd64", b"\xb7\0": "arm64"}
 ELF_MACHINE = slice(18, 20)  # in the header of a program
 LONGEST_CHECKSUMS = 1024**2  # bytes
-BUNDLED = Path(
-    sys.prefix, RELEASES
-)  # a folder for each program, if a bundle has installed this one
+# It has a folder for each program, if a bundle has installed this one.
+BUNDLED = Path(sys.prefix, RELEASES)
 
 
 @dataclass(frozen=True, kw_only=True)
