@@ -7,24 +7,18 @@ from typing import Any, Unpack
 import pulumi
 
 import etcd_cluster
-from etcd_cluster.components import (
-    accounts,
-    client_files,
-    former_names,
-    long_output,
-    neighbours,
-    next_steps,
-    promotion,
-    protection,
-    recovery_sheet,
-)
-from etcd_cluster.components.adoption import Adoption
+from etcd_cluster.components.adoption.adoption import Adoption
 from etcd_cluster.components.arguments import ClusterArgs
-from etcd_cluster.components.client_hosts import client_hosts_input, client_places
+from etcd_cluster.components.clients import accounts
+from etcd_cluster.components.clients import files as client_files
+from etcd_cluster.components.clients import renamed_stack as former_names
+from etcd_cluster.components.clients.hosts import client_hosts_input, client_places
 from etcd_cluster.components.cluster.cluster import RunningCluster
-from etcd_cluster.components.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.component import Component, is_inside_apply
-from etcd_cluster.components.default_profile import with_default_profile
+from etcd_cluster.components.destroy.last_backup import back_up_on_destroy
+from etcd_cluster.components.destroy.login_check import check_logins_on_destroy
+from etcd_cluster.components.engine import long_output
+from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.installed import installations
@@ -32,18 +26,19 @@ from etcd_cluster.components.hosts.libvirt.connection import refuse_unreachable_
 from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
-from etcd_cluster.components.last_backup import back_up_on_destroy
 from etcd_cluster.components.late_spec import LateSpec, read_arguments
-from etcd_cluster.components.login_check import check_logins_on_destroy
 from etcd_cluster.components.members.backup import backup_password
 from etcd_cluster.components.members.member import SharedInputs, member_files
 from etcd_cluster.components.members.release import files_to_upload, warn_of_known_faults
-from etcd_cluster.components.memory import Memory, read_memory
+from etcd_cluster.components.outputs import next_steps, recovery_sheet
+from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.pki.copies import record_copies
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.pki.rotation import record_phase
 from etcd_cluster.components.private_files import WriteGate, cluster_folders
-from etcd_cluster.components.tracebacks import short_stack_traces
+from etcd_cluster.components.stack import neighbours, promotion, protection
+from etcd_cluster.components.stack.default_profile import with_default_profile
+from etcd_cluster.components.stack.memory import Memory, read_memory
 from etcd_cluster.config.rules.compaction import compaction_warnings
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack import export

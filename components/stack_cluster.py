@@ -6,18 +6,18 @@ from weakref import WeakSet
 
 import pulumi
 
-from etcd_cluster.components import outputs
 from etcd_cluster.components.arguments import EtcdClusterArgs
 from etcd_cluster.components.component import is_inside_apply
-from etcd_cluster.components.etcdctl import etcdctl_output
+from etcd_cluster.components.engine.tracebacks import end_without_traceback
 from etcd_cluster.components.late_spec import LateSpec, read_arguments
-from etcd_cluster.components.memory import read_memory
-from etcd_cluster.components.monitoring import prometheus_outputs
-from etcd_cluster.components.next_steps import next_steps
+from etcd_cluster.components.outputs import texts as outputs
+from etcd_cluster.components.outputs.etcdctl import etcdctl_output
+from etcd_cluster.components.outputs.monitoring import prometheus_outputs
+from etcd_cluster.components.outputs.next_steps import next_steps
+from etcd_cluster.components.outputs.stack_outputs import StackOutputs
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.program import OUTPUTS_AS_ARGUMENTS, Cluster
-from etcd_cluster.components.stack_outputs import StackOutputs
-from etcd_cluster.components.tracebacks import end_without_traceback
+from etcd_cluster.components.stack.memory import read_memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
 from etcd_cluster.config.namespace import NAMESPACE

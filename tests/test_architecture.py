@@ -43,9 +43,10 @@ OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that
     "stack": {"state"},
     "ssh": {"state"},
     "observe": {"ssh", "state"},
+    "snapshot": {"ssh", "state"},
     "apply": {"observe", "plan", "ssh", "state"},
     "preflight": {"ssh", "stack", "state"},
-    "commands": {"apply", "environments", "observe", "plan", "preflight", "ssh", "stack", "state"},
+    "commands": {"apply", "environments", "observe", "plan", "preflight", "snapshot", "ssh", "stack", "state"},
 }
 PURE = ("state", "plan", "environments")
 EFFECTS = {"asyncio", "os", "pathlib", "socket", "subprocess", "time"}
@@ -175,3 +176,8 @@ def test_no_two_test_files_name_the_same_set_of_machines() -> None:
     files = (PROJECT / "tests/engine").glob("*.py")
     names = Counter(name for path in files for name in set(re.findall(r'\bmade\("(\w+)"', path.read_text())))
     assert [name for name, count in names.items() if count > 1] == []
+
+
+def test_the_name_of_a_script_finds_one_file() -> None:
+    names = Counter(path.stem for path in (OPERATIONS_FOLDER / "ssh/scripts").rglob("*.sh"))
+    assert set(names.values()) == {1}

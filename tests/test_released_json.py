@@ -19,8 +19,8 @@ MODELS = {  # command -> the model that it prints
     "observe": "etcd_cluster.operations.state.observed:Observation",
     "status": "etcd_cluster.operations.commands.status.model:ClusterStatus",
     "preflight": "etcd_cluster.operations.preflight.finding:Finding",
-    "backups": "etcd_cluster.operations.state.backups:Backup",
-    "drill": "etcd_cluster.operations.state.backups:Drill",
+    "backups": "etcd_cluster.operations.state.backups.reports:Backup",
+    "drill": "etcd_cluster.operations.state.backups.reports:Drill",
 }
 RELEASED_MODELS = {
     released.FIRST: {
@@ -32,15 +32,15 @@ RELEASED_MODELS = {
         "observe": "etcd_cluster.operations.state.observed:Observation",
         "status": "etcd_cluster.operations.commands.status:Status",
         "preflight": "etcd_cluster.operations.preflight.finding:Finding",
-        "backups": "etcd_cluster.operations.state.backups:Backup",
-        "drill": "etcd_cluster.operations.state.backups:Drill",
+        "backups": "etcd_cluster.operations.state.backups.reports:Backup",
+        "drill": "etcd_cluster.operations.state.backups.reports:Drill",
     },
     released.THIRD: {
         "observe": "etcd_cluster.operations.state.observed:Observation",
         "status": "etcd_cluster.operations.commands.status.model:ClusterStatus",
         "preflight": "etcd_cluster.operations.preflight.finding:Finding",
-        "backups": "etcd_cluster.operations.state.backups:Backup",
-        "drill": "etcd_cluster.operations.state.backups:Drill",
+        "backups": "etcd_cluster.operations.state.backups.reports:Backup",
+        "drill": "etcd_cluster.operations.state.backups.reports:Drill",
     },
 }
 PRINT_SCHEMAS = """

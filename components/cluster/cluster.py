@@ -9,7 +9,7 @@ from functools import partial
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.components.accounts import with_unused_password, with_users
+from etcd_cluster.components.clients.accounts import with_unused_password, with_users
 from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.hosts import ClusterHosts
@@ -17,7 +17,6 @@ from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.hosts.ssh import first_rebuild
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
-from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import (
     ClientHostsInput,
@@ -26,6 +25,7 @@ from etcd_cluster.components.operation_input import (
     preflight_input,
 )
 from etcd_cluster.components.pki.pki import Pki
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import STASH

@@ -6,10 +6,10 @@ from dataclasses import dataclass
 
 import pulumi
 
-from etcd_cluster.components.neighbours import own_advice
+from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.accounts import with_accounts
-from etcd_cluster.operations.observe.client_hosts import observe_with_clients
+from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.plan.planner import plan
@@ -20,7 +20,7 @@ from etcd_cluster.operations.plan.unreachable import left_out_text
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.state.client_hosts import all_logins, without_client_hosts
+from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 from etcd_cluster.operations.state.health import health_issues

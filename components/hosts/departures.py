@@ -5,16 +5,16 @@ from dataclasses import replace
 
 import pulumi
 
-from etcd_cluster.components import stack_state
 from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
 from etcd_cluster.components.late_spec import AWAITED_ALONE, LateSpec
-from etcd_cluster.components.memory import Memory
-from etcd_cluster.components.neighbours import own_advice
 from etcd_cluster.components.operation_input import (
     input_with_networks,
     preflight_input,
     resolve_member,
 )
+from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.errors import OperationError

@@ -12,8 +12,8 @@ from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
 from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import DesiredInput, common_input
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import LibvirtMember, SshMember
 from etcd_cluster.operations.stack.renamed import token_prefix
 from etcd_cluster.remote.host import SshTarget

@@ -13,9 +13,9 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import stack_state
-from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.operation_input import resolve_member
+from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.errors import OperationError, ScriptError

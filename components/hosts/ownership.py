@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 import pulumi
 
 from etcd_cluster.components.hosts.installed import HostInstallation
-from etcd_cluster.components.neighbours import own_advice
 from etcd_cluster.components.operation_input import DesiredInput, member_input
+from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.stack import export, no_cluster
 from etcd_cluster.remote.host import SshTarget
@@ -80,7 +80,7 @@ class Ownership:
         # Slow to import, and most runs do not need them.
         from etcd_cluster.components.cluster.probe import observe_now  # noqa: PLC0415
         from etcd_cluster.operations.plan.ownership import refuse_foreign  # noqa: PLC0415
-        from etcd_cluster.operations.state import adoption_stages  # noqa: PLC0415
+        from etcd_cluster.operations.state.adoption import stages as adoption_stages  # noqa: PLC0415
 
         seen = await observe_now(desired)
         refusal = refuse_foreign(seen, desired)

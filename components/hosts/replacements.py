@@ -7,7 +7,7 @@ import pulumi
 
 from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity, recorded_member
 from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.invocation import manual_page
 
 ONLY_UPDATED = (

@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.components import outputs
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.members.timers import settings_file
+from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.state import store_causes
+from etcd_cluster.operations.state.backups import store_causes
 from etcd_cluster.remote.bundle import File, pack
 from etcd_cluster.shell import library
 

@@ -11,9 +11,10 @@ from datetime import UTC, datetime
 
 import pulumi
 
-from etcd_cluster.components import outputs, stack_state
-from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.components.pki import recorded
+from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.stack.clusters import STASH
 from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
 

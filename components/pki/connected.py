@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Collection
 
 from etcd_cluster.components.component import run_in_thread
-from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.clients import lasting_clients
 from etcd_cluster.operations.ssh.connections import Connections

@@ -7,11 +7,11 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.client_hosts import expiries_behind
-from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.clients.hosts import expiries_behind
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.private_files import cluster_folders
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import Rotation

@@ -11,11 +11,12 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import outputs, stack_state
-from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.components.pki import recorded
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import key_name
+from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.authorities import Rotation

@@ -9,9 +9,8 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import outputs
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.components.pki import both, company, kept_keys
 from etcd_cluster.components.pki.authority import Authority, authority_name
 from etcd_cluster.components.pki.certificates import (
@@ -24,10 +23,11 @@ from etcd_cluster.components.pki.certificates import (
     bundle,
 )
 from etcd_cluster.components.private_files import cluster_folders
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
-from etcd_cluster.operations.state.client_texts import CA, CERTIFICATE, KEY, PASSWORD
+from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
 
 
 class Pki(Component):

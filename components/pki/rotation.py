@@ -7,10 +7,9 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import outputs, stack_state
-from etcd_cluster.components.client_hosts import client_host_names
+from etcd_cluster.components.clients.hosts import client_host_names
 from etcd_cluster.components.cluster.cluster import RunningCluster
-from etcd_cluster.components.memory import Memory
+from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.components.pki import both, company
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.recorded import (
@@ -20,10 +19,16 @@ from etcd_cluster.components.pki.recorded import (
     outputs_by_urn,
 )
 from etcd_cluster.components.private_files import cluster_folders
+from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.environments.history import OUTPUT as HISTORY
-from etcd_cluster.operations.plan.rotation import describe_phase, last_valid_phase, next_phase
+from etcd_cluster.operations.plan.rotation.phases import (
+    describe_phase,
+    last_valid_phase,
+    next_phase,
+)
 from etcd_cluster.operations.state.authorities import PLANES, Rotation, RotationPhases
 
 OUTPUT = "authorities"

@@ -14,7 +14,7 @@ from typing import Any, Literal, get_args, get_origin
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
-from etcd_cluster.components.cluster_outputs import ClusterOutputs
+from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs
 from etcd_cluster.config.late import may_be_late
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema import Configuration

@@ -15,10 +15,10 @@ from pulumi.runtime import proto
 from pulumi.runtime.proto.provider_pb2_grpc import add_ResourceProviderServicer_to_server
 from pulumi.runtime.stack import wait_for_rpcs
 
-from etcd_cluster.components.cluster_outputs import ClusterOutputs
+from etcd_cluster.components.engine.tracebacks import end_without_traceback
+from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs
 from etcd_cluster.components.plugin.schema import package_schema
 from etcd_cluster.components.program import Cluster
-from etcd_cluster.components.tracebacks import end_without_traceback
 from etcd_cluster.operations.stack.export import COMPONENT
 from etcd_cluster.version import VERSION
 

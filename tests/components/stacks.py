@@ -6,8 +6,8 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.private_files import WriteGate
+from etcd_cluster.components.stack.memory import Memory
 
 RELEASE = {"version": "3.6.16", "url": "https://example.org/etcd-v3.6.16-linux-amd64.tar.gz", "sha256": "ab" * 32}
 

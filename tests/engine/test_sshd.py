@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.operations.errors import UnreachableError
-from etcd_cluster.operations.observe.client_hosts import with_client_hosts
+from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.client_hosts import all_logins
+from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.observed import Observation
 from tests.engine.sshd import running_sshd

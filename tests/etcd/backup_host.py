@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-from etcd_cluster.operations.state import store_causes
+from etcd_cluster.operations.state.backups import store_causes
 from etcd_cluster.shell import library
 from tests.snapshots import snapshot_file
 

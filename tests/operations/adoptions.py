@@ -3,7 +3,13 @@
 from datetime import UTC, datetime
 from typing import Any
 
-from etcd_cluster.operations.state.adoption import FormerCertificate, FormerEtcd, FormerProcess, Takeover, adopted_token
+from etcd_cluster.operations.state.adoption.former_etcd import (
+    FormerCertificate,
+    FormerEtcd,
+    FormerProcess,
+    Takeover,
+    adopted_token,
+)
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Identity, Observation, ObservedHost
 from tests.operations.drawn import confirmed

@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.faults import SENTENCES, Fault, reported_faul
 from etcd_cluster.shell import library
 from tests.operations.directory import Place
 
-SCRIPTS = "".join(library.script_text("for_commands", path) for path in sorted(FOLDER.glob("*.sh")))
+SCRIPTS = "".join(library.script_text("for_commands", path) for path in sorted(FOLDER.rglob("*.sh")))
 CALL = re.compile(r"\bfault \d+ (\w+)(.*)")
 
 

@@ -16,7 +16,7 @@ OUR_OWN = "etcd etcdctl etcdutl run_once"  # Python writes this function
 NOT_AS_A_COMMAND = {"bzip2", "ssh"}  # one is in a variable, and restic starts the other
 FILES = [
     path
-    for pattern in ("shell/*.sh", "*/scripts/*.sh", "*/*/scripts/*.sh", "etcd/*.sh", "etcd/*/*")
+    for pattern in ("shell/*.sh", "*/scripts/*.sh", "*/*/scripts/**/*.sh", "etcd/*.sh", "etcd/*/*")
     for path in library.FOLDER.parent.glob(pattern)
     if path.parent.name != "config_keys" and re.match(rb"#!.*sh|# shellcheck", path.read_bytes())
 ]

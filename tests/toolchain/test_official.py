@@ -26,7 +26,7 @@ EVERY_PLUGIN = """
 # While the first command runs, the program waits for its output.
 FAILING = """
     from pulumi_command import local
-    from etcd_cluster.components.tracebacks import end_without_traceback
+    from etcd_cluster.components.engine.tracebacks import end_without_traceback
     end_without_traceback()
     first = local.Command("first", create="echo started >&2; sleep 3; echo the disk is full >&2; exit 3")
     local.Command("second", create="true", stdin=first.stdout)

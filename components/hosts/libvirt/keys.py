@@ -5,8 +5,8 @@ from dataclasses import dataclass
 import pulumi
 import pulumi_tls as tls
 
-from etcd_cluster.components.memory import Memory
 from etcd_cluster.components.pki.recorded import KEY
+from etcd_cluster.components.stack.memory import Memory
 
 
 @dataclass(frozen=True, kw_only=True)

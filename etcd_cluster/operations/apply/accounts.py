@@ -10,7 +10,7 @@ from etcd_cluster.operations.errors import (
     UnreachableError,
 )
 from etcd_cluster.operations.observe.accounts import WRONG_LOGIN, parse_common_name
-from etcd_cluster.operations.plan.account_steps import (
+from etcd_cluster.operations.plan.accounts.steps import (
     AccountStep,
     ChangeUser,
     DisableAuthentication,

@@ -8,7 +8,7 @@ from etcd_cluster.operations.apply.scripts import etcdctl_seconds
 from etcd_cluster.operations.errors import ChangedError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_for_reachable, wait_healthy, wait_until
-from etcd_cluster.operations.plan.maintenance_steps import (
+from etcd_cluster.operations.plan.maintenance.steps import (
     Compact,
     Defragment,
     Reboot,

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from itertools import count
 
 from etcd_cluster.operations.apply.accounts import explain_denial
-from etcd_cluster.operations.apply.client_hosts_waits import (
+from etcd_cluster.operations.apply.client_hosts.waits import (
     started_api_servers,
     wait_for_api_servers,
     wait_for_new_machines,
@@ -20,18 +20,18 @@ from etcd_cluster.operations.errors import (
     UnreachableError,
 )
 from etcd_cluster.operations.observe.accounts import with_accounts
-from etcd_cluster.operations.observe.client_hosts import with_client_hosts
+from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.links import with_links
-from etcd_cluster.operations.plan.account_reads import begins_unrelated, next_steps
-from etcd_cluster.operations.plan.account_steps import AccountStep
-from etcd_cluster.operations.plan.accounts import watch_reminders
-from etcd_cluster.operations.plan.client_hosts import config_map_reminders
+from etcd_cluster.operations.plan.accounts.order import watch_reminders
+from etcd_cluster.operations.plan.accounts.reads import begins_unrelated, next_steps
+from etcd_cluster.operations.plan.accounts.steps import AccountStep
+from etcd_cluster.operations.plan.client_hosts.order import config_map_reminders
 from etcd_cluster.operations.plan.links import needs_links, unless_links_block
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.repetition import why_in_vain
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
-from etcd_cluster.operations.plan.rollout import refuse_damaged
+from etcd_cluster.operations.plan.rollout.rollout import refuse_damaged
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
 from etcd_cluster.operations.plan.summary import (
     describe_cluster,
@@ -44,9 +44,9 @@ from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
 from etcd_cluster.operations.state.accounts import ObservedAccounts
-from etcd_cluster.operations.state.client_hosts import DELIVERED, delivered_hosts
+from etcd_cluster.operations.state.client_hosts.endpoints import missing_name_warnings
+from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED, delivered_hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.endpoints import missing_name_warnings
 from etcd_cluster.operations.state.fixes import Command, way
 from etcd_cluster.operations.state.observed import Observation
 

@@ -8,7 +8,7 @@ from functools import partial
 
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.etcd.render import render_initial
-from etcd_cluster.operations.apply.identity import record_members
+from etcd_cluster.operations.apply.members.identity import record_members
 from etcd_cluster.operations.apply.scripts import (
     firewall_variables,
     start_and_wait_script,

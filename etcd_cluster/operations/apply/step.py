@@ -7,13 +7,13 @@ import secrets
 
 from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.operations.apply.accounts import apply_account_step
-from etcd_cluster.operations.apply.downgrade import apply_downgrade_step
-from etcd_cluster.operations.apply.identity import record_members
 from etcd_cluster.operations.apply.leader import disarm_alarms, move_leader
 from etcd_cluster.operations.apply.maintenance import MaintenanceStep, apply_maintenance_step
-from etcd_cluster.operations.apply.membership import apply_membership_step
+from etcd_cluster.operations.apply.members.identity import record_members
+from etcd_cluster.operations.apply.members.membership import apply_membership_step
 from etcd_cluster.operations.apply.restore import RestoreStep, apply_restore_step
-from etcd_cluster.operations.apply.roll import roll_member
+from etcd_cluster.operations.apply.rollout.downgrade import apply_downgrade_step
+from etcd_cluster.operations.apply.rollout.roll import roll_member
 from etcd_cluster.operations.apply.scripts import (
     firewall_variables,
     start_and_wait_script,
@@ -22,9 +22,9 @@ from etcd_cluster.operations.apply.scripts import (
 from etcd_cluster.operations.errors import ChangedError, NotHealthyError
 from etcd_cluster.operations.observe.packets import find_packet_losses
 from etcd_cluster.operations.observe.wait import wait_for_reachable, wait_healthy
-from etcd_cluster.operations.plan.account_steps import AccountStep, ChangePassword
-from etcd_cluster.operations.plan.adoption_steps import GiveBack, TakeOver
-from etcd_cluster.operations.plan.client_hosts_steps import ClientStep
+from etcd_cluster.operations.plan.accounts.steps import AccountStep, ChangePassword
+from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver
+from etcd_cluster.operations.plan.client_hosts.steps import ClientStep
 from etcd_cluster.operations.plan.firewall import desired_firewall
 from etcd_cluster.operations.plan.restore.steps import FinishAbort, StartRestored
 from etcd_cluster.operations.plan.steps import (
@@ -66,7 +66,7 @@ async def apply_step(
         wrong_owners = [name for name in step.members if seen[name].has_wrong_owner]
         await run_on_hosts(hosts, wrong_owners, lambda _: Script("repair_owner"))
     if _is_adoption_step(step, seen):
-        from etcd_cluster.operations.apply import adoption  # noqa: PLC0415  slow to import
+        from etcd_cluster.operations.apply.adoption import takeover as adoption  # noqa: PLC0415
 
         await adoption.apply_adoption_step(step, seen, desired, hosts)
         return None
@@ -74,7 +74,7 @@ async def apply_step(
         await _change_accounts(step, seen, desired, hosts)
         return None
     if isinstance(step, ClientStep):
-        from etcd_cluster.operations.apply import client_hosts  # noqa: PLC0415  slow to import
+        from etcd_cluster.operations.apply.client_hosts import update as client_hosts  # noqa: PLC0415
 
         await client_hosts.apply_client_step(step, seen, desired, hosts)
         return None
@@ -96,7 +96,7 @@ async def _change_accounts(
 ) -> None:
     if isinstance(step, ChangePassword) and step.updates:
         # Slow to import.
-        from etcd_cluster.operations.apply import client_hosts_passwords  # noqa: PLC0415
+        from etcd_cluster.operations.apply.client_hosts import passwords as client_hosts_passwords  # noqa: PLC0415
 
         await client_hosts_passwords.change_password(step, seen, desired, hosts)
     else:

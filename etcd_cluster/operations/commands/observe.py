@@ -7,7 +7,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
-from etcd_cluster.operations.observe.client_hosts import observe_with_clients
+from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 

@@ -10,7 +10,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.accounts import with_accounts
-from etcd_cluster.operations.observe.client_hosts import observe_with_clients
+from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Plan, Refusal, plan_json
 from etcd_cluster.operations.plan.summary import describe_cluster

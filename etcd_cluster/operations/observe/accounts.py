@@ -99,7 +99,7 @@ def parse_common_name(certificate: bytes) -> str:
     # Slow to import.
     from cryptography import x509  # noqa: PLC0415
 
-    from etcd_cluster.operations.observe.adoption_certificates import common_name  # noqa: PLC0415
+    from etcd_cluster.operations.observe.adoption.certificates import common_name  # noqa: PLC0415
 
     try:
         return common_name(x509.load_pem_x509_certificate(certificate))
@@ -117,7 +117,7 @@ def _script(host: ObservedHost, desired: Desired) -> Script:
         endpoint = desired.member(host.name).loopback_client_url
         values = {"ENDPOINT": endpoint, "SECONDS_EACH": str(seconds), "LOGINS": logins}
         return Script("accounts", {**values, "TEST_KEY": TEST_KEY})
-    from etcd_cluster.operations.observe import adoption  # noqa: PLC0415  slow to import
+    from etcd_cluster.operations.observe.adoption import former_etcd as adoption  # noqa: PLC0415
 
     values = adoption.request_variables(host.former, desired, host.name, seconds)
     state = "on" if host.former.has_authentication else "off"

@@ -8,7 +8,7 @@ from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.adoption_stages import may_adopt_from_stack
+from etcd_cluster.operations.state.adoption.stages import may_adopt_from_stack
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, Unreachable
@@ -55,7 +55,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
         host = parse_host(member, await hosts.run(name, script, desired.limits.observe))
         if isinstance(host, Unreachable) or not _has_former_etcd(host, desired):
             return host
-        from etcd_cluster.operations.observe import adoption  # noqa: PLC0415  slow to import
+        from etcd_cluster.operations.observe.adoption import former_etcd as adoption  # noqa: PLC0415
 
         return await adoption.with_former_etcd(host, desired, hosts, request_seconds(desired))
     except UnreachableError as error:

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from cryptography import x509
 
-from etcd_cluster.operations.observe.adoption_certificates import common_name
+from etcd_cluster.operations.observe.adoption.certificates import common_name
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import ROOT

@@ -11,8 +11,8 @@ from cryptography import x509
 
 from etcd_cluster.etcd.firewall import files_digest, members_in
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.state import backups
-from etcd_cluster.operations.state.adoption import Takeover
+from etcd_cluster.operations.state.adoption.former_etcd import Takeover
+from etcd_cluster.operations.state.backups import reports as backups
 from etcd_cluster.operations.state.observed import (
     EndpointStatus,
     Entry,

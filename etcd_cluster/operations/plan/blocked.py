@@ -8,14 +8,14 @@ from collections.abc import Collection
 
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.down_members import plan_starts
-from etcd_cluster.operations.plan.join import refuse_renamed, refuse_weak_join
-from etcd_cluster.operations.plan.leave import plan_leave
-from etcd_cluster.operations.plan.members import is_checked, unlisted_members
-from etcd_cluster.operations.plan.membership import plan_joins
+from etcd_cluster.operations.plan.members.join import refuse_renamed, refuse_weak_join
+from etcd_cluster.operations.plan.members.leave import plan_leave
+from etcd_cluster.operations.plan.members.membership import plan_joins
+from etcd_cluster.operations.plan.members.stop import healthy_client_urls, refuse_stop
+from etcd_cluster.operations.plan.questions import is_checked, unlisted_members
+from etcd_cluster.operations.plan.rollout.down_members import plan_starts
+from etcd_cluster.operations.plan.rollout.upgrade import refuse_other_minor
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.plan.stop import healthy_client_urls, refuse_stop
-from etcd_cluster.operations.plan.upgrade import refuse_other_minor
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import (
     listed_entry,

@@ -3,9 +3,10 @@
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.alarms import refuse_alarms
-from etcd_cluster.operations.plan.down_members import plan_owner_repair
 from etcd_cluster.operations.plan.lost_quorum import newest_member
-from etcd_cluster.operations.plan.members import members_with_data, names_of, outdated_members
+from etcd_cluster.operations.plan.questions import members_with_data, names_of, outdated_members
+from etcd_cluster.operations.plan.rollout.down_members import plan_owner_repair
+from etcd_cluster.operations.plan.rollout.upgrade import refuse_minor_during_bootstrap
 from etcd_cluster.operations.plan.steps import (
     Bootstrap,
     Plan,
@@ -14,7 +15,6 @@ from etcd_cluster.operations.plan.steps import (
     Start,
     SwitchRevision,
 )
-from etcd_cluster.operations.plan.upgrade import refuse_minor_during_bootstrap
 from etcd_cluster.operations.state.causes import damage_cause, has_lost_first_data
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix

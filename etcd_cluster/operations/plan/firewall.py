@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 from etcd_cluster.etcd.firewall import ClusterFiles, Networks, cluster_files
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.plan.members import names_of
+from etcd_cluster.operations.plan.questions import names_of
 from etcd_cluster.operations.plan.steps import Bootstrap, Plan, Refusal, UpdateFirewall
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import leaving_urls

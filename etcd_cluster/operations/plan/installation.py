@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.operations.plan.adoption_refusals import refuse_restore_on_new_hosts
-from etcd_cluster.operations.plan.members import members_with_data
+from etcd_cluster.operations.plan.adoption.refusals import refuse_restore_on_new_hosts
+from etcd_cluster.operations.plan.questions import members_with_data
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import mount_cause

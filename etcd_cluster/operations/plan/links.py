@@ -4,8 +4,8 @@ If all links of the leader work, every healthy member counts for quorum, and can
 a stop. So a member is interrupted only under such a leader, and leadership moves only to one.
 """
 
-from etcd_cluster.operations.plan.adoption_steps import TakeOver
-from etcd_cluster.operations.plan.maintenance_steps import Defragment, Reboot
+from etcd_cluster.operations.plan.adoption.steps import TakeOver
+from etcd_cluster.operations.plan.maintenance.steps import Defragment, Reboot
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import (
     AddLearner,

@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.members import (
+from etcd_cluster.operations.plan.questions import (
     can_repairs_bring_quorum,
     members_in_firewalls,
     members_with_data,

@@ -3,14 +3,14 @@
 from statistics import mode
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.adoption_refusals import (
+from etcd_cluster.operations.plan.adoption.refusals import (
     adoption_ways,
     refuse_adopted_by_other,
     refuse_other_etcd,
     refuse_unfinished_takeover,
 )
 from etcd_cluster.operations.plan.lost_quorum import mount_way, newest_member
-from etcd_cluster.operations.plan.members import (
+from etcd_cluster.operations.plan.questions import (
     can_repairs_bring_quorum,
     names_of,
     repairable_voters,

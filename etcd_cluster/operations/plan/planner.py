@@ -1,22 +1,22 @@
 """Plans the steps from the observed state to the desired state, or refuses. Pure, and total."""
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.accounts import with_account_steps
-from etcd_cluster.operations.plan.adoption import plan_adoption
+from etcd_cluster.operations.plan.accounts.order import with_account_steps
+from etcd_cluster.operations.plan.adoption.takeover import plan_adoption
 from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootstrap
-from etcd_cluster.operations.plan.client_hosts import with_client_steps
-from etcd_cluster.operations.plan.client_hosts_passwords import with_passwords_on_hosts
+from etcd_cluster.operations.plan.client_hosts.order import with_client_steps
+from etcd_cluster.operations.plan.client_hosts.passwords import with_passwords_on_hosts
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
-from etcd_cluster.operations.plan.join import refuse_any_change
 from etcd_cluster.operations.plan.links import unless_links_block
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members import is_checked, members_with_data
+from etcd_cluster.operations.plan.members.join import refuse_any_change
 from etcd_cluster.operations.plan.ownership import refuse_wrong_identity
-from etcd_cluster.operations.plan.rollout import plan_rollout
+from etcd_cluster.operations.plan.questions import is_checked, members_with_data
+from etcd_cluster.operations.plan.rollout.rollout import plan_rollout
 from etcd_cluster.operations.plan.steps import Plan, RecordNewMember, Refusal
 from etcd_cluster.operations.plan.unreachable import refuse_unreachable
-from etcd_cluster.operations.state.adoption_stages import members_to_take_over
+from etcd_cluster.operations.state.adoption.stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 

@@ -2,22 +2,22 @@
 
 from collections.abc import Collection, Iterable, Sequence
 
-from etcd_cluster.operations.plan.adoption_look import (
+from etcd_cluster.operations.plan.adoption.look import (
     describe_formers,
     describe_takeovers,
     former_etcds,
 )
 from etcd_cluster.operations.plan.blocked import refuse_replacements
-from etcd_cluster.operations.plan.client_hosts import client_problems
-from etcd_cluster.operations.plan.client_hosts_preview import (
+from etcd_cluster.operations.plan.client_hosts.order import client_problems
+from etcd_cluster.operations.plan.client_hosts.preview import (
     describe_leaving,
     with_steps_after_leaving,
 )
-from etcd_cluster.operations.plan.departures import refuse_departed
-from etcd_cluster.operations.plan.members import with_only
+from etcd_cluster.operations.plan.members.departures import refuse_departed
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.plan_lines import with_first_files
 from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.questions import with_only
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore, restore_command
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
@@ -28,9 +28,9 @@ from etcd_cluster.operations.plan.unreachable import (
     ways_while_unreachable,
 )
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.adoption_stages import members_to_take_over
+from etcd_cluster.operations.state.adoption.stages import members_to_take_over
 from etcd_cluster.operations.state.causes import known_cause
-from etcd_cluster.operations.state.client_hosts import without_client_hosts
+from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.fixes import UP, Fix, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action

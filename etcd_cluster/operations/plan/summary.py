@@ -2,10 +2,10 @@
 
 from collections.abc import Sequence
 
-from etcd_cluster.operations.plan.accounts import account_warnings
-from etcd_cluster.operations.plan.adoption_steps import TakeOver
-from etcd_cluster.operations.plan.client_hosts import client_problems
-from etcd_cluster.operations.plan.members import names_of, quorum_of
+from etcd_cluster.operations.plan.accounts.order import account_warnings
+from etcd_cluster.operations.plan.adoption.steps import TakeOver
+from etcd_cluster.operations.plan.client_hosts.order import client_problems
+from etcd_cluster.operations.plan.questions import names_of, quorum_of
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Roll, Step
 from etcd_cluster.operations.sentences import problem_with_fix

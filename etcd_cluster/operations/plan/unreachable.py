@@ -4,7 +4,7 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members import (
+from etcd_cluster.operations.plan.questions import (
     can_repairs_bring_quorum,
     names_of,
     quorum_of,

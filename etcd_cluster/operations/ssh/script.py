@@ -3,6 +3,7 @@
 import os
 import shlex
 from dataclasses import dataclass, field, replace
+from functools import cache
 from pathlib import Path
 
 from etcd_cluster.etcd import paths
@@ -40,7 +41,7 @@ CHANGED = 65  # exit code: the host has changed after the step was planned
 class Script:
     """A script to run on a host, and its variables."""
 
-    name: str
+    name: str  # that of its file, which is the only one of that name in all folders
     values: dict[str, str] = field(default_factory=dict)
     # Its shell stays on the host, and runs it again on request. Such a script reads no input.
     is_repeated: bool = False
@@ -58,7 +59,7 @@ class Script:
         Later input arrives on descriptor 3.
         """
         assignments = _assignments({**PLACES, **self.values})
-        script = library.script_text("for_commands", FOLDER / f"{self.name}.sh")
+        script = library.script_text("for_commands", _script_files(FOLDER)[self.name])
         return "\n".join(["{", *assignments, script, "} 3<&0 </dev/null", ""])
 
     @property
@@ -83,3 +84,8 @@ class Script:
 
 def _assignments(variables: dict[str, str]) -> list[str]:
     return [f"{name}={shlex.quote(value)}" for name, value in variables.items()]
+
+
+@cache
+def _script_files(folder: Path) -> dict[str, Path]:
+    return {file.stem: file for file in folder.rglob("*.sh")}

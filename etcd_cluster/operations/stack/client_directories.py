@@ -7,7 +7,7 @@ from pathlib import Path
 from pydantic import Field
 
 from etcd_cluster.operations.stack.folders import Folders
-from etcd_cluster.operations.state.client_texts import (
+from etcd_cluster.operations.state.client_hosts.texts import (
     CA,
     CERTIFICATE,
     KEY,

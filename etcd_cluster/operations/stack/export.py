@@ -13,7 +13,7 @@ from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import clusters, version
 from etcd_cluster.operations.stack.clusters import RecordedCluster, Resource
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT
-from etcd_cluster.operations.state.client_hosts import DELIVERED
+from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED
 from etcd_cluster.operations.state.desired import Delivered, Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import UP, way
 

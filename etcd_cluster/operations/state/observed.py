@@ -7,9 +7,13 @@ from statistics import median_low
 from pydantic import Field, computed_field
 
 from etcd_cluster.operations.state.accounts import ObservedAccounts
-from etcd_cluster.operations.state.adoption import ADOPTED, FormerEtcd, Takeover
-from etcd_cluster.operations.state.backups import BackupSummary, HostBackups, summarize_backups
-from etcd_cluster.operations.state.client_hosts import ObservedClientHost
+from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED, FormerEtcd, Takeover
+from etcd_cluster.operations.state.backups.reports import (
+    BackupSummary,
+    HostBackups,
+    summarize_backups,
+)
+from etcd_cluster.operations.state.client_hosts.hosts import ObservedClientHost
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 

@@ -12,7 +12,7 @@ import pytest
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
+from etcd_cluster.operations.plan.rotation.phases import last_valid_phase, next_phase
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.authorities import Rotation, Trust
 from etcd_cluster.operations.state.rejections import OWN_TEST

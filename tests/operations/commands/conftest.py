@@ -4,7 +4,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.operations.ssh import script
-from etcd_cluster.operations.state.backups import HostBackups
+from etcd_cluster.operations.state.backups.reports import HostBackups
 from etcd_cluster.operations.state.observed import Observation
 from tests.operations.commands.backup_hosts import DRILL, observed
 from tests.operations.drawn import confirmed

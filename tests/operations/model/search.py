@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from etcd_cluster.operations.plan.leave import plan_leave
+from etcd_cluster.operations.plan.members.leave import plan_leave
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from tests.operations.model.cluster import Cluster, DesiredMember

@@ -1,6 +1,6 @@
 """Hosts that lack files which only `pulumi up` installs."""
 
-from etcd_cluster.operations.plan.membership import plan_joins
+from etcd_cluster.operations.plan.members.membership import plan_joins
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Refusal, RemoveMember, Roll
 from etcd_cluster.operations.state.fixes import UP, Mount, SetKey

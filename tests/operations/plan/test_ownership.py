@@ -1,7 +1,7 @@
 """A new stack on the hosts of a lost one."""
 
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.state.backups import HostBackups
+from etcd_cluster.operations.state.backups.reports import HostBackups
 from tests.operations.drawn import confirmed
 from tests.operations.observations import changed
 

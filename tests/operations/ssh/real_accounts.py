@@ -17,7 +17,7 @@ from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state import client_hosts
+from etcd_cluster.operations.state.client_hosts import hosts as client_hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredUser
 from etcd_cluster.operations.state.observed import Observation
 from tests.etcd import gateway

@@ -1,6 +1,6 @@
 """The member list compared with the hosts."""
 
-from etcd_cluster.operations.plan.join import plan_join
+from etcd_cluster.operations.plan.members.join import plan_join
 from etcd_cluster.operations.plan.steps import AddLearner, PromoteLearner, RecordNewMember, RemoveMember
 from etcd_cluster.operations.state.observed import InitialSettings
 from tests.operations.drawn import UNITS, confirmed

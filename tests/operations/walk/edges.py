@@ -14,11 +14,11 @@ from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.observe.client_hosts_parse import parse_client_host
+from etcd_cluster.operations.observe.client_hosts.parse import parse_client_host
 from etcd_cluster.operations.observe.parse import parse_host
-from etcd_cluster.operations.observe.snapshot import SnapshotContents
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.snapshot.contents import SnapshotContents
 from etcd_cluster.operations.stack.pulumi_run import PulumiRun
 from etcd_cluster.operations.state.accounts import Accounts
 from etcd_cluster.operations.state.health import health_issues
@@ -90,7 +90,7 @@ STAND_INS = {
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
     # These only save time.
     "etcd_cluster.operations.observe.cluster:parse_host": cache(parse_host),
-    "etcd_cluster.operations.observe.client_hosts_parse:parse_client_host": cache(parse_client_host),
+    "etcd_cluster.operations.observe.client_hosts.parse:parse_client_host": cache(parse_client_host),
     "asyncio:to_thread": _at_once,
     "etcd_cluster.operations.commands.members.join:without_garbage_collection": nullcontext,
     "os:fsync": lambda _: None,

@@ -20,18 +20,18 @@ from etcd_cluster.operations.commands.members.departures import check_departures
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError
-from etcd_cluster.operations.plan.adoption import refuse_before_installation
-from etcd_cluster.operations.plan.adoption_phases import next_adoption_phase
-from etcd_cluster.operations.plan.adoption_refusals import no_former_certificates
+from etcd_cluster.operations.plan.adoption.phases import next_adoption_phase
+from etcd_cluster.operations.plan.adoption.refusals import no_former_certificates
+from etcd_cluster.operations.plan.adoption.takeover import refuse_before_installation
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.preview import preview
-from etcd_cluster.operations.plan.rotation import last_valid_phase, next_phase
+from etcd_cluster.operations.plan.rotation.phases import last_valid_phase, next_phase
 from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.export import newest_desired, parse_desired, stack_resources
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
-from etcd_cluster.operations.state.adoption import Adopted
+from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.client_hosts import DELIVERED
+from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.inventory import Inventory

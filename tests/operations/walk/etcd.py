@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import yaml
 
-from etcd_cluster.operations.state.adoption import ADOPTED
+from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED
 from etcd_cluster.operations.state.desired import Revision
 from tests.operations.walk.stack import GIB, address
 from tests.operations.walk.world import Cluster, Data, Entry, Machine, World

@@ -9,9 +9,9 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from etcd_cluster.operations.stack.export import COMMAND
-from etcd_cluster.operations.state.adoption import Adopted
+from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.client_texts import authority_digests
+from etcd_cluster.operations.state.client_hosts.texts import authority_digests
 from etcd_cluster.operations.state.desired import WITH_FORMER, Revision
 from tests.operations.walk.users import CLIENT, CLIENT_PREFIX
 from tests.operations.walk.vm_state import Hardware, RecordedVm, exported_vms, written_vms

@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from etcd_cluster.operations.commands.restore import prepare
-from etcd_cluster.operations.observe.snapshot import SnapshotContents
 from etcd_cluster.operations.plan.restore.quota import larger_quota_actions
+from etcd_cluster.operations.snapshot.contents import SnapshotContents
 from etcd_cluster.operations.state.units import MIB
 from tests.operations.targets import desired
 from tests.operations.walk import observed

@@ -2,7 +2,7 @@
 
 import pytest
 
-from etcd_cluster.operations.plan import join
+from etcd_cluster.operations.plan.members import join
 from tests.operations.walk.commands import UP, command
 from tests.operations.walk.histories import add_m4, cluster
 

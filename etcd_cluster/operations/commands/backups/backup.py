@@ -25,7 +25,7 @@ from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.refusals import after_repair
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.backups import Backup
+from etcd_cluster.operations.state.backups.reports import Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Command, way
 from etcd_cluster.operations.state.health import health_issues

@@ -16,7 +16,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Drill
+from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Drill
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.units import duration_text
 

@@ -29,13 +29,13 @@ from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.transfer import snapshot_parts
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.plan.members import with_only
+from etcd_cluster.operations.plan.questions import with_only
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.roster import read_roster
-from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Backup
+from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Way, way
 from etcd_cluster.operations.state.observed import Observation

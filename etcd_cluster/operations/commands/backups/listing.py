@@ -19,8 +19,8 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.backup_history import own_cluster_ids, split_backups
-from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Backup, Drill
+from etcd_cluster.operations.state.backups.history import own_cluster_ids, split_backups
+from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Backup, Drill
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import duration_text, size_text

@@ -7,7 +7,7 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.host_lock import HEARTBEAT_TIMEOUT
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.store_causes import cause_named_in, split_advice
+from etcd_cluster.operations.state.backups.store_causes import cause_named_in, split_advice
 from etcd_cluster.operations.state.units import duration_text
 
 PAUSE = 1.0  # seconds between two questions for progress, at most

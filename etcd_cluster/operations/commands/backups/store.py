@@ -14,12 +14,12 @@ from etcd_cluster.operations.errors import (
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.backups import Backup, reason_kind
+from etcd_cluster.operations.state.backups.reports import Backup, reason_kind
+from etcd_cluster.operations.state.backups.store_causes import split_advice
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, ByHand, Way, way
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
-from etcd_cluster.operations.state.store_causes import split_advice
 from etcd_cluster.operations.state.unreachable import bring_back_way
 
 BACKUP_LIST: TypeAdapter[list[Backup]] = TypeAdapter(list[Backup])

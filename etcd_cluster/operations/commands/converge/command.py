@@ -24,7 +24,7 @@ from etcd_cluster.operations.stack.lock import lock_name
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster
 from etcd_cluster.operations.stack.previous_output import previous_value
 from etcd_cluster.operations.stack.roster import read_roster
-from etcd_cluster.operations.state.client_hosts import without_client_hosts
+from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Command, way
 

@@ -16,7 +16,7 @@ from etcd_cluster.operations.apply.step import apply_step
 from etcd_cluster.operations.commands.shared.diagnostics import inform, warn
 from etcd_cluster.operations.commands.shared.rejections import clients_folder, read_rejections
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
-from etcd_cluster.operations.observe.client_hosts import observe_with_clients
+from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.observe.clients import (
     LASTING_SECONDS,
     lasting_clients,
@@ -24,9 +24,12 @@ from etcd_cluster.operations.observe.clients import (
 )
 from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.observe.wait import wait_healthy
-from etcd_cluster.operations.plan.adoption_phases import adoption_verdict
-from etcd_cluster.operations.plan.client_hosts import hosts_without_files
-from etcd_cluster.operations.plan.former_clients import (
+from etcd_cluster.operations.plan.adoption.phases import adoption_verdict
+from etcd_cluster.operations.plan.client_hosts.order import hosts_without_files
+from etcd_cluster.operations.plan.links import refuse_interruption
+from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.rollout.rollout import new_leader
+from etcd_cluster.operations.plan.rotation.check import (
     RefusedClient,
     Trial,
     accepted_clients,
@@ -37,14 +40,11 @@ from etcd_cluster.operations.plan.former_clients import (
     refused_clients,
     success_text,
 )
-from etcd_cluster.operations.plan.links import refuse_interruption
-from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.rollout import new_leader
 from etcd_cluster.operations.plan.steps import MoveLeader
 from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.client_hosts import client_targets
+from etcd_cluster.operations.state.client_hosts.hosts import client_targets
 from etcd_cluster.operations.state.desired import Desired, Revision
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.rejections import Rejection, client_name, parse_rejections

@@ -7,10 +7,10 @@ from urllib.parse import urlsplit
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION, Version
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.plan import adoption_look
-from etcd_cluster.operations.plan.adoption_settings import differing_settings
+from etcd_cluster.operations.plan.adoption import look as adoption_look
+from etcd_cluster.operations.plan.adoption.settings import differing_settings
 from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.state.adoption import NO_PREFIX
+from etcd_cluster.operations.state.adoption.former_etcd import NO_PREFIX
 from etcd_cluster.operations.state.desired import Desired
 
 

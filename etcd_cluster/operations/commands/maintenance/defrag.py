@@ -9,7 +9,7 @@ from etcd_cluster.operations.commands.plan import show_steps
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.invocation import command_line
-from etcd_cluster.operations.plan.maintenance import plan_defrag
+from etcd_cluster.operations.plan.maintenance.planner import plan_defrag
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired

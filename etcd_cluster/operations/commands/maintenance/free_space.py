@@ -14,7 +14,7 @@ from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.errors import RefusalError, ScriptError, UnreachableError
 from etcd_cluster.operations.observe.usage import Usage, read_usage
-from etcd_cluster.operations.plan.maintenance import plan_free_space
+from etcd_cluster.operations.plan.maintenance.planner import plan_free_space
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts

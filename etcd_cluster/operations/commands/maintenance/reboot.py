@@ -12,10 +12,10 @@ from etcd_cluster.operations.commands.plan import show_steps
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.errors import OperationError, RefusalError
-from etcd_cluster.operations.plan.maintenance import plan_reboot, remaining_members
-from etcd_cluster.operations.plan.maintenance_steps import Reboot
+from etcd_cluster.operations.plan.maintenance.planner import plan_reboot, remaining_members
+from etcd_cluster.operations.plan.maintenance.steps import Reboot
+from etcd_cluster.operations.plan.members.stop import SMALL_CLUSTER
 from etcd_cluster.operations.plan.steps import Step
-from etcd_cluster.operations.plan.stop import SMALL_CLUSTER
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired

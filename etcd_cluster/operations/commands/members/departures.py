@@ -5,11 +5,11 @@ from collections.abc import Collection, Sequence
 
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.roster import observe_roster
-from etcd_cluster.operations.plan.departures import refuse_departed, refuse_replaced
+from etcd_cluster.operations.plan.members.departures import refuse_departed, refuse_replaced
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.preflight.run import run_preflight
 from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.state.client_hosts import all_logins
+from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import UP, SetKey, set_back_action, way
 from etcd_cluster.operations.state.observed import Observation

@@ -5,12 +5,12 @@ import asyncio
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
-from etcd_cluster.operations.plan import membership_refusals
-from etcd_cluster.operations.plan.down_members import plan_starts
 from etcd_cluster.operations.plan.firewall import with_firewall_step
-from etcd_cluster.operations.plan.join import refuse_any_change
-from etcd_cluster.operations.plan.membership import plan_joins
+from etcd_cluster.operations.plan.members import membership_refusals
+from etcd_cluster.operations.plan.members.join import refuse_any_change
+from etcd_cluster.operations.plan.members.membership import plan_joins
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
+from etcd_cluster.operations.plan.rollout.down_members import plan_starts
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts

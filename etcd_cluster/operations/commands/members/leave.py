@@ -11,13 +11,17 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.plan.client_hosts import with_endpoint_steps
-from etcd_cluster.operations.plan.leave import is_left_to_plan, plan_leave, why_nothing_to_leave
+from etcd_cluster.operations.plan.client_hosts.order import with_endpoint_steps
+from etcd_cluster.operations.plan.members.leave import (
+    is_left_to_plan,
+    plan_leave,
+    why_nothing_to_leave,
+)
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.roster import read_roster
-from etcd_cluster.operations.state.client_hosts import with_only_endpoints
+from etcd_cluster.operations.state.client_hosts.hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 

@@ -18,9 +18,9 @@ from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.links import with_links
-from etcd_cluster.operations.plan.members import is_checked
+from etcd_cluster.operations.plan.members.stop import refuse_stop
+from etcd_cluster.operations.plan.questions import is_checked
 from etcd_cluster.operations.plan.refusals import FOREIGN
-from etcd_cluster.operations.plan.stop import refuse_stop
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts

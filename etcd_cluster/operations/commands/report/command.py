@@ -31,7 +31,7 @@ from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.accounts import ROOT, Accounts
-from etcd_cluster.operations.state.client_hosts import all_logins
+from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.version import VERSION
 

@@ -11,7 +11,7 @@ from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
-from etcd_cluster.operations.plan.client_hosts_restore import with_api_server_steps
+from etcd_cluster.operations.plan.client_hosts.restore import with_api_server_steps
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step

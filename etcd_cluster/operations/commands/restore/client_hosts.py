@@ -4,23 +4,26 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from etcd_cluster.etcd import kubeadm
-from etcd_cluster.operations.apply.client_hosts_waits import (
+from etcd_cluster.operations.apply.client_hosts.waits import (
     started_api_servers,
     wait_for_api_servers,
 )
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.errors import OperationError, StoppedError
-from etcd_cluster.operations.observe.client_hosts import with_client_hosts
-from etcd_cluster.operations.plan.client_hosts import config_map_reminder, plan_plain_endpoints
-from etcd_cluster.operations.plan.client_hosts_passwords import password_notes
-from etcd_cluster.operations.plan.client_hosts_restore import own_api_servers
-from etcd_cluster.operations.plan.client_hosts_steps import StartApiServers
-from etcd_cluster.operations.plan.client_hosts_updates import observed_pairs
+from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
+from etcd_cluster.operations.plan.client_hosts.order import (
+    config_map_reminder,
+    plan_plain_endpoints,
+)
+from etcd_cluster.operations.plan.client_hosts.passwords import password_notes
+from etcd_cluster.operations.plan.client_hosts.restore import own_api_servers
+from etcd_cluster.operations.plan.client_hosts.steps import StartApiServers
+from etcd_cluster.operations.plan.client_hosts.updates import observed_pairs
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.client_hosts import uses_other_etcd
+from etcd_cluster.operations.state.client_hosts.hosts import uses_other_etcd
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, way
 from etcd_cluster.operations.state.observed import Observation

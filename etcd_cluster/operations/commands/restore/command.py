@@ -37,10 +37,10 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.inputs import read_input
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
-from etcd_cluster.operations.observe.client_hosts import with_client_hosts
+from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.roster import observe_roster
-from etcd_cluster.operations.plan.departures import refuse_departed, with_departed_hosts
+from etcd_cluster.operations.plan.members.departures import refuse_departed, with_departed_hosts
 from etcd_cluster.operations.plan.restore.participants import (
     participants,
     reinstalled_members,
@@ -52,7 +52,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
 from etcd_cluster.operations.stack.roster import read_roster
-from etcd_cluster.operations.state.client_hosts import all_logins
+from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 from etcd_cluster.operations.state.names import known_spelling

@@ -13,7 +13,7 @@ from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, ScriptError
 from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.plan.client_hosts_restore import with_api_server_steps
+from etcd_cluster.operations.plan.client_hosts.restore import with_api_server_steps
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.quota import larger_quota_actions
@@ -30,7 +30,7 @@ from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import describe_denial, tools_user
 from etcd_cluster.operations.state.causes import damage_cause
-from etcd_cluster.operations.state.client_hosts import with_only_endpoints
+from etcd_cluster.operations.state.client_hosts.hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     AGAIN,

@@ -13,7 +13,7 @@ from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from typing import IO, Any, NamedTuple, cast
 
-from etcd_cluster.operations.observe.pages import is_database
+from etcd_cluster.operations.snapshot.pages import is_database
 
 Opener = Callable[[], AbstractContextManager[IO[bytes]]]
 Files = Sequence[tuple[str, Opener]]  # of an archive, with their names

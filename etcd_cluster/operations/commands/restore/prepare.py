@@ -26,7 +26,6 @@ from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.commands.shared.transfer import RESTORED
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.last_good import read_last_good
-from etcd_cluster.operations.observe.snapshot import SnapshotContents, read_on_host
 from etcd_cluster.operations.plan.installation import refuse_restore_without_files
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.restore.obstacles import (
@@ -52,12 +51,13 @@ from etcd_cluster.operations.plan.restore.snapshot import (
     refuse_later_data,
 )
 from etcd_cluster.operations.plan.restore.steps import Snapshot
+from etcd_cluster.operations.snapshot.contents import SnapshotContents, read_on_host
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import Accounts, describe_limits
-from etcd_cluster.operations.state.backup_history import recorded_cluster_ids
-from etcd_cluster.operations.state.backups import Backup
-from etcd_cluster.operations.state.client_hosts import without_client_hosts
+from etcd_cluster.operations.state.backups.history import recorded_cluster_ids
+from etcd_cluster.operations.state.backups.reports import Backup
+from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.inventory import MISSING_USER
 from etcd_cluster.operations.state.observed import Observation

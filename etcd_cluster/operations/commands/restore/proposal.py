@@ -7,7 +7,7 @@ from etcd_cluster.operations.commands.restore.client_hosts import OTHER_COMPONEN
 from etcd_cluster.operations.commands.restore.result import FORMER_DATA, RESTART_KUBERNETES
 from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.operations.plan.restore.steps import Snapshot
-from etcd_cluster.operations.state.backups import SHORT_ID_LENGTH, Backup
+from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Backup
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -16,8 +16,8 @@ from typing import IO
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.commands.restore import packings
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.operations.observe.pages import DamagedError, check_pages, is_database
 from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.snapshot.pages import DamagedError, check_pages, is_database
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Fix, FreeSpace, Way, way
 from etcd_cluster.operations.state.units import size_text
 

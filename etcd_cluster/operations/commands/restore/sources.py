@@ -33,12 +33,12 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.accounts import UNLOCK, is_denial
-from etcd_cluster.operations.state.backup_history import (
+from etcd_cluster.operations.state.backups.history import (
     BackupHistories,
     own_cluster_ids,
     split_backups,
 )
-from etcd_cluster.operations.state.backups import CLOCK_TOLERANCE, SHORT_ID_LENGTH, Backup
+from etcd_cluster.operations.state.backups.reports import CLOCK_TOLERANCE, SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, OnHost, Way, way
 from etcd_cluster.operations.state.names import known_spelling

@@ -7,7 +7,7 @@ from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import SUBJECT
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.previous_output import previous_text, previous_value
-from etcd_cluster.operations.state.client_hosts import DELIVERED
+from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.subject import cluster_to_name

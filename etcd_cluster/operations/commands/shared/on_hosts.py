@@ -20,7 +20,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
 from etcd_cluster.operations.stack.pulumi_run import current_run
 from etcd_cluster.operations.stack.renamed import with_current_stack
-from etcd_cluster.operations.state.client_hosts import all_logins, without_client_hosts
+from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
 
 

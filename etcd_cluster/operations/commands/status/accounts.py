@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping
 
 from etcd_cluster.operations.commands.status.inspection import Inspection
 from etcd_cluster.operations.observe.accounts import read_accounts
-from etcd_cluster.operations.plan.account_changes import plan_grants, plan_revocations
-from etcd_cluster.operations.plan.account_gateway import open_users
+from etcd_cluster.operations.plan.accounts.changes import plan_grants, plan_revocations
+from etcd_cluster.operations.plan.accounts.gateway import open_users
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.accounts import (
     OPEN_WATCHES,

@@ -2,11 +2,11 @@
 
 from datetime import datetime
 
-from etcd_cluster.operations.plan.client_hosts import client_problems
-from etcd_cluster.operations.plan.client_hosts_problems import ClientProblem
-from etcd_cluster.operations.plan.client_hosts_updates import observed_pairs
+from etcd_cluster.operations.plan.client_hosts.order import client_problems
+from etcd_cluster.operations.plan.client_hosts.problems import ClientProblem
+from etcd_cluster.operations.plan.client_hosts.updates import observed_pairs
 from etcd_cluster.operations.state.client_copies import iso_date
-from etcd_cluster.operations.state.client_hosts import (
+from etcd_cluster.operations.state.client_hosts.hosts import (
     ClientTarget,
     ObservedClientHost,
     client_host_name,

@@ -19,9 +19,9 @@ from etcd_cluster.operations.commands.status.client_hosts import (
     client_host_statuses,
 )
 from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
-from etcd_cluster.operations.observe.client_hosts import observe_with_clients
-from etcd_cluster.operations.plan.account_gateway import gateway_fix
-from etcd_cluster.operations.plan.accounts import account_warnings
+from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
+from etcd_cluster.operations.plan.accounts.gateway import gateway_fix
+from etcd_cluster.operations.plan.accounts.order import account_warnings
 from etcd_cluster.operations.plan.preview import Preview, preview
 from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, health_summary, only_voters
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -29,7 +29,7 @@ from etcd_cluster.operations.state import space
 from etcd_cluster.operations.state.accounts import UNLOCK, Accounts
 from etcd_cluster.operations.state.alarms import reported_alarms
 from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.backups import BackupSummary
+from etcd_cluster.operations.state.backups.reports import BackupSummary
 from etcd_cluster.operations.state.client_copies import ExpiryWarning, expiry_warnings
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.fixes import UP, Action, Fix, MoveAway, OnHost, Repair, way

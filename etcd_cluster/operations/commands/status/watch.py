@@ -15,12 +15,12 @@ from etcd_cluster.operations.commands.status.inspection import Inspection, inspe
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import WIDTH, status_table, wide_table
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
-from etcd_cluster.operations.observe.client_hosts import observe_with_clients
+from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.accounts import ObservedAccounts
-from etcd_cluster.operations.state.client_hosts import all_logins
+from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 
 PAUSE = 2  # seconds between two observations

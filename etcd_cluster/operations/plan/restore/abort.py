@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 
-from etcd_cluster.operations.plan.members import with_only
+from etcd_cluster.operations.plan.questions import with_only
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.restore.participants import (
     refuse_unreachable_hosts,

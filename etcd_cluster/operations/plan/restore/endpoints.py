@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.operations.plan.members import voting_entries
+from etcd_cluster.operations.plan.questions import voting_entries
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import RecordNewMember, Step
 from etcd_cluster.operations.state.desired import Desired

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.lost_quorum import install_before_restore, restore_ways
-from etcd_cluster.operations.plan.members import with_only
+from etcd_cluster.operations.plan.questions import with_only
 from etcd_cluster.operations.plan.refusals import RESTORE, comma_list, refusal
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,

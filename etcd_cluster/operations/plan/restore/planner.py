@@ -7,8 +7,8 @@ opens, a restore can be given up.
 
 from collections.abc import Collection
 
-from etcd_cluster.operations.plan.account_steps import CompareAccounts
-from etcd_cluster.operations.plan.accounts import plan_restored_accounts
+from etcd_cluster.operations.plan.accounts.order import plan_restored_accounts
+from etcd_cluster.operations.plan.accounts.steps import CompareAccounts
 from etcd_cluster.operations.plan.firewall import restore_firewall
 from etcd_cluster.operations.plan.lost_quorum import newest_member
 from etcd_cluster.operations.plan.restore.participants import (

@@ -9,7 +9,7 @@ authorities and between two minor versions.
 from collections.abc import Mapping
 
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.plan.members import names_of
+from etcd_cluster.operations.plan.questions import names_of
 from etcd_cluster.operations.state.accounts import tools_user
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, DesiredUser, Revision
 from etcd_cluster.operations.state.health import is_outdated

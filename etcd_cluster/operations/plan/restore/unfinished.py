@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.operations.plan.members import names_of, quorum_of
+from etcd_cluster.operations.plan.questions import names_of, quorum_of
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired, DesiredMember

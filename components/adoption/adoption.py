@@ -1,0 +1,191 @@
+"""The cluster that a stack adopts: what it keeps of it, and the phase of its certificates."""
+
+import asyncio
+from dataclasses import replace
+from datetime import timedelta
+from functools import partial
+
+import pulumi
+
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.pki import rotation
+from etcd_cluster.components.private_files import cluster_folders
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.late import LateValue
+from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.etcd.quantities import format_duration
+from etcd_cluster.operations.plan.adoption import phases as adoption_phases
+from etcd_cluster.operations.stack.clusters import STASH
+from etcd_cluster.operations.state.adoption.former_etcd import Adopted
+from etcd_cluster.operations.state.authorities import Plane, Rotation, RotationPhases
+
+RECORD, PASSWORD = "-adopted", "-adopted-password"  # the endings of the names of two Stashes
+PAGE = adoption_phases.PAGE
+
+
+class Adoption:
+    """Without `adopt`, and without an earlier adoption, it does nothing and connects to no host."""
+
+    def __init__(self, late: LateSpec, memory: Memory) -> None:
+        """RunError if the configuration does not fit what this stack has done before."""
+        self._late = late
+        self._memory = memory
+        self._has_cluster = memory.is_bootstrapped
+        recorded = memory.recorded(STASH, RECORD).get("output")
+        self._recorded = Adopted.model_validate_json(recorded) if recorded else None
+        self._refuse_other_cluster()
+        self.is_takeover = bool(late.spec.adopt) and not self._has_cluster
+        self._found: asyncio.Future[tuple[Adopted, str]] | None = None
+        if self.is_takeover:
+            _refuse_configuration(late.spec)
+
+    def phases(self, spec: ClusterSpec) -> RotationPhases:
+        """The phase of the authorities in this run, of an adoption or of a rotation."""
+        completed = rotation.completed_phase(self._memory.last)
+        if self._adopts and not self._memory.last.get("cluster_id"):
+            generation = spec.certificates.authority.generation
+            first = Rotation(generation=generation, phase="trust", adopted=True)
+            return RotationPhases(completed=first, now=first)
+        if not completed.adopted:
+            return rotation.rotation_phases(spec, self._memory)
+        _refuse_other_generation(spec, completed)
+        wants_own = spec.adopted_certificates == "replace"
+        now = adoption_phases.next_adoption_phase(
+            completed,
+            replace=wants_own,
+            revoked=spec.certificates.authority.revoke_former == "now",
+            new_clients=wants_own and rotation.must_check_again(spec, completed, self._memory),
+        )
+        if now.serves_adopted:
+            self._refuse_new_members(spec)
+        if now.phase != "trust":
+            quiet = format_duration(timedelta(seconds=spec.limits.quiet))
+            pulumi.log.info(adoption_phases.describe_adoption_phase(now, quiet))
+        if now.phase == "done" and spec.certificates.authority.revoke_former:
+            pulumi.log.warn(rotation.REMOVE_REVOKE_FORMER)
+        return RotationPhases(completed=completed, now=now)
+
+    def effective(self, spec: ClusterSpec, now: Rotation) -> ClusterSpec:
+        """The cluster with the values of `adopt` and `restored_cluster` that count in this run."""
+        adopted = spec.adopt or (self._recorded.cluster_id if self._recorded else None)
+        return replace(
+            spec,
+            adopt=adopted if now.serves_adopted else None,
+            # A new stack has restored nothing. It would change the hosts of another stack.
+            restored_cluster=spec.restored_cluster if self._has_cluster else None,
+        )
+
+    async def check(self) -> None:
+        """RunError if the cluster cannot be taken over. No resource may change before this."""
+        if self.is_takeover:
+            await self._find()
+
+    def record(self, spec: ClusterSpec, now: Rotation, opts: pulumi.ResourceOptions) -> None:
+        """Keeps what the hosts have shown for all later runs, and warns of former certificates."""
+        if not self._adopts:
+            return
+        # A Stash keeps its first value, but hosts can change until their takeover has succeeded.
+        options = pulumi.ResourceOptions.merge(
+            opts, pulumi.ResourceOptions(replace_on_changes=["input"])
+        )
+        adopted = self._adopted()
+        text = adopted.apply(lambda value: value.model_dump_json())
+        pulumi.Stash(f"{spec.name}{RECORD}", input=text, opts=options)
+        pulumi.Stash(f"{spec.name}{PASSWORD}", input=self.backup_password, opts=options)
+        if now.phase == "trust" and now.adopted:
+            folder = str(cluster_folders(spec).clients)
+            warning = partial(
+                adoption_phases.former_certificates_warning,
+                folder=folder,
+                by_hand=bool(spec.clients_by_hand),
+            )
+            adopted.apply(lambda value: pulumi.log.warn(warning(value.expires)))
+
+    def authorities(self, plane: Plane) -> pulumi.Output[list[str]]:
+        """The former authorities in PEM format; none if the stack has adopted no cluster."""
+        if not self._adopts:
+            return pulumi.Output.from_input([])
+        return self._adopted().apply(lambda value: list(value.authorities[plane]))
+
+    @property
+    def backup_password(self) -> pulumi.Output[str]:
+        """The password that the backups had before the adoption; empty if there were none."""
+        if self.is_takeover:
+            return pulumi.Output.secret(self._found_output().apply(lambda both: both[1]))
+        return pulumi.Output.secret(self._memory.recorded(STASH, PASSWORD).get("output") or "")
+
+    @property
+    def _adopts(self) -> bool:
+        return self.is_takeover or self._recorded is not None
+
+    def _adopted(self) -> pulumi.Output[Adopted]:
+        if self._recorded and not self.is_takeover:
+            return pulumi.Output.from_input(self._recorded)
+        return self._found_output().apply(lambda both: both[0])
+
+    def _found_output(self) -> pulumi.Output[tuple[Adopted, str]]:
+        return pulumi.Output.from_input(None).apply(lambda _: self._find())
+
+    async def _find(self) -> tuple[Adopted, str]:
+        if self._found is None:
+            from etcd_cluster.components.adoption import look as adoption_look  # noqa: PLC0415
+
+            self._found = asyncio.ensure_future(adoption_look.look(self._late, self._memory))
+        return await self._found
+
+    def _refuse_other_cluster(self) -> None:
+        wanted = self._late.spec.adopt
+        recorded = self._recorded.cluster_id if self._recorded else None
+        if recorded and not self._has_cluster and not wanted:
+            raise pulumi.RunError(
+                f"adopt: this stack has begun to adopt the cluster {recorded}. "
+                f"To finish that, set adopt to \"{recorded}\" and run 'pulumi up'. "
+                f"To give it up, follow {PAGE}"
+            )
+        if wanted and self._has_cluster and wanted != recorded:
+            raise pulumi.RunError(
+                f"adopt: this stack has a cluster already, so it cannot adopt {wanted}. "
+                "Remove `adopt`, or create another stack for that cluster"
+            )
+
+    def _refuse_new_members(self, spec: ClusterSpec) -> None:
+        """Before Pulumi creates anything, and before a member leaves the host that it has."""
+        recorded = self._recorded.members if self._recorded else {}
+        new = [
+            name
+            for name, member in sorted(spec.members.items())
+            if not isinstance(member, SshMember)
+            or name not in recorded
+            or _has_moved(member, recorded[name])
+        ]
+        if new:
+            from etcd_cluster.operations.plan.adoption import refusals as adoption_refusals  # noqa: PLC0415
+
+            raise pulumi.RunError(
+                f"refused: {adoption_refusals.no_former_certificates(tuple(new))}"
+            )
+
+
+def _has_moved(member: SshMember, recorded_machine: str) -> bool:
+    """An Output is not known yet. Then the planner refuses the member."""
+    return not isinstance(member.machine, LateValue) and member.machine != recorded_machine
+
+
+def _refuse_configuration(spec: ClusterSpec) -> None:
+    vms = [name for name, member in spec.members.items() if not isinstance(member, SshMember)]
+    if vms:
+        raise pulumi.RunError(
+            f"adopt: a new stack cannot take over the VMs of {', '.join(vms)} as kind libvirt, "
+            "because only the former stack had their SSH key. Add a key of yours to each VM, "
+            f"and write these members with kind ssh ({PAGE})"
+        )
+
+
+def _refuse_other_generation(spec: ClusterSpec, completed: Rotation) -> None:
+    wanted = spec.certificates.authority.generation
+    if wanted != completed.generation:
+        raise pulumi.RunError(
+            f"{rotation.KEY}: {wanted} is not possible, because members still trust the "
+            f"authorities of the adopted cluster. Write {completed.generation}. To replace those "
+            f'authorities, set adopted_certificates to "replace" ({PAGE})'
+        )

@@ -1,0 +1,115 @@
+"""What the program does for etcd's users: their input for operations, and their passwords."""
+
+import hashlib
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+
+import pulumi
+
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.operation_input import DesiredInput, UserInput
+from etcd_cluster.components.pki import recorded
+from etcd_cluster.components.pki.certificates import KeyPair, private_key
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.accounts import ClientAccess
+from etcd_cluster.config.certificates import ADMIN
+from etcd_cluster.config.rules.accounts import access_warnings
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.accounts import ROOT
+
+Passwords = Mapping[str, pulumi.Output[str]]  # by client
+
+STAYS_ON = (
+    "the configuration has no key `authentication` any more, so authentication stays on, "
+    "and the users stay as they are. To turn it off, write `authentication: false`"
+)
+
+
+def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
+    """The cluster, whose tools stay root after the key `authentication` was removed.
+
+    Authentication can still be on then, and it would lock out any other name.
+    """
+    requests = recorded.outputs_by_urn(memory.resources, recorded.REQUEST)
+    were_root = any(
+        request.get("subject", {}).get("commonName") == ROOT
+        for urn, request in requests.items()
+        if f"::{spec.name}-" in urn and urn.endswith("-credentials-tools-request")
+    )
+    return replace(spec, root_tools=spec.root_tools or were_root)
+
+
+def print_warnings(spec: ClusterSpec, memory: Memory) -> None:
+    """Prints what does not protect as much as the user may think."""
+    for warning in access_warnings(spec):
+        pulumi.log.warn(warning)
+    if spec.authentication is None and memory.recorded_input(export.ROLLOUT).get("authentication"):
+        pulumi.log.warn(STAYS_ON)
+
+
+def configured_passwords(late: LateSpec) -> Passwords:
+    """The passwords that the configuration has, as secrets."""
+
+    def read_password(name: str, spec: ClusterSpec) -> str:
+        password = spec.clients[name].password
+        return password.get_secret_value() if password else ""
+
+    names = [name for name, client in late.spec.clients.items() if client.password is not None]
+    return {
+        name: pulumi.Output.secret(
+            late.value(partial(read_password, name), ("clients", name, "password"))
+        )
+        for name in names
+    }
+
+
+def client_passwords(late: LateSpec, opts: pulumi.ResourceOptions) -> Passwords:
+    """The password of each client of the gateway, as a secret."""
+    passwords = dict(configured_passwords(late))
+    for name in late.spec.gateway_clients:
+        if name not in passwords:
+            # Not the key of its certificate: a rotation replaces that one.
+            source = private_key(f"{late.spec.name}-client-{name}-password", opts)
+            passwords[name] = pulumi.Output.secret(source.private_key_pem.apply(_digest))
+    return passwords
+
+
+def _digest(key: str) -> str:
+    return hashlib.sha256(key.strip().encode()).hexdigest()
+
+
+def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -> DesiredInput:
+    """The desired state with the users. Without the key `authentication`, it has none."""
+    users = None
+    if spec.authentication:
+        names = sorted(spec.certificates.client_names)
+        users = [_user_input(name, spec, passwords) for name in names]
+    return replace(
+        desired, root_tools=spec.root_tools or None, authentication=spec.authentication, users=users
+    )
+
+
+def with_unused_password(desired: DesiredInput, authority: KeyPair) -> DesiredInput:
+    """The desired state with a password that no client gets.
+
+    The hosts of members see it. So it changes with the authority, like the keys that they have.
+    """
+    if not desired.authentication:
+        return desired
+    password = authority.key.apply(lambda key: _digest(f"etcd-cluster unused password\n{key}"))
+    return replace(desired, unused_password=pulumi.Output.secret(password))
+
+
+def _user_input(name: str, spec: ClusterSpec, passwords: Passwords) -> UserInput:
+    access = ClientAccess(all=True) if name == ADMIN else spec.clients[name].access
+    access = access or ClientAccess()
+    return UserInput(
+        name=name,
+        has_all=access.all,
+        read=sorted(set(access.read) - set(access.write)),
+        write=sorted(set(access.write)),
+        gateway=name in spec.gateway_clients,
+        password=passwords.get(name),
+    )

@@ -1,0 +1,134 @@
+"""The credentials of clients as private files on this machine."""
+
+import shutil
+from collections.abc import Collection, Mapping, Sequence
+from functools import partial
+from pathlib import Path
+
+import pulumi
+
+from etcd_cluster.components import operation, private_files
+from etcd_cluster.components.pki.certificates import KeyPair
+from etcd_cluster.components.private_files import WriteGate
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.operations.stack import client_directories, export, recovery_files
+from etcd_cluster.operations.stack.client_directories import ClientFiles, files_stay_note
+from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.state.client_hosts.texts import CA, KEY, PASSWORD, authority_digests
+from etcd_cluster.version import VERSION
+
+REMOVAL = "-client-files"
+
+
+def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
+    """Removes the files of all clients but these. Other files stay."""
+    for directory in folder.glob("*/"):
+        if directory.name not in clients:
+            client_directories.remove_client(directory)
+
+
+def files_of_all_runs(
+    folders: Folders, signer: KeyPair, memory: Memory, places: tuple[str, ...] = ()
+) -> pulumi.Output[ClientFiles]:
+    """Where this run and all earlier ones have written files, and which authorities signed.
+
+    `places` are the directories on the hosts of clients.
+    """
+    recorded = memory.recorded_input(REMOVAL)
+    _warn_of_removed_hosts(recorded.get("places", ()), places)
+    # Releases before 0.3.0 have recorded the name of the stack only for their other commands.
+    last_name = memory.recorded_input(export.ROLLOUT).get("stack", folders.stack)
+    stacks = {folders.stack, last_name.rpartition("/")[2], *recorded.get("stacks", ())}
+
+    def with_authorities(certificate: str) -> ClientFiles:
+        authorities = authority_digests(certificate).union(recorded.get("authorities", ()))
+        return ClientFiles(
+            cluster=folders.cluster,
+            stacks=tuple(sorted(stacks)),
+            authorities=tuple(sorted(authorities)),
+            places=places,
+        )
+
+    return signer.certificate.apply(with_authorities)
+
+
+def _warn_of_removed_hosts(before: Sequence[str], now: Collection[str]) -> None:
+    if removed := [place for place in before if place not in now]:
+        reason = "they are not in the configuration any more, so no run renews them"
+        pulumi.log.warn(files_stay_note(removed, reason))
+
+
+def remove_with_stack(
+    cluster: str, files: pulumi.Output[ClientFiles], opts: pulumi.ResourceOptions
+) -> pulumi.Resource:
+    """Makes `pulumi destroy` remove the files of all clients, or fail if it cannot run commands.
+
+    `opts` makes it depend on all others, so Pulumi deletes it first. A stack that was refused has
+    written no files, and does not get this resource.
+    """
+    return operation.local_command(
+        f"{cluster}{REMOVAL}",
+        stdin=files.apply(ClientFiles.model_dump_json),
+        delete=operation.command_line("pre-destroy", pulumi.get_stack(), VERSION),
+        opts=opts,
+    )
+
+
+def write_after_gate(
+    folders: Folders,
+    clients: Mapping[str, Mapping[str, pulumi.Output[str]]],
+    gate: WriteGate,
+    *,
+    former_ca: str = "",
+    adopted: pulumi.Input[Sequence[str]] = (),
+) -> dict[str, Path]:
+    """Writes the files of all clients. Returns the directory of each one.
+
+    Every `pulumi up` writes them, so that another checkout gets them too. `former_ca` is the
+    `ca_certificate` of the last run. Both can have the `adopted` authorities, which are not those
+    of this stack.
+    """
+
+    def replace_files(files: Mapping[str, Mapping[str, str]], others: Collection[str]) -> None:
+        own_authorities = files["admin"][CA] + former_ca
+        for other in others:
+            own_authorities = own_authorities.replace(other.strip(), "")
+        foreign = foreign_directories(folders.clients, own_authorities)
+        gate.run(
+            partial(_write_clients, folders, files, foreign), replaces_other_secrets=bool(foreign)
+        )
+
+    def write_newest(_: object) -> pulumi.Output[None]:
+        return pulumi.Output.all(clients, adopted).apply(lambda both: replace_files(*both))
+
+    if not pulumi.runtime.is_dry_run():
+        # Until the certificates exist, `client_for_both` can add to `clients`.
+        _: pulumi.Output[None] = pulumi.Output.all(clients).apply(write_newest)
+    return {name: folders.clients / name for name in clients}
+
+
+def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
+    """The directories of clients that have a key, and trust none of these certificates."""
+    own = authority_digests(own_authorities)
+    directories = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
+    with private_files.explained_errors():
+        return [one for one in directories if not client_directories.trusts_any(one, own)]
+
+
+def _write_clients(
+    folders: Folders, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]
+) -> None:
+    if foreign:  # with a lost state, they are the only copy
+        archive = recovery_files.dated_path(folders.recovery, client_directories.ARCHIVE)
+        recovery_files.create_private_folder(archive)
+        for client in foreign:
+            shutil.move(client, archive)
+        pulumi.log.warn(
+            f"{folders.clients} had keys for another certificate authority. "
+            f"They are now in {archive}"
+        )
+    remove_other_clients(folders.clients, files)
+    for name, texts in files.items():
+        private_files.write_files(folders.clients / name, texts)
+        if PASSWORD not in texts:
+            (folders.clients / name / PASSWORD).unlink(missing_ok=True)

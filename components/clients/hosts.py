@@ -1,0 +1,103 @@
+"""The hosts of clients in the input of operations, and what the last rollout has left there."""
+
+from collections.abc import Mapping
+from datetime import datetime
+from typing import Any
+
+import pulumi
+
+from etcd_cluster.components.hosts.logins import host_login
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.operation_input import (
+    ClientHostInput,
+    ClientHostsInput,
+    ClientInput,
+    access_input,
+    member_input,
+)
+from etcd_cluster.components.pki.pki import Pki
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.client_hosts import ClientHostConfig
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.client_directories import ClientFiles
+from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED, client_host_name
+from etcd_cluster.operations.state.client_hosts.texts import authority_digests
+from etcd_cluster.remote.host import SshTarget
+
+
+def client_hosts_input(
+    late: LateSpec,
+    members: Mapping[str, SshTarget],
+    pki: Pki,
+    files: pulumi.Output[ClientFiles],
+    adopted: pulumi.Output[list[str]],
+) -> ClientHostsInput | None:
+    """None if no client has hosts. `adopted` has the authorities of an adopted cluster."""
+    clients = [_client_input(late, name, members, pki) for name in late.spec.clients_with_hosts]
+    if not clients:
+        return None
+    # Two values, because the preview of an adoption knows only the second one.
+    own_digests = files.apply(lambda known: " ".join(known.authorities))
+    adopted_digests = adopted.apply(lambda pems: " ".join(sorted(authority_digests("".join(pems)))))
+    return ClientHostsInput(
+        clients=clients, authorities=[own_digests, adopted_digests], revokes=pki.rotation.revoked
+    )
+
+
+def _client_input(
+    late: LateSpec, name: str, members: Mapping[str, SshTarget], pki: Pki
+) -> ClientInput:
+    client = late.spec.clients[name]
+    hosts = [_host_input(late, name, host, members) for host in sorted(client.hosts)]
+    return ClientInput(name=name, hosts=hosts, files=pki.client_files[name], **client.on_hosts)
+
+
+def _host_input(
+    late: LateSpec, client: str, name: str, members: Mapping[str, SshTarget]
+) -> ClientHostInput:
+    def declared(spec: ClusterSpec) -> ClientHostConfig:
+        return spec.clients[client].hosts[name]
+
+    host = declared(late.spec)
+    if host.address is None:
+        return ClientHostInput(name=name, login=member_input(members[name]).host)
+    place = ("clients", client, "hosts", name)
+    address = late.value(lambda known: str(declared(known).address), (*place, "address"))
+    login = access_input(host_login(late, place, declared, address=address))
+    patience = late.spec.limits.boot if late.is_late(place) else None
+    return ClientHostInput(name=name, login=login, patience=patience)
+
+
+def client_host_names(spec: ClusterSpec) -> list[str]:
+    """Each host of a client, as operations name it."""
+    clients = spec.clients_with_hosts
+    return [
+        client_host_name(name, host) for name in clients for host in sorted(clients[name].hosts)
+    ]
+
+
+def client_places(spec: ClusterSpec) -> tuple[str, ...]:
+    """Each host of a client, with the directory of its files."""
+    return tuple(
+        f"{client_host_name(name, host)}: {client.on_hosts['directory']}"
+        for name, client in spec.clients_with_hosts.items()
+        for host in sorted(client.hosts)
+    )
+
+
+def last_delivered(memory: Memory) -> Mapping[str, Any]:
+    """What the hosts of clients had after the last rollout: a `Delivered` for each."""
+    delivered: Mapping[str, Any] = memory.recorded_output(export.ROLLOUT).get(DELIVERED, {})
+    return delivered
+
+
+def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
+    """For each client, the end of the first certificate that the last rollout did not replace."""
+    delivered = export.parse_delivered(last_delivered(memory))
+    expiries: dict[str, datetime] = {}
+    for name, client in spec.clients_with_hosts.items():
+        hosts = filter(None, (delivered.get(client_host_name(name, host)) for host in client.hosts))
+        if ends := [host.expires for host in hosts if host.is_behind and host.expires]:
+            expiries[name] = min(ends)
+    return expiries

@@ -1,0 +1,73 @@
+"""After `pulumi stack rename`, no keys stay in the folders with the former name of the stack."""
+
+import shutil
+from collections.abc import Collection
+from pathlib import Path
+from typing import Any
+
+import pulumi
+
+from etcd_cluster.components import private_files
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.outputs import recovery_sheet
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.stack import client_directories, recovery_files
+from etcd_cluster.operations.stack.client_directories import ClientFiles
+from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.stack.recovery_files import PAGE
+
+
+def clear_former_folders(
+    late: LateSpec,
+    files: pulumi.Output[ClientFiles],
+    password: pulumi.Output[str],
+    gate: private_files.WriteGate,
+) -> None:
+    """Every `pulumi up` does this, because each colleague has such folders."""
+
+    def clear(values: list[Any]) -> None:
+        gate.run(lambda: clear_folders(pulumi.get_stack(), *values), replaces_other_secrets=True)
+
+    if not pulumi.runtime.is_dry_run():
+        pulumi.Output.all(files, late.with_addresses(lambda spec: spec), password).apply(clear)
+
+
+def clear_folders(stack: str, files: ClientFiles, spec: ClusterSpec, password: str) -> None:
+    """Removes the clients, and moves the recovery pages. Files of other clusters stay."""
+    current = Folders(stack, files.cluster)
+    for name in sorted(set(files.stacks) - {stack}):
+        former = Folders(name, files.cluster)
+        if not _is_same_folder(former.clients, current.clients):
+            client_directories.remove_own_clients(former, files.authorities)
+        if _is_same_folder(former.recovery, current.recovery):
+            continue
+        pages = [
+            page
+            for page in sorted(former.recovery.glob("*.md"))
+            if recovery_sheet.is_own_page(private_files.read_file(page), spec, password)
+        ]
+        _move_pages(pages, current.recovery, password)
+        if pages and any(former.recovery.glob("*.db")):
+            pulumi.log.warn(
+                f"{former.recovery} still has snapshots, with all secrets of their cluster. "
+                f"Move those of {spec.name} to {current.recovery}, or delete them"
+            )
+        client_directories.remove_if_empty(former.recovery)
+
+
+def _is_same_folder(first: Path, second: Path) -> bool:
+    """The former one can be a link. On some file systems, `prod` and `Prod` are one folder."""
+    return first.exists() and second.exists() and first.samefile(second)
+
+
+def _move_pages(pages: Collection[Path], folder: Path, password: str) -> None:
+    """A page can be the only copy of the password. This run may write its own before or after."""
+    for page in pages:
+        recovery_files.create_private_folder(folder)
+        target = folder / page.name
+        if not target.exists():
+            shutil.move(page, target)
+        elif page.name == PAGE and recovery_sheet.has_password(target.read_text(), password):
+            page.unlink()
+        else:
+            shutil.move(page, recovery_files.dated_path(folder, page.name))

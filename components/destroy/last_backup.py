@@ -1,0 +1,34 @@
+"""Saves the data of the cluster before `pulumi destroy` deletes anything."""
+
+from dataclasses import replace
+
+import pulumi
+
+from etcd_cluster.components.hosts.hosts import ClusterHosts
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.operation import command_line, local_command
+from etcd_cluster.components.operation_input import member_input
+from etcd_cluster.components.outputs import recovery_sheet
+
+
+def back_up_on_destroy(
+    late: LateSpec, hosts: ClusterHosts, password: pulumi.Output[str], opts: pulumi.ResourceOptions
+) -> pulumi.Resource | None:
+    """A resource that does this when it is deleted; None without `backup`.
+
+    `opts` makes it depend on all others, so Pulumi deletes it first.
+    """
+    backup = late.spec.backup
+    if backup is None:
+        return None
+    options = ["--required"] if backup.before_destroy == "required" else []
+    members = [member_input(host) for _, host in sorted(hosts.hosts.items())]
+    # The machine that runs `pulumi destroy` may have no page, and the password is deleted with the
+    # stack.
+    page = recovery_sheet.current_page(late, password)
+    return local_command(
+        f"{late.spec.name}-last-backup",
+        stdin=replace(hosts.common_input, members=members, recovery_page=page).as_stdin(),
+        delete=command_line("last-backup", *options),
+        opts=opts,
+    )

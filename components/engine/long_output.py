@@ -1,0 +1,46 @@
+"""Lets commands run again although the stack has recorded a very long output of them.
+
+Pulumi gives a command the output of its former run in the environment, and Linux does not start a
+command with a variable of 128 KiB. Releases before 0.2.0 did not limit what their commands print.
+"""
+
+from collections.abc import Mapping
+from typing import Any
+
+import pulumi
+
+from etcd_cluster.components.stack import stack_state
+from etcd_cluster.operations.stack.export import LOCAL_COMMAND
+from etcd_cluster.operations.stack.previous_output import PREVIOUS
+
+LIMIT = 120_000  # bytes
+
+
+def transforms(resources: Mapping[str, Any]) -> list[pulumi.ResourceTransform]:
+    """They give such a command only its former standard output. Then it records a short output."""
+    environments = _short_environments(resources)
+
+    def shorten(resource: pulumi.ResourceTransformArgs) -> pulumi.ResourceTransformResult | None:
+        if resource.type_ != LOCAL_COMMAND or resource.name not in environments:
+            return None
+        if not resource.props.get("addPreviousOutputInEnv"):
+            return None
+        inputs = dict(resource.props)
+        inputs["addPreviousOutputInEnv"] = False
+        inputs["environment"] = environments[resource.name]
+        return pulumi.ResourceTransformResult(inputs, resource.opts)
+
+    return [shorten] if environments else []
+
+
+def _short_environments(resources: Mapping[str, Any]) -> dict[str, dict[str, str]]:
+    """The environment for each command whose standard error is too long, by its name."""
+    environments = {}
+    for urn, resource in resources.items():
+        if resource["type"] != LOCAL_COMMAND:
+            continue
+        outputs = resource["outputs"]
+        stderr = outputs.get("stderr") or ""
+        if len(stderr.encode()) > LIMIT:
+            environments[stack_state.resource_name(urn)] = {PREVIOUS: outputs["stdout"]}
+    return environments

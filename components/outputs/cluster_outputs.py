@@ -1,0 +1,131 @@
+"""What users and other resources get from a cluster."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import pulumi
+
+from etcd_cluster.components.cluster.cluster import RunningCluster
+from etcd_cluster.components.hosts.hosts import ClusterHosts
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.members.member import MemberFiles
+from etcd_cluster.components.outputs import texts as outputs
+from etcd_cluster.components.outputs.monitoring import prometheus_outputs
+from etcd_cluster.components.pki.pki import Pki
+from etcd_cluster.components.stack.applied import applied_output
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.certificates import ADMIN
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.environments import history
+from etcd_cluster.operations.stack.clusters import FROM_ARGUMENTS
+
+
+@dataclass(frozen=True)
+class ClusterParts:
+    """The parts of a cluster. Its methods need a ClusterSpec with all addresses."""
+
+    hosts: ClusterHosts
+    pki: Pki
+    members: Mapping[str, MemberFiles]
+    running: RunningCluster
+    password: pulumi.Output[str]  # of the backups
+    client_directories: Mapping[str, Path]
+
+    @property
+    def expiries(self) -> dict[str, pulumi.Output[str]]:
+        """When each certificate expires. While the authorities are rotated, it also has `phase`."""
+        expiries = dict(self.pki.not_after)
+        for files in self.members.values():
+            expiries.update(files.not_after)
+        return expiries
+
+    def kubeadm_external_etcd(self, spec: ClusterSpec) -> str:
+        """The lines for a ClusterConfiguration of kubeadm."""
+        files = self.client_directories[spec.kubernetes_client]
+        client = spec.clients.get(spec.kubernetes_client)
+        nodes = sorted(client.hosts) if client and client.kind == "kubeadm" else []
+        return outputs.kubeadm_external_etcd(spec.etcd_members, files, nodes)
+
+    def control_plane(self, spec: ClusterSpec) -> pulumi.Output[dict[str, str]]:
+        """What control plane nodes have from this cluster, by place."""
+        return self.pki.control_plane(spec, self.client_directories[spec.kubernetes_client])
+
+    def etcdctl(self, spec: ClusterSpec) -> str:
+        """A command line for the whole cluster."""
+        files = self.client_directories[ADMIN]
+        return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, files)
+
+    def with_memory(self, spec: ClusterSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
+        """The outputs of the component in the state, which are `Memory.last` of the next run."""
+        origin = {FROM_ARGUMENTS: True} if spec.from_arguments else {}
+        return {
+            "name": memory.cluster,
+            "cluster_id": self.running.cluster_id,
+            "ca_certificate": self.pki.issuers.client.trusted,
+            **origin,
+            **applied_output(spec, memory, self.running.applied),
+            **memory.outputs,
+        }
+
+
+class ClusterOutputs:
+    """The attributes of `Cluster`. Each one waits until the cluster is healthy.
+
+    The preview of a change knows those whose values the change does not touch.
+    """
+
+    cluster_id: pulumi.Output[str]
+    """The ID that etcd has given to the cluster."""
+    endpoints: pulumi.Output[list[str]]
+    """The client URLs of all members."""
+    members: pulumi.Output[dict[str, dict[str, str]]]
+    """The `address`, `peer_url` and `client_url` of each member, by its name."""
+    ca_certificate: pulumi.Output[str]
+    """The certificate authority (CA) that clients trust, in PEM format."""
+    clients: pulumi.Output[dict[str, dict[str, str]]]
+    """The `certificate` and `key` of each client, and its `password` with `gateway`. A secret."""
+    certificates: pulumi.Output[dict[str, str]]
+    """When each certificate expires."""
+    kubeadm_external_etcd: pulumi.Output[str]
+    """The lines for a ClusterConfiguration of kubeadm."""
+    control_plane: pulumi.Output[dict[str, str]]
+    """The files and settings on control plane nodes that belong to this cluster."""
+    etcdctl: pulumi.Output[str]
+    """A command line for the whole cluster."""
+    monitoring: pulumi.Output[dict[str, Any]]
+    """The settings for Prometheus; empty unless `settings.metrics_listen` is `member`."""
+    operator_key: pulumi.Output[str]
+    """The SSH key for the VMs that the cluster has created. A secret."""
+    backup_password: pulumi.Output[str]
+    """The password of the backups. A secret."""
+    waiting: pulumi.Output[list[str]]
+    """The members that a change with `pause_after` has not reached yet."""
+    healthy_since: pulumi.Output[dict[str, dict[str, str]]]
+    """The releases and settings that the cluster runs and ran, each with its first health check."""
+
+    def _set_outputs(self, late: LateSpec, parts: ClusterParts, memory: Memory) -> None:
+        def when_healthy(value: pulumi.Input[Any]) -> pulumi.Output[Any]:
+            return pulumi.Output.all(value, self.cluster_id).apply(lambda both: both[0])
+
+        def addresses_when_healthy(read: Callable[[ClusterSpec], object]) -> pulumi.Output[Any]:
+            return when_healthy(late.with_addresses(read))
+
+        self.cluster_id = parts.running.known_cluster
+        self.endpoints = addresses_when_healthy(lambda spec: outputs.endpoints(spec.etcd_members))
+        self.members = addresses_when_healthy(
+            lambda spec: outputs.member_outputs(spec.etcd_members)
+        )
+        self.ca_certificate = when_healthy(parts.pki.issuers.client.trusted)
+        self.clients = when_healthy({name: pair.files for name, pair in parts.pki.clients.items()})
+        self.certificates = when_healthy(parts.expiries)
+        self.kubeadm_external_etcd = addresses_when_healthy(parts.kubeadm_external_etcd)
+        with_addresses = late.with_addresses(lambda spec: spec)
+        self.control_plane = when_healthy(with_addresses.apply(parts.control_plane))
+        self.etcdctl = addresses_when_healthy(parts.etcdctl)
+        self.monitoring = addresses_when_healthy(prometheus_outputs)
+        self.operator_key = when_healthy(parts.hosts.vm_key.private_key_openssh)
+        self.backup_password = when_healthy(parts.password)
+        self.waiting = parts.running.waiting
+        self.healthy_since = pulumi.Output.from_input(memory.outputs[history.OUTPUT])

@@ -1,0 +1,26 @@
+"""The output `etcdctl` of a stack."""
+
+import sys
+from pathlib import Path
+
+from etcd_cluster.components.outputs import texts as outputs
+from etcd_cluster.components.stack.stack_state import own_name
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.stack_names import typed_name
+from etcd_cluster.operations.invocation import PROGRAM
+
+
+def etcdctl_output(spec: ClusterSpec, credentials: Path) -> str:
+    """A command line that works in the folder of the project, also if etcdctl is not installed."""
+    if spec.release.directory:
+        return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, credentials)
+    options = outputs.etcdctl_options(spec.etcd_members, credentials)
+    return f"{_own_program()} run-etcdctl {typed_name(own_name())} {options}"
+
+
+def _own_program() -> str:
+    """The virtual environment of a project need not be activated."""
+    python = Path(sys.prefix, "bin/python")
+    if python.is_relative_to(Path.cwd()):
+        return f"{python.relative_to(Path.cwd())} -m etcd_cluster.operations"
+    return PROGRAM

@@ -1,0 +1,36 @@
+"""What a first `pulumi up` ends with: what exists now, and what to do next."""
+
+import pulumi
+
+from etcd_cluster.components.private_files import cluster_folders
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.invocation import PROGRAM, command_line
+from etcd_cluster.operations.stack.recovery_files import PAGE
+
+
+def next_steps(spec: ClusterSpec) -> list[str]:
+    """The lines. They are also an output, so they stay true in later runs."""
+    members = ", ".join(sorted(spec.members))
+    status = f"status --cluster {spec.name}" if spec.by_name else "status"
+    folders = cluster_folders(spec)
+    backups = f"It has no backups. Set them up: {PROGRAM} help backup"
+    if spec.backup:
+        backups = f"Copy {folders.recovery / PAGE} to a safe place: it has the password of backups"
+    return [
+        f"The cluster {spec.name} has the members {members}",
+        f"The certificates of its clients are in {folders.clients}",
+        f"Check it: {command_line(status, pulumi.get_stack())}",
+        f"Connect Kubernetes: {PROGRAM} help kubernetes",
+        backups,
+    ]
+
+
+def print_after_first_run(
+    spec: ClusterSpec, memory: Memory, cluster_id: pulumi.Output[str]
+) -> None:
+    """Prints them when the cluster is healthy, if no earlier run has ended."""
+    if "cluster_id" in memory.last or pulumi.runtime.is_dry_run():
+        return
+    text = "\n".join(next_steps(spec))
+    cluster_id.apply(lambda _: pulumi.log.info(text))

@@ -1,0 +1,153 @@
+"""A page for the day on which this program and its stack are gone: a restore by hand."""
+
+import shlex
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import pulumi
+
+from etcd_cluster.components import private_files
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.members.backup import former_repository, repository
+from etcd_cluster.components.stack.stack_state import own_name
+from etcd_cluster.config.spec import BackupSpec, ClusterSpec
+from etcd_cluster.config.stack_names import typed_name
+from etcd_cluster.etcd import paths
+from etcd_cluster.operations.invocation import CLUSTER_OPTION, PROGRAM
+from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.stack.recovery_files import PAGE
+
+TEMPLATE = Path(__file__).with_suffix(".md")
+SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
+IN_CONFIGURATION = (
+    "Set the password above with `pulumi config set --secret --path etcd-cluster:backup.password`"
+)
+AS_ARGUMENT = "Pass the password above as the argument `backup.password`, from a secret"
+
+
+def write_after_gate(
+    late: LateSpec, password: pulumi.Output[str], gate: private_files.WriteGate
+) -> None:
+    """Every `pulumi up` writes the page. `pulumi destroy` keeps it, because the backups stay."""
+    if late.spec.backup is None or pulumi.runtime.is_dry_run():
+        return
+    folder = private_files.cluster_folders(late.spec).recovery
+
+    def replace_page(values: list[str]) -> None:
+        text, plain_password = values
+        gate.run(
+            partial(write_page, folder, text, plain_password),
+            replaces_other_secrets=_has_another_password(folder, plain_password),
+        )
+
+    pulumi.Output.all(current_page(late, password), password).apply(replace_page)
+
+
+def current_page(late: LateSpec, password: pulumi.Output[str]) -> pulumi.Output[str]:
+    """The text of the page for this run, which has `backup`."""
+    stack = typed_name(own_name())
+
+    def text(values: list[Any]) -> str:
+        spec, plain_password = values
+        return page_text(spec, spec.backup, stack, plain_password)
+
+    known = late.value(lambda spec: spec, ("backup",), *late.address_places)
+    return pulumi.Output.all(known, password).apply(text)
+
+
+def write_page(folder: Path, text: str, password: str) -> None:
+    """Writes the page.
+
+    A page with another password gets a dated name: it may be the only copy of that password.
+    """
+    page = folder / PAGE
+    if _has_another_password(folder, password):
+        archive = page.rename(recovery_files.dated_path(folder, PAGE))
+        pulumi.log.warn(f"{page} had another password for backups. That page is now {archive}")
+    private_files.write_files(folder, {PAGE: text})
+
+
+def _has_another_password(folder: Path, password: str) -> bool:
+    former = private_files.read_file(folder / PAGE)
+    return bool(former) and not has_password(former, password)
+
+
+def has_password(page: str, password: str) -> bool:
+    """Whether this text of a page has the password."""
+    # The pages of 0.2.0 have the password between backticks.
+    return f"`{password}`" in page or f"\n{password}\n" in page
+
+
+def is_own_page(page: str, spec: ClusterSpec, password: str) -> bool:
+    """Whether this is a page of this cluster. Another one can have the same `backup.password`."""
+    return has_password(page, password) and any(member in page for member in _members(spec))
+
+
+def _members(spec: ClusterSpec) -> list[str]:
+    return [f"{member.name} ({member.address})" for member in spec.etcd_members]
+
+
+def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> str:
+    """The text of the page."""
+    return TEMPLATE.read_text().format(
+        cluster=spec.name,
+        command=PROGRAM,
+        cluster_option=f" {CLUSTER_OPTION} {spec.name}" if spec.by_name else "",
+        set_password=AS_ARGUMENT if spec.from_arguments else IN_CONFIGURATION,
+        stack=stack,
+        version=spec.version,
+        minor=spec.version.minor,
+        members=", ".join(_members(spec)),
+        repository=shlex.quote(repository(backup.store)),
+        password=password,
+        login=_login_steps(backup),
+        options=_restic_options(backup),
+        former=_former_place_note(backup),
+        snapshot=SNAPSHOT,
+    )
+
+
+def _restic_options(backup: BackupSpec) -> str:
+    authority = " --cacert ca.crt" if backup.ca else ""
+    return authority + "".join(f" -o {option}" for option in backup.s3_options)
+
+
+def _former_place_note(backup: BackupSpec) -> str:
+    former = former_repository(backup.store)
+    if not former:
+        return ""
+    return (
+        "\nIf restic finds no repository, the backups are still at their former place: "
+        f"`-r {shlex.quote(former)}`."
+    )
+
+
+def _login_steps(backup: BackupSpec) -> str:
+    secret = backup.credentials.get_secret_value().strip() if backup.credentials else ""
+    if backup.store.startswith("s3:"):
+        return _s3_login_steps(backup, secret)
+    if secret:
+        return (
+            "Save this key as `store-key`, then run `chmod 600 store-key` and `ssh-add store-key`:"
+            f"\n{_code_block(secret)}"
+        )
+    return f"Mount the file system with {backup.store} at this path."
+
+
+def _s3_login_steps(backup: BackupSpec, secret: str) -> str:
+    key_id, _, key = secret.partition(":")
+    login = f"AWS_ACCESS_KEY_ID={shlex.quote(key_id)} AWS_SECRET_ACCESS_KEY={shlex.quote(key)}"
+    lines = [_code_block(f"export {login}")]
+    if backup.proxy:
+        proxy = shlex.quote(backup.proxy)
+        lines.append("If this machine needs the proxy too:")
+        lines.append(_code_block(f"export HTTPS_PROXY={proxy} HTTP_PROXY={proxy}"))
+    if backup.ca:
+        lines.append("Save this certificate as `ca.crt`:")
+        lines.append(_code_block(backup.ca.strip()))
+    return "\n".join(lines)
+
+
+def _code_block(text: str) -> str:
+    return f"```\n{text}\n```"

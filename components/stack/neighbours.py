@@ -1,0 +1,108 @@
+"""Keeps the clusters of one stack apart: each has its own name and its own hosts."""
+
+import json
+from collections.abc import Iterator
+from contextlib import AbstractContextManager
+from dataclasses import dataclass
+from weakref import WeakKeyDictionary
+
+import pulumi
+
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.errors import InvalidConfigError, Violation
+from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.subject import advice_for
+
+
+@dataclass(frozen=True, kw_only=True)
+class HostUse:
+    """A member of a cluster, and one value by which its host is recognised."""
+
+    cluster: str
+    member: str
+    key: str  # of the member in the configuration
+    value: object
+
+
+# One process can run several stacks. A plugin has no root resource, and serves one run.
+_clusters_of_stacks: WeakKeyDictionary[pulumi.Resource, list[LateSpec]] = WeakKeyDictionary()
+_clusters_of_plugin: list[LateSpec] = []
+
+
+def add_cluster(late: LateSpec) -> list[LateSpec]:
+    """Returns the clusters that the program has created before; RunError if one has this name."""
+    clusters = _clusters_of_program()
+    name = late.spec.name
+    if any(other.spec.name == name for other in clusters):
+        raise pulumi.RunError(
+            f"name: the stack {pulumi.get_stack()} has two clusters with the name {name!r}. "
+            "Give each cluster its own name"
+        )
+    clusters.append(late)
+    return clusters[:-1]
+
+
+def own_advice(desired: Desired) -> AbstractContextManager[None]:
+    """In this context, command lines are for this cluster of the program."""
+    return advice_for(desired, has_neighbours=len(_clusters_of_program()) > 1)
+
+
+def _clusters_of_program() -> list[LateSpec]:
+    stack = pulumi.runtime.get_root_resource()
+    return _clusters_of_stacks.setdefault(stack, []) if stack else _clusters_of_plugin
+
+
+async def refuse_shared_hosts(late: LateSpec, earlier: list[LateSpec], memory: Memory) -> None:
+    """RunError if another cluster of the program, or of the state, has one of these hosts."""
+    spec = await late.checked()
+    others = [use for other in earlier for use in _host_uses(await other.checked())]
+    others += [use for use in _recorded_uses(memory) if use.cluster != spec.name]
+    by_value = {use.value: use for use in reversed(others)}
+    violations = {
+        use.member: _shared_host(use, by_value[use.value])
+        for use in _host_uses(spec)
+        if use.value in by_value
+    }
+    if violations:
+        raise pulumi.RunError(str(InvalidConfigError(late.title, list(violations.values()))))
+
+
+def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
+    """A value that is not known yet equals no other one."""
+    for name, member in spec.members.items():
+        login: tuple[object, ...] = (member.address, 22, None)
+        if isinstance(member, SshMember):
+            # With another port or jump host, the same address can be another host.
+            route = spec.ssh.route_of(member)
+            way = route.jump.address if route.jump else route.proxy_command
+            login = (member.ssh_address or member.address, member.port, way)
+            yield HostUse(cluster=spec.name, member=name, key="host_key", value=member.host_key)
+        yield HostUse(cluster=spec.name, member=name, key="address", value=login)
+
+
+def _recorded_uses(memory: Memory) -> Iterator[HostUse]:
+    """The existing hosts from which Pulumi has not uninstalled etcd yet."""
+    for urn, resource in memory.resources.items():
+        if export.EXISTING_HOST in urn and stack_state.resource_name(urn).endswith(export.VACATE):
+            desired = json.loads(resource["outputs"]["stdin"])
+            [member] = desired["members"]
+            host_key = member["host"]["host_key"]
+            yield HostUse(
+                cluster=desired["cluster"], member=member["name"], key="host_key", value=host_key
+            )
+
+
+def _shared_host(own: HostUse, other: HostUse) -> Violation:
+    return Violation(
+        key=key_path(("members", own.member, own.key)),
+        value=None,
+        problem=f"is also the host of {other.member} in the cluster {other.cluster}, "
+        "and a host runs one member",
+        fix=f"write another host, or first remove {other.member} there and run 'pulumi up'. "
+        f"If {other.cluster} is the former name of this cluster, restore that name",
+    )

@@ -1,0 +1,238 @@
+"""Lets changes wait until another stack has run them.
+
+It also records what this stack runs, for stacks that follow it.
+"""
+
+from collections.abc import Mapping
+from datetime import UTC, datetime
+from typing import Any
+
+import pulumi
+
+from etcd_cluster.components.cluster.cluster import RunningCluster
+from etcd_cluster.components.component import run_in_thread
+from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown_in_preview
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.stack_state import (
+    UnreadableStackError,
+    last_outputs,
+    own_name,
+    resource_name,
+)
+from etcd_cluster.config.promotion import Promotion
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.stack_names import backend_name, is_outputs_file
+from etcd_cluster.operations.commands.shared.histories import whole_history
+from etcd_cluster.operations.commands.shared.other_stacks import (
+    counterpart_in_export,
+    read_counterpart,
+)
+from etcd_cluster.operations.environments import gate
+from etcd_cluster.operations.environments.history import (
+    OUTPUT,
+    History,
+    history_from_outputs,
+    timestamp,
+    with_health_check,
+)
+from etcd_cluster.operations.environments.history_gaps import completed_history
+from etcd_cluster.operations.environments.profiles import effective_history
+from etcd_cluster.operations.environments.values import PROFILE, PROFILE_KEYS, comparable_values
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack.clusters import RecordedCluster
+from etcd_cluster.operations.stack.export import ROLLOUT, export_stack
+from etcd_cluster.operations.stack.project import promotion_circle
+
+# The output with each reason that was written with a change, by time.
+OVERRIDES = "promotion_overrides"
+
+
+def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -> None:
+    """Records since when the cluster runs each value."""
+    last = memory.last
+    former = _own_history(memory)
+    overrides: Mapping[str, str] = last.get(OVERRIDES) or {}
+    reason = spec.promotion.reason if spec.promotion else ""
+
+    def outputs_after(rollout: list[Any]) -> pulumi.Input[tuple[History, Mapping[str, str]]]:
+        _, waiting, left_out, is_applied = rollout
+        if waiting or left_out or not is_applied:
+            return last.get(OUTPUT) or {}, overrides
+        now = datetime.now(UTC)
+        history = with_health_check(former, comparable_values(spec), now)
+        has_changed = effective_history(history) != effective_history(former)
+        used = {timestamp(now): reason} if has_changed and _is_unused(reason, last) else {}
+        recorded = history, {**overrides, **used}
+        has_new_time = history != former
+        return unknown_in_preview(recorded) if has_new_time and is_bound_to_plan() else recorded
+
+    rollout = pulumi.Output.all(
+        cluster.cluster_id, cluster.waiting, cluster.left_out, cluster.applied
+    )
+    outputs = rollout.apply(outputs_after)
+    memory.outputs[OUTPUT] = outputs[0]
+    if overrides or reason:
+        memory.outputs[OVERRIDES] = outputs[1]
+
+
+def _is_unused(reason: str, last: Mapping[str, Any]) -> bool:
+    """Whether `promotion.override` has a reason that has allowed no change yet."""
+    overrides = last.get(OVERRIDES) or {}
+    return bool(reason) and reason not in overrides.values()
+
+
+def _own_history(memory: Memory) -> History:
+    history: History = memory.last.get(OUTPUT) or {}
+    try:
+        return whole_history(_backend_name(pulumi.get_stack()), memory.cluster, history)
+    except OperationError:
+        # pulumi may not be on PATH. The engine has the state too, but without its times.
+        return completed_history(history, _own_resources(memory), datetime.now(UTC))
+
+
+def _own_resources(memory: Memory) -> list[Mapping[str, Any]]:
+    """The engine names no parents, but the name of each resource begins with its cluster."""
+    prefix = f"{memory.cluster}-"
+    resources = memory.resources.items()
+    return [resource for urn, resource in resources if resource_name(urn).startswith(prefix)]
+
+
+def check_changes(spec: ClusterSpec, memory: Memory) -> None:
+    """RunError if a change of this run has to wait for another stack."""
+    promotion = spec.promotion
+    if promotion is None:
+        return
+    changes = _gated_changes(spec, promotion, memory)
+    has_override = _is_unused(promotion.reason, memory.last)
+    source = gate.describe_source(promotion.source)
+    if changes and has_override:
+        lines = "".join(f"\n  {change}" for change in changes)
+        pulumi.log.warn(
+            f"promotion.override allows this change, so {source} was not checked: "
+            f"{promotion.reason}{lines}"
+        )
+        return
+    reasons = _reasons_to_wait(promotion, changes, memory)
+    if reasons and changes:
+        raise pulumi.RunError(
+            gate.refusal_text(pulumi.get_stack(), promotion.source, reasons, promotion.reason)
+        )
+    if reasons:
+        pulumi.log.warn(
+            "the next change of release or settings will be refused until this is repaired: "
+            f"{reasons[0]}"
+        )
+    elif has_override:
+        pulumi.log.warn(
+            "promotion.override is set, but no change of this run has to wait. "
+            f"Remove it, or a later change can pass without a check of {source}"
+        )
+
+
+def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> list[gate.Change]:
+    """The changes of this run that have to wait; none in a new or a restored cluster."""
+    cluster_id = memory.last.get("cluster_id")  # the own program of a user need not export it
+    history = _own_history(memory)
+    if not history:
+        if cluster_id:
+            pulumi.log.warn(
+                "promotion is not checked in this run, "
+                f"because an earlier version of this program changed {pulumi.get_stack()} last. "
+                "This run records what the cluster runs, and the next change is checked"
+            )
+        return []
+    changes = gate.gated_changes(history, comparable_values(spec), promotion.exceptions)
+    if changes and cluster_id and _accepts_restored_cluster(spec, cluster_id, memory):
+        pulumi.log.warn(
+            "promotion is not checked in this run, "
+            f"because restored_cluster is {spec.restored_cluster}, "
+            f"and the last run had the cluster {cluster_id}. "
+            "If you did not restore a snapshot since then, remove restored_cluster"
+        )
+        return []
+    return changes
+
+
+def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memory) -> bool:
+    """Whether this is the one run that accepts the cluster in `restored_cluster`.
+
+    The key may stay in the configuration. After a later `restore` it names a cluster that is gone.
+    """
+    last_restored = memory.recorded_input(ROLLOUT).get("restored_cluster")
+    if spec.restored_cluster in {None, last_cluster, last_restored}:
+        return False
+    if not spec.probe:
+        return True
+    from etcd_cluster.components.cluster.probe import cluster_ids  # noqa: PLC0415  slow to import
+
+    on_hosts = run_in_thread(cluster_ids(_backend_name(pulumi.get_stack()), spec.name))
+    # Without any ID, the cluster may have been restored onto new hosts.
+    return not on_hosts or spec.restored_cluster in on_hosts
+
+
+def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change], memory: Memory) -> list[str]:
+    """Why the changes have to wait. Without changes, why the next one would have to."""
+    other = promotion.source
+    # The files of stacks describe only stack clusters.
+    if memory.is_stack_cluster and (stacks := promotion_circle(own_name(), other)):
+        order = " waits for ".join(stacks)
+        problem = f"promotion.from makes a circle, in which no stack can change first: {order}"
+        return [f"{problem}; remove promotion from one of these stacks"]
+    try:
+        source = _source_cluster(other, memory, has_changes=bool(changes))
+        history = history_from_outputs(other, source.memory)
+        if any(change.key in {PROFILE, *PROFILE_KEYS} for change in changes):
+            history = whole_history(_backend_name(other), source.name, history)
+    except OperationError as error:
+        return [str(error)]
+    if reasons := gate.reasons_to_wait(changes, promotion, history, datetime.now(UTC)):
+        return reasons
+    if changes and not is_outputs_file(other):
+        return _health_issues(other, source.name)
+    return []
+
+
+def _backend_name(stack: str) -> str:
+    return stack if is_outputs_file(stack) else backend_name(stack, own_name())
+
+
+def _source_cluster(other: str, memory: Memory, *, has_changes: bool) -> RecordedCluster:
+    """The cluster that this one follows.
+
+    With another passphrase, the engine returns only the outputs of that stack, and so only the
+    memory of its stack cluster. The program `pulumi` shows all clusters, but is slower.
+    """
+    own = RecordedCluster(name=memory.cluster, is_stack_cluster=memory.is_stack_cluster)
+    if is_outputs_file(other):
+        return read_counterpart(other, own)
+    stack_cluster = RecordedCluster(name="", memory=_stack_outputs(other))
+    if own.is_stack_cluster and OUTPUT in stack_cluster.memory and not has_changes:
+        return stack_cluster
+    try:
+        exported = export_stack(_backend_name(other), secrets=False)
+    except OperationError:
+        if own.is_stack_cluster:  # pulumi may not be on PATH
+            return stack_cluster
+        raise
+    return counterpart_in_export(other, exported, own)
+
+
+def _stack_outputs(other: str) -> Mapping[str, Any]:
+    try:
+        return last_outputs(other)
+    except UnreadableStackError as error:
+        if not error.is_missing:
+            raise OperationError(str(error)) from None
+        raise OperationError(
+            f"the stack {error.stack} does not exist; correct promotion.from, or create the stack"
+        ) from None
+
+
+def _health_issues(other: str, cluster: str) -> list[str]:
+    """The members of the other stack that are unhealthy now; none if its hosts are unreachable."""
+    from etcd_cluster.components.cluster import probe  # noqa: PLC0415  slow to import
+
+    issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), cluster))
+    if why_unchecked:
+        pulumi.log.info(f"the members of {other} were not checked: {why_unchecked}")
+    return issues

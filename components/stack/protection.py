@@ -1,0 +1,51 @@
+"""Protects a cluster against an old program, and against `pulumi destroy`."""
+
+import pulumi
+
+from etcd_cluster.components.stack.memory import Memory, sentinel_name
+from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+from etcd_cluster.operations.stack import version
+from etcd_cluster.version import VERSION
+
+Resources = list[pulumi.Input[pulumi.Resource]]
+
+
+def record_version(memory: Memory) -> None:
+    """Records the version of this program; RunError if a later version has changed the cluster."""
+    if refusal := version.version_refusal(pulumi.get_stack(), memory.last):
+        raise pulumi.RunError(str(refusal))
+    memory.outputs[version.OUTPUT] = VERSION
+
+
+def create_sentinel(
+    resource_name: str, memory: Memory, opts: pulumi.ResourceOptions
+) -> pulumi.Stash:
+    """A resource that is deleted only with the cluster. It stores the name of the cluster."""
+    name = sentinel_name(resource_name, is_stack_cluster=memory.is_stack_cluster)
+    options = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["input"]))
+    return pulumi.Stash(name, input=memory.cluster, opts=options)
+
+
+def protect_data(spec: ClusterSpec, opts: pulumi.ResourceOptions, *, is_wanted: bool) -> None:
+    """Makes `pulumi destroy` fail before anything is deleted, if that is wanted.
+
+    `is_wanted` is the option `protect` of the component. Protected data volumes need it too.
+
+    `opts` makes the protected resource depend on all others, so Pulumi deletes it first, and fails.
+    Otherwise, Pulumi would delete VMs, certificates and authorities before it fails at a volume.
+    Its error has the name of the protected resource, so this name is the setting.
+    """
+    has_volumes = any(isinstance(member, LibvirtMember) for member in spec.members.values())
+    has_protected_volumes = has_volumes and spec.machine.protect_data
+    name = f"{spec.name}-machine.protect_data"
+    other_name = f"{spec.name}-opts.protect"
+    if is_wanted:
+        name, other_name = other_name, name
+    aliases = [pulumi.Alias(name=other_name)]
+    if not spec.by_name:
+        aliases.append(pulumi.Alias(name=other_name, parent=pulumi.ROOT_STACK_RESOURCE))
+    own_options = pulumi.ResourceOptions(
+        protect=is_wanted or has_protected_volumes, aliases=aliases
+    )
+    options = pulumi.ResourceOptions.merge(opts, own_options)
+    pulumi.Stash(name, input=spec.machine.protect_data, opts=options)

@@ -1,0 +1,92 @@
+"""Requests to members that are not taken over yet: their checksums, and the snapshot."""
+
+import asyncio
+import json
+
+from etcd_cluster.operations.apply.scripts import etcdctl_seconds
+from etcd_cluster.operations.errors import ChangedError, RefusalError, ScriptError
+from etcd_cluster.operations.observe.adoption.former_etcd import request_variables
+from etcd_cluster.operations.plan.adoption.look import former_etcds
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.observed import Observation
+
+SNAPSHOT = "before-adoption.db"
+REPLACE_MEMBER = ByHand(
+    task="replace_former_member",
+    words="remove the member with the other checksum, and add it again without data",
+)
+
+
+async def ask_former(
+    name: str, former: FormerEtcd, arguments: str, desired: Desired, hosts: Hosts
+) -> str:
+    """The output of etcdctl with these arguments."""
+    variables = {**_variables(name, former, desired), "ARGUMENTS": arguments}
+    return await hosts.run(name, Script("adoption_request", variables))
+
+
+async def compare_data(seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    """RefusalError if members have different data at one revision.
+
+    The unit of this program compares them at each start, and would stop a member for good.
+    """
+    formers = former_etcds(seen)
+    if len(formers) < len(desired.members) or len(formers) == 1:
+        return
+    revision = min(status.revision for status in seen.statuses.values())
+    try:
+        hashes = await _read_hashes(formers, revision, desired, hosts)
+    except ScriptError as error:
+        if "compacted" not in error.stderr:
+            raise
+        hashes = await _read_hashes(formers, 0, desired, hosts)  # nothing was written since then
+    if len({covered for covered, _ in hashes.values()}) > 1:
+        raise ChangedError("the members were not at one revision when their data were compared")
+    if len({checksum for _, checksum in hashes.values()}) > 1:
+        checksums = ", ".join(f"{name} {checksum}" for name, (_, checksum) in hashes.items())
+        raise RefusalError(
+            f"the members have different data at the revision {revision}. "
+            f"Their checksums are: {checksums}. No member was taken over.",
+            way(REPLACE_MEMBER, AGAIN),
+        )
+
+
+async def _read_hashes(
+    formers: dict[str, FormerEtcd], revision: int, desired: Desired, hosts: Hosts
+) -> dict[str, tuple[tuple[int, int], int]]:
+    """For each member: the first and the last revision of its checksum, and the checksum."""
+    arguments = f"-w json endpoint hashkv --rev={revision}"
+    outputs = await asyncio.gather(
+        *(ask_former(name, former, arguments, desired, hosts) for name, former in formers.items())
+    )
+    hashes = {}
+    for name, output in zip(formers, outputs, strict=True):
+        answer = json.loads(output)[0]["HashKV"]
+        covered = (answer.get("compact_revision", 0), revision or answer["header"]["revision"])
+        hashes[name] = (covered, answer.get("hash", 0))
+    return hashes
+
+
+async def keep_former_snapshot(
+    name: str, former: FormerEtcd, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Keeps a verified snapshot on the host of this member, and prints its path."""
+    variables = {
+        **_variables(name, former, desired),
+        "RELEASE": desired.target(name).revision.release,
+        "NAME": SNAPSHOT,
+        "SIZE": str(seen.statuses[name].db_size),
+    }
+    path = await hosts.run(name, Script("adoption_snapshot", variables))
+    print_progress(
+        f"verified snapshot from before the takeover on the host of {name}: {path.strip()}"
+    )
+
+
+def _variables(name: str, former: FormerEtcd, desired: Desired) -> dict[str, str]:
+    return request_variables(former, desired, name, int(etcdctl_seconds(desired)))

@@ -1,0 +1,199 @@
+"""Takes over one member of a running cluster, and gives it back if it is not healthy afterwards."""
+
+import json
+from functools import partial
+from typing import NoReturn
+
+from etcd_cluster.etcd.render import render_initial
+from etcd_cluster.operations.apply.adoption.checks import (
+    ask_former,
+    compare_data,
+    keep_former_snapshot,
+)
+from etcd_cluster.operations.errors import ChangedError, NotHealthyError, ScriptError
+from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, FormerEtcd, adopted_token
+from etcd_cluster.operations.state.adoption.stages import is_former_running, unfinished_takeover
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, ByHand, way
+from etcd_cluster.operations.state.health import HealthIssue, health_issues
+from etcd_cluster.operations.state.member_list import without_members
+from etcd_cluster.operations.state.observed import Identity, Observation, minor_version
+
+LOCKED = 75  # exit code: another run has the host, so the script has changed nothing
+STOP_SECONDS = 90  # a kubelet reads its manifests every 20 s, and gives a pod 30 s to end
+REMOVE_CAUSE = way(
+    ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP
+)
+
+
+async def apply_adoption_step(
+    step: Step, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Does the step. An OperationError has the reason if that fails."""
+    name = step.members[0]
+    takeover = unfinished_takeover(seen[name], desired)
+    former = takeover.former if takeover else seen[name].former
+    if former is None:
+        raise ChangedError(f"the former etcd of {name} does not run any more")
+    if isinstance(step, TakeOver):
+        await _take_over(step, former, seen, desired, hosts)
+    elif isinstance(step, GiveBack):
+        await _give_back(name, former, _without_unhealthy_others(name, seen, desired), hosts)
+    else:
+        successor = seen.statuses[step.members[1]].member_id
+        await ask_former(name, former, f"move-leader {successor}", desired, hosts)
+
+
+async def _take_over(
+    step: TakeOver, former: FormerEtcd, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    name = step.members[0]
+    host = seen[name]
+    is_new = unfinished_takeover(host, desired) is None
+    if step.after_snapshot:
+        await compare_data(seen, desired, hosts)
+        await keep_former_snapshot(name, former, seen, desired, hosts)
+    if is_new:
+        # The last observation can be minutes old, and leadership may just have moved.
+        await wait_healthy(desired, hosts, "step", stable_seconds=0)
+    checked = _without_unhealthy_others(name, seen, desired)
+    # After a killed run, the member may vote again, and the cluster may need its vote.
+    if is_new or host.status is None:
+        try:
+            await hosts.run(name, _take_over_script(name, former, desired, is_new=is_new))
+        except ScriptError as error:
+            if error.code == LOCKED or (step.is_final and not is_new):
+                raise
+            await _fail_after_giving_back(name, former, f"{error}\n", checked, hosts)
+    try:
+        await wait_healthy(checked, hosts, "step", partial(_issues_after_takeover, name, former))
+    except NotHealthyError as error:
+        if name not in error.unhealthy:
+            raise
+        if not step.is_final:
+            await _fail_after_giving_back(name, former, error.problem, checked, hosts)
+        await _finish(name, former, desired, hosts, is_healthy=False)
+        raise _final_error(name, former, error) from None
+    await _finish(name, former, desired, hosts, is_healthy=True)
+
+
+def _without_unhealthy_others(name: str, seen: Observation, desired: Desired) -> Desired:
+    """After a killed run, others can be down. This member has not caused that."""
+    unhealthy = frozenset(issue.member for issue in health_issues(seen, desired))
+    return without_members(seen, desired, unhealthy - {name})
+
+
+def _issues_after_takeover(
+    name: str, former: FormerEtcd, seen: Observation, desired: Desired
+) -> tuple[HealthIssue, ...]:
+    issues = health_issues(seen, desired)
+    if issues:
+        return issues
+    if is_former_running(seen[name], former):
+        return (HealthIssue(member=name, words="its former etcd still runs"),)
+    status = seen.statuses[name]
+    if (status.cluster_id, status.member_id) != (former.cluster_id, former.member_id):
+        return (HealthIssue(member=name, words="it has another ID than before", final=True),)
+    return ()
+
+
+async def _finish(
+    name: str, former: FormerEtcd, desired: Desired, hosts: Hosts, *, is_healthy: bool
+) -> None:
+    package = former.process.package
+    variables = {
+        **_former_variables(former, desired),
+        "PACKAGE": package,
+        "IS_HEALTHY": "yes" if is_healthy else "",
+    }
+    if complaint := (await hosts.run(name, Script("adoption_finish", variables))).strip():
+        print_progress(
+            f"{name}: the package {package} was not removed, and its next upgrade restarts the "
+            f"member. Run 'apt-get remove {package}' on the host. dpkg has printed: {complaint}"
+        )
+
+
+async def _give_back(name: str, former: FormerEtcd, desired: Desired, hosts: Hosts) -> None:
+    await hosts.run(name, Script("adoption_give_back", _former_variables(former, desired)))
+    # The stack that gives a member back has not lost it to another one.
+    await wait_healthy(desired.model_copy(update={"known_cluster": ""}), hosts, "step")
+
+
+async def _fail_after_giving_back(
+    name: str, former: FormerEtcd, problem: str, desired: Desired, hosts: Hosts
+) -> NoReturn:
+    print_progress(f"{name}: the takeover has failed, giving the member back to its former etcd")
+    report = (
+        f"the takeover of {name} has failed:\n{problem}{name} was given back to its former etcd"
+    )
+    try:
+        await _give_back(name, former, desired, hosts)
+    except NotHealthyError as error:
+        reasons = "".join(f"{issue.headline}\n" for issue in error.issues)
+        repair = ByHand(task="repair_former", words="repair these members", members=(name,))
+        others = way(UP, when="that is not possible", note="Its refusal has the other ways.")
+        raise NotHealthyError(f"{report}, but:\n{reasons}", way(repair, UP), others) from None
+    about_others = (
+        "Members that were taken over before stay so. The remaining ones were not changed."
+    )
+    raise NotHealthyError(f"{report}, and is healthy again. {about_others}", REMOVE_CAUSE) from None
+
+
+def _final_error(name: str, former: FormerEtcd, error: NotHealthyError) -> NotHealthyError:
+    problem = (
+        f"{error.problem}{name} is not given back, because etcd {minor_version(former.version)} "
+        "may not be able to read its data any more. Its host has a snapshot from just before."
+    )
+    return NotHealthyError(problem, *error.fix, issues=error.issues)
+
+
+def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:
+    """The variables of shell/adoption.sh."""
+    process = former.process
+    return {
+        "TOKEN": adopted_token(desired.token_prefix, former.cluster_id),
+        "STARTER": process.starter,
+        "FILES": " ".join(process.files),
+        "DATA": process.data,
+        "LOG": process.log,
+        "DISK": process.disk,
+        "OWNER": process.owner,
+        "FORMER_REVISION": former.revision,
+        "MANIFESTS": MANIFESTS,
+        "STOP_SECONDS": str(min(STOP_SECONDS, int(desired.limits.step / 2))),
+    }
+
+
+def _take_over_script(name: str, former: FormerEtcd, desired: Desired, *, is_new: bool) -> Script:
+    if former.server is None or former.peer is None:
+        raise ChangedError(f"the former etcd of {name} has no certificates any more")
+    shared = _former_variables(former, desired)
+    token = shared["TOKEN"]
+    identity = Identity(cluster_id=former.cluster_id, member_id=former.member_id, token=token)
+    by_hand = {
+        "PROGRAM": former.process.program,
+        "MINOR": minor_version(former.version),
+        "METRICS_PORT": str(desired.metrics_port),
+    }
+    variables = {
+        **shared,
+        **desired.target(name).revision.variables,
+        "PID": str(former.process.pid) if is_new else "",
+        "RECORD": former.model_dump_json(),
+        "GIVE_BACK": Script("adoption_by_hand", {**shared, **by_hand}).text,
+        "INITIAL": render_initial(
+            desired.voters, desired.member(name), state="existing", token=token
+        ),
+        "IDENTITY": json.dumps(identity.model_dump()),
+        "SERVER_CRT": former.server.path,
+        "SERVER_KEY": former.server.key_path,
+        "PEER_CRT": former.peer.path,
+        "PEER_KEY": former.peer.key_path,
+    }
+    return Script("adoption_take_over", variables)

@@ -1,0 +1,122 @@
+"""Reloads a client, and finds out whether it works."""
+
+from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
+from math import ceil
+
+from etcd_cluster.operations.errors import UnreachableError
+from etcd_cluster.operations.observe.client_hosts.read import observe_client
+from etcd_cluster.operations.observe.wait import EVERY, QUIET, STABLE_SECONDS
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.client_script import client_script
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.client_hosts.hosts import ClientTarget, ObservedClientHost
+from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY
+from etcd_cluster.operations.state.desired import Desired
+
+TRY_SECONDS = 5  # for each member
+SPARE = 20  # seconds for a script, besides those of its command
+TIMED_OUT = {"124", "137"}  # exit codes of `timeout`
+
+
+class ClientFailedError(Exception):
+    """Why a client does not work."""
+
+
+async def try_files(target: ClientTarget, endpoints: Sequence[str], hosts: Hosts) -> str:
+    """The errors if no member accepts the desired files from this host; empty if one does."""
+    texts = target.texts
+    script = client_script(
+        "try",
+        target,
+        CA=texts[CA],
+        CERTIFICATE=texts[CERTIFICATE],
+        KEY=texts[KEY],
+        URLS=" ".join(endpoints),
+        SECONDS_EACH=str(TRY_SECONDS),
+    )
+    printed = await hosts.run(target.name, script, TRY_SECONDS * len(endpoints) + SPARE)
+    return "" if printed.strip() == "ok" else printed
+
+
+async def reload_client(target: ClientTarget, hosts: Hosts) -> None:
+    """Runs `reload` once; ClientFailedError if it fails."""
+    client = target.client
+    if failure := await _run_command(target, client.reload, client.timeout, hosts):
+        raise ClientFailedError(f"clients.{client.name}.reload {failure}")
+
+
+async def wait_for_check(target: ClientTarget, hosts: Hosts) -> None:
+    """Repeats `check` until it passes; ClientFailedError after the timeout."""
+
+    async def run_check(seconds_left: float) -> str:
+        failure = await _run_command(target, target.client.check, seconds_left, hosts)
+        return failure and f"clients.{target.client.name}.check {failure}"
+
+    await _wait_until_passed(run_check, target, hosts)
+
+
+async def wait_until_ready(
+    target: ClientTarget, desired: Desired, hosts: Hosts, ending: Collection[str] = ()
+) -> None:
+    """Waits for an API server with the flags of its manifest, after the `ending` processes."""
+
+    async def ask_api_server(_seconds_left: float) -> str:
+        return _why_not_ready(await observe_reachable(target, desired, hosts), ending)
+
+    await _wait_until_passed(ask_api_server, target, hosts)
+
+
+async def observe_reachable(
+    target: ClientTarget, desired: Desired, hosts: Hosts
+) -> ObservedClientHost:
+    """The host; UnreachableError if it does not answer."""
+    host = await observe_client(target, hosts, desired.limits.observe)
+    if host.unreachable:
+        raise UnreachableError(target.name, host.unreachable)
+    return host
+
+
+def _why_not_ready(host: ObservedClientHost, ending: Iterable[str]) -> str:
+    server = host.api_server
+    if server is None:
+        return "the manifest of the API server does not exist any more"
+    if not server.processes:
+        return "no API server runs. 'journalctl -u kubelet' and 'crictl ps --all' show why"
+    has_former_flags = bool(server.flags) and not server.runs_manifest
+    if has_former_flags or not set(ending).isdisjoint(server.processes):
+        return "the kubelet has not restarted the API server"
+    return "" if server.is_ready else f"the API server is not ready: {server.answer}"
+
+
+async def _wait_until_passed(
+    check: Callable[[float], Awaitable[str]], target: ClientTarget, hosts: Hosts
+) -> None:
+    """Like a member, a client must pass twice in a row: a reload can take effect late."""
+    limit = target.client.timeout
+    end = hosts.clock() + limit
+    report_at = hosts.clock() + QUIET
+    has_passed = False
+    while True:
+        failure = await check(max(end - hosts.clock(), min(limit, TRY_SECONDS)))
+        if has_passed and not failure:
+            return
+        has_passed = not failure
+        if failure and hosts.clock() >= end:
+            key = f"clients.{target.client.name}.timeout"
+            raise ClientFailedError(f"after {key}, {limit:g} s: {failure}")
+        if failure and hosts.clock() >= report_at:
+            print_progress(f"waiting: {target.name}: {failure.splitlines()[0]}")
+            report_at = hosts.clock() + 2 * EVERY
+        await hosts.sleep(STABLE_SECONDS)
+
+
+async def _run_command(target: ClientTarget, command: str, seconds: float, hosts: Hosts) -> str:
+    """How the command has failed; empty if it has succeeded."""
+    limit = ceil(seconds)
+    script = client_script("command", target, COMMAND=command, SECONDS_EACH=str(limit))
+    code, _, output = (await hosts.run(target.name, script, limit + SPARE)).partition("\n")
+    if code == "0":
+        return ""
+    ending = f"did not end within {limit} s" if code in TIMED_OUT else f"has the exit code {code}"
+    lines = "".join(f"\n  {line}" for line in output.strip().splitlines())
+    return f"{ending}{lines and ', and this output:'}{lines}"

@@ -1,0 +1,93 @@
+"""Changes a password in etcd and on the hosts of its client, or in neither place."""
+
+from dataclasses import dataclass, field
+
+from pydantic import SecretStr
+
+from etcd_cluster.operations.apply.accounts import apply_account_step, can_log_in
+from etcd_cluster.operations.apply.client_hosts.update import update_client
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
+from etcd_cluster.operations.plan.accounts.steps import ChangePassword
+from etcd_cluster.operations.plan.client_hosts.steps import UpdateClient
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.client_script import client_script
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.client_hosts.hosts import client_targets
+from etcd_cluster.operations.state.client_hosts.texts import PASSWORD
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+
+async def change_password(
+    step: ChangePassword, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    former = await _former_state(step, seen, desired, hosts)
+    await apply_account_step(step, seen, desired, hosts)
+    if former is None:  # no host could log in, so the new password stays in any case
+        for update in step.updates:
+            await update_client(update, seen, desired, hosts)
+        return
+    rollback = _PasswordRollback(step, seen, former, hosts)
+    try:
+        for update in step.updates:
+            await update_client(update, seen, desired, hosts, rollback.apply)
+            rollback.updated.append(update)
+    except OperationError:
+        await rollback.apply()
+        raise
+
+
+async def _former_state(
+    step: ChangePassword, seen: Observation, desired: Desired, hosts: Hosts
+) -> Desired | None:
+    """The desired state with the password that works now; None if no host has it."""
+    targets = client_targets(desired)
+    for update in step.updates:
+        [name] = update.members
+        words = (await hosts.run(name, client_script("password", targets[name]))).split()
+        if len(words) != 1 or not words[0].isprintable():
+            continue
+        former = _with_password(desired, step.user, SecretStr(words[0]))
+        if await can_log_in(step.user, seen, former, hosts):
+            return former
+    return None
+
+
+def _with_password(desired: Desired, name: str, password: SecretStr) -> Desired:
+    """The desired state with only this client."""
+    [user] = [user for user in desired.users if user.name == name]
+    [client] = [client for client in desired.declared if client.name == name]
+    user = user.model_copy(update={"password": password})
+    client = client.model_copy(update={"files": {**client.files, PASSWORD: password}})
+    return desired.model_copy(update={"users": (user,), "declared": (client,)})
+
+
+@dataclass
+class _PasswordRollback:
+    """Gives the former password to etcd, and to the hosts that have the new one."""
+
+    step: ChangePassword
+    seen: Observation
+    former: Desired
+    hosts: Hosts
+    updated: list[UpdateClient] = field(default_factory=list)
+    has_begun: bool = False
+
+    async def apply(self) -> None:
+        if self.has_begun:
+            return
+        self.has_begun = True
+        await apply_account_step(self.step, self.seen, self.former, self.hosts)
+        print_progress(f"{self.step.user} has its former password in etcd again")
+        if not self.updated:
+            return
+        seen = await with_client_hosts(self.seen, self.former, self.hosts)
+        for update in self.updated:
+            back = update.model_copy(update={"files": (PASSWORD,), "reason": "the former password"})
+            print_progress(str(back))
+            try:
+                await update_client(back, seen, self.former, self.hosts)
+            except OperationError as error:  # the other hosts still need it
+                print_progress(error.problem)

@@ -1,0 +1,285 @@
+"""Changes the files of a client on one host, and brings the former ones back if its check fails."""
+
+from collections.abc import Awaitable, Callable, Collection
+from dataclasses import dataclass
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.apply.client_hosts import checks
+from etcd_cluster.operations.apply.client_hosts.checks import ClientFailedError
+from etcd_cluster.operations.apply.client_hosts.names import require_names
+from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
+from etcd_cluster.operations.plan.client_hosts.problems import remove_host_way, repair_action
+from etcd_cluster.operations.plan.client_hosts.steps import (
+    ClientStep,
+    StartApiServers,
+    StopApiServers,
+    UpdateClient,
+)
+from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.client_script import client_script, file_lines
+from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
+from etcd_cluster.operations.ssh.script import CHANGED, Script
+from etcd_cluster.operations.state.client_hosts.hosts import (
+    ENDPOINTS,
+    MANIFEST,
+    ClientRecord,
+    ClientTarget,
+    ObservedClientHost,
+    changed_texts,
+    client_targets,
+    dropped_files,
+    has_other_password,
+    text_digest,
+    uses_other_etcd,
+    with_only_endpoints,
+)
+from etcd_cluster.operations.state.client_hosts.manifest import with_flags
+from etcd_cluster.operations.state.client_hosts.texts import PASSWORD
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, way
+from etcd_cluster.operations.state.observed import Observation
+
+# Seconds. A kubelet sees a manifest within 20, and kills a pod that has not ended 30 later.
+POD_GRACE = 30
+KUBELET_GRACE = 60
+NO_OTHER = "No other host of a client was changed after it."
+
+
+async def apply_client_step(
+    step: ClientStep, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    if isinstance(step, UpdateClient) and step.keeps_certificates:
+        desired = with_only_endpoints(desired)
+    targets = client_targets(desired)
+    observed = {host.name: host for host in seen.client_hosts}
+    match step:
+        case UpdateClient():
+            await update_client(step, seen, desired, hosts)
+        case StopApiServers():
+            await run_on_hosts(hosts, step.members, lambda name: _stop_script(targets[name]), 120)
+        case StartApiServers():
+            await run_on_hosts(
+                hosts, step.members, lambda name: _start_script(step, targets[name], observed[name])
+            )
+
+
+async def update_client(
+    step: UpdateClient,
+    seen: Observation,
+    desired: Desired,
+    hosts: Hosts,
+    restore_password: Callable[[], Awaitable[None]] | None = None,
+) -> None:
+    """Updates one host. If that fails, `restore_password` gives etcd the former password first."""
+    [host] = [host for host in seen.client_hosts if host.name in step.members]
+    target = client_targets(desired)[host.name]
+    drops_member = len(seen.member_list) > len(step.endpoints)
+    is_enabled = seen.authentication is not None and seen.authentication.is_enabled
+    logs_in = is_enabled and PASSWORD in target.texts and not uses_other_etcd(host, desired)
+    keeps_password = logs_in and restore_password is None
+    await _ClientChange(
+        step, target, host, desired, hosts, drops_member, keeps_password, restore_password
+    ).apply()
+
+
+def _stop_script(target: ClientTarget) -> Script:
+    return client_script("stop", target, GRACE=str(KUBELET_GRACE))
+
+
+def _start_script(step: StartApiServers, target: ClientTarget, host: ObservedClientHost) -> Script:
+    server = host.api_server
+    manifest = ""
+    has_other_endpoints = step.endpoints and set(step.endpoints) != set(host.endpoints)
+    if has_other_endpoints and server and not server.problem:
+        manifest = with_flags(server.manifest, {kubeadm.SERVERS: ",".join(step.endpoints)})
+    return client_script("start", target, NEW_MANIFEST=manifest)
+
+
+@dataclass(frozen=True)
+class _ClientChange:
+    """One step UpdateClient. `before` is its host."""
+
+    step: UpdateClient
+    target: ClientTarget
+    before: ObservedClientHost
+    desired: Desired
+    hosts: Hosts
+    drops_member: bool  # which leaves after this step
+    keeps_password: bool  # also after a failure, because etcd has no other one
+    restore_password: Callable[[], Awaitable[None]] | None
+
+    async def apply(self) -> None:
+        added = set(self.step.endpoints).difference(self.before.endpoints)
+        await require_names(self.target, added, self.desired, self.hosts)
+        if self.before.api_server and self.target.texts and self.step.files:
+            await self._try_files()
+        try:
+            await self._write_and_check()
+        except UnreachableError as error:
+            # Unlike before a change, this is no warning: the change may be the cause.
+            problem = f"{error}. Its files may be changed, and were not checked. {NO_OTHER}"
+            bring_back = way(repair_action(self.target, "host"), UP)
+            raise OperationError(problem, bring_back, remove_host_way(self.target)) from None
+
+    async def _try_files(self) -> None:
+        """/readyz would pass over an open connection, also with files that do not work."""
+        if errors := await checks.try_files(self.target, self.step.endpoints, self.hosts):
+            reach = ByHand(
+                task="reach_members",
+                words=f"make sure that {self.target.host.name} can reach the client port of the "
+                "members, that client_networks has its address, and that its clock is right",
+            )
+            raise OperationError(
+                f"{self.target.name} was not changed, because no member accepts a connection "
+                f"from there with the new files:\n{errors}",
+                way(reach, UP),
+                remove_host_way(self.target, "you keep its files current yourself"),
+            )
+
+    async def _write_and_check(self) -> None:
+        try:
+            await self._run(self._write_script())
+            await self._reload_and_check(self.step.files, self.before)
+        except ScriptError as error:
+            if error.code == CHANGED:
+                raise
+            raise await self._roll_back(f"its files cannot be written: {error.reason}") from None
+        except ClientFailedError as failure:
+            raise await self._roll_back(str(failure)) from None
+        if kept := (await self._run(client_script("finish", self.target))).strip():
+            print_progress(f"{self.target.name}: its former files are in {kept}")
+
+    async def _reload_and_check(self, files: Collection[str], host: ObservedClientHost) -> None:
+        """`host` is from before these files have changed."""
+        ending: tuple[str, ...] = ()
+        if self.step.reload == "reload":
+            await checks.reload_client(self.target, self.hosts)
+        elif self.step.reload == "restart" and host.api_server and MANIFEST not in files:
+            # With another manifest, the kubelet ends them.
+            ending = host.api_server.processes
+            values = {"PROCESSES": " ".join(ending), "GRACE": str(POD_GRACE)}
+            await self.hosts.run(host.name, client_script("restart", self.target, **values), 60)
+        if host.api_server:
+            await checks.wait_until_ready(self.target, self.desired, self.hosts, ending)
+        elif self.target.client.check:
+            await checks.wait_for_check(self.target, self.hosts)
+
+    async def _roll_back(self, reason: str) -> OperationError:
+        """The error of the step, after the former files are back."""
+        name = self.target.name
+        print_progress(f"{name}: {reason}")
+        if self.restore_password:
+            await self.restore_password()
+        staying = PASSWORD if self.keeps_password else ""
+        now = await checks.observe_reachable(self.target, self.desired, self.hosts)
+        files = (await self._run(client_script("undo", self.target, STAY=staying))).split()
+        result = "Its files are the same as before"
+        if files:
+            print_progress(f"{name} has its former files again")
+            result = await self._check_former_files(files, now)
+        if (
+            staying
+            and has_other_password(self.before, self.target)
+            and not has_other_password(now, self.target)
+        ):
+            result += ". Only its password stays new, because etcd does not accept the former one"
+        added = ", ".join(file for file in self._missing_files() if file in now.files)
+        if added and self.before.files:
+            result += f". It keeps the new {added}, which it did not have"
+        elif added:
+            result = f"It had no files before, so it keeps the new ones: {added}"
+        # Otherwise the next run must repeat `reload`, although no file changes then.
+        if files or now.api_server or not now.needs_reload:
+            await self._run(client_script("finish", self.target))
+        return OperationError(f"{name}: {reason}\n{result}. {NO_OTHER}", *self._fix())
+
+    async def _check_former_files(self, files: Collection[str], host: ObservedClientHost) -> str:
+        try:
+            await self._reload_and_check(files, host)
+        except ClientFailedError as failure:
+            return f"It has its former files again, but does not work with them either: {failure}"
+        return "It has its former files again, and works with them"
+
+    def _fix(self) -> Fix:
+        client = self.target.client
+        ways = [way(repair_action(self.target, "client"), UP)]
+        if not self.target.is_kubeadm:
+            correct = ByHand(task="correct_client", words=f"correct clients.{client.name}")
+            ways.append(way(correct, UP, when="its owner, reload, check or timeout is wrong"))
+        if self.drops_member and self.step.keeps_certificates:
+            note = "That run brings them. Change the members after it."
+            when = "it needs new certificates, which this step does not bring"
+            ways.append(way(FORMER_MEMBERS, UP, when=when, note=note))
+        return (*ways, remove_host_way(self.target, "you keep its files current yourself"))
+
+    def _write_script(self) -> Script:
+        texts = {**self.target.texts, ENDPOINTS: ",".join(self.step.endpoints) + "\n"}
+        names = [name for name in self.step.files if name in texts]
+        dropped = [name for name in self.step.files if name not in {*texts, MANIFEST}]
+        server = self.before.api_server
+        return client_script(
+            "write",
+            self.target,
+            WRITE=file_lines(self.target, names),
+            REMOVE=file_lines(self.target, dropped),
+            OWNER=self.target.client.owner,
+            RECORD=self._record().model_dump_json(),
+            RELOAD=self.step.reload,
+            KEEP="yes" if self._replaces_foreign_files() else "",
+            MISSING=" ".join(self._missing_files()),
+            OLD_MANIFEST=text_digest(server.manifest) if server else "",
+            NEW_MANIFEST=self._new_manifest(),
+            **{f"TEXT_{index}": texts[name] for index, name in enumerate(names)},
+        )
+
+    def _new_manifest(self) -> str:
+        server = self.before.api_server
+        if server is None or MANIFEST not in self.step.files:
+            return ""
+        flags = {kubeadm.SERVERS: ",".join(self.step.endpoints)}
+        if self.target.texts:
+            flags |= kubeadm.FILE_FLAGS
+        return with_flags(server.manifest, flags)
+
+    def _record(self) -> ClientRecord:
+        """It has the digests of the files that are the desired ones after this step."""
+        changed = set(changed_texts(self.before, self.target)).difference(self.step.files)
+        texts = {name: text for name, text in self.target.texts.items() if name not in changed}
+        digests = {name: text_digest(text) for name, text in texts.items()}
+        recorded = dict(self.before.record.files)
+        to_remove = set(dropped_files(self.before, self.target)).difference(self.step.files)
+        if self.target.texts:
+            for name in recorded.keys() - self.target.texts.keys() - to_remove:
+                del recorded[name]
+        return ClientRecord(
+            stack=self.desired.token_prefix,
+            check=text_digest(self.target.client.check),
+            files={**recorded, **digests},
+        )
+
+    def _missing_files(self) -> list[str]:
+        """The files of this step that stay also if it fails: the client cannot start without them.
+
+        A client that is set up with other files lacks only those that an earlier run has written.
+        """
+        before = self.before
+        needed = set(self.target.paths)
+        if before.api_server or uses_other_etcd(before, self.desired):
+            is_own = before.record.stack == self.desired.token_prefix
+            needed = {*before.record.files, ENDPOINTS} if is_own else set()
+        return [name for name in self.step.files if name in needed and name not in before.files]
+
+    def _replaces_foreign_files(self) -> bool:
+        """This program has no other copy of them."""
+        before = self.before
+        replaced = set(changed_texts(before, self.target)).intersection(
+            self.step.files, before.files
+        )
+        is_own = before.record.stack == self.desired.token_prefix
+        recorded = before.record.files if is_own else {}
+        return any(before.digest(name) != recorded.get(name) for name in replaced)
+
+    async def _run(self, script: Script) -> str:
+        return await self.hosts.run(self.target.name, script)

@@ -1,0 +1,59 @@
+"""Waits for clients at the end of a run. No member depends on them, so no wait is an error."""
+
+import asyncio
+from collections.abc import Iterable
+
+from etcd_cluster.operations.apply.client_hosts.checks import ClientFailedError, wait_until_ready
+from etcd_cluster.operations.errors import UnreachableError
+from etcd_cluster.operations.observe.client_hosts.read import observe_client
+from etcd_cluster.operations.plan.client_hosts.steps import StartApiServers
+from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.client_hosts.hosts import ClientTarget, client_targets
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+BOOT_PAUSE = 3.0  # seconds between two attempts
+
+
+def started_api_servers(done: Iterable[Step]) -> list[str]:
+    """The API servers that these steps have started."""
+    starts = [step for step in done if isinstance(step, StartApiServers)]
+    return sorted({name for step in starts for name in step.members})
+
+
+async def wait_for_api_servers(
+    names: Iterable[str], desired: Desired, hosts: Hosts
+) -> dict[str, str]:
+    """Why each of them has not become ready; empty for one that has."""
+    targets = client_targets(desired)
+
+    async def wait_for(name: str) -> tuple[str, str]:
+        try:
+            await wait_until_ready(targets[name], desired, hosts)
+        except ClientFailedError as failure:
+            return name, str(failure)
+        except UnreachableError as error:
+            return name, f"the host is unreachable: {error.reason}"
+        return name, ""
+
+    return dict(await asyncio.gather(*map(wait_for, names)))
+
+
+async def wait_for_new_machines(seen: Observation, desired: Desired, hosts: Hosts) -> bool:
+    """Whether a host has answered whose machine may have been created in this run."""
+    targets = client_targets(desired)
+    silent = [targets[host.name] for host in seen.client_hosts if host.unreachable]
+    booting = [one for one in silent if one.host.patience and not one.last_delivered(desired)]
+    return any(await asyncio.gather(*(_wait_for_boot(one, desired, hosts) for one in booting)))
+
+
+async def _wait_for_boot(target: ClientTarget, desired: Desired, hosts: Hosts) -> bool:
+    print_progress(f"waiting: {target.name}: its machine is new, and does not answer yet")
+    end = hosts.clock() + target.host.patience
+    while hosts.clock() < end:
+        if not (await observe_client(target, hosts, desired.limits.observe)).unreachable:
+            return True
+        await hosts.sleep(BOOT_PAUSE)
+    return False

@@ -1,0 +1,137 @@
+"""Does the steps that add, start, promote, remove and record members."""
+
+from urllib.parse import urlsplit
+
+from etcd_cluster.etcd.members import Member, Ports
+from etcd_cluster.etcd.render import render_initial
+from etcd_cluster.operations.apply.members.identity import record_new_member
+from etcd_cluster.operations.apply.members.learner import promote_learner
+from etcd_cluster.operations.apply.members.removal import remove_member
+from etcd_cluster.operations.errors import ChangedError
+from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.steps import (
+    AddLearner,
+    ArchiveData,
+    PromoteLearner,
+    RecordNewMember,
+    RemoveMember,
+    StartLearner,
+    Step,
+)
+from etcd_cluster.operations.ssh import etcdctl
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.links import unlinked_members
+from etcd_cluster.operations.state.member_list import (
+    find_entry,
+    with_joined_members,
+    with_other_members,
+    without_members,
+)
+from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
+from etcd_cluster.operations.state.rebuilds import rebuild_mark
+
+
+async def apply_membership_step(
+    step: Step, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    [name] = step.members
+    match step:
+        case RemoveMember():
+            names_by_url = {member.peer_url: member.name for member in desired.voters}
+            leaving = names_by_url.get(step.peer_url, step.peer_url)
+            through = _best_voter(seen, desired, besides=leaving)
+            await remove_member(_entry_at(seen, step.peer_url), through, seen, desired, hosts)
+        case ArchiveData():
+            await hosts.run(name, Script("archive_data"))
+        case AddLearner():
+            through = _best_voter(seen, desired, besides=name)
+            endpoint = desired.member(through.name).loopback_client_url
+            await etcdctl.add_learner(through.name, endpoint, desired.member(name), hosts)
+        case StartLearner():
+            await hosts.run(name, _start_learner_script(seen, desired, name))
+        case PromoteLearner():
+            entry = _entry_at(seen, desired.member(name).peer_url)
+            through, endpoint = _promoter(seen, desired, name)
+            await promote_learner(entry, name, through, endpoint, desired, hosts)
+        case RecordNewMember():
+            await _check_and_record(name, seen, with_joined_members(seen, desired, name), hosts)
+        case _:
+            raise NotImplementedError(type(step).__name__)
+
+
+def _best_voter(seen: Observation, desired: Desired, *, besides: str) -> ObservedHost:
+    """The voter with quorum that has applied the most entries.
+
+    The member list is changed through its host. A healthy voter comes first. But a learner or an
+    alarm is a health issue of every member, and they still vote.
+    """
+    issues = health_issues(seen, with_other_members(seen, desired, besides))
+    unhealthy = {issue.member for issue in issues}
+    applied = {
+        name: status.applied
+        for name, status in seen.statuses.items()
+        if name != besides and seen[name].has_quorum and not status.learner
+    }
+    if not applied:
+        raise ChangedError(
+            f"{besides} cannot be added, promoted or removed: no other member is healthy"
+        )
+    entry = find_entry(seen.member_list, besides)  # a member that is not configured has only a URL
+    away = entry.name if entry else besides
+
+    def rank(name: str) -> tuple[bool, bool, bool, int, str]:
+        unlinked = unlinked_members(seen, name)  # it leads next, if the leader is removed
+        return unlinked <= {away}, not unlinked, name not in unhealthy, applied[name], name
+
+    return seen[max(applied, key=rank)]
+
+
+def _promoter(seen: Observation, desired: Desired, learner: str) -> tuple[ObservedHost, str]:
+    """The host that promotes the learner, and the member that it asks.
+
+    With authentication, that must be the leader: a follower does not pass on the common name.
+    """
+    voter = _best_voter(seen, desired, besides=learner)
+    through = next((host for host in seen.hosts_with_quorum if host.is_leader), voter)
+    endpoint = desired.member(through.name).loopback_client_url
+    if desired.root_tools and not through.is_leader:  # the leader leaves, or SSH does not reach it
+        urls = {entry.id: entry.client_url for entry in seen.member_list}
+        return through, urls.get(seen.statuses[through.name].leader) or endpoint
+    return through, endpoint
+
+
+def _entry_at(seen: Observation, peer_url: str) -> Entry:
+    entry = find_entry(seen.member_list, peer_url)
+    if entry is None:
+        raise ChangedError(f"the member at {peer_url} is not in the member list any more")
+    return entry
+
+
+def _start_learner_script(seen: Observation, desired: Desired, name: str) -> Script:
+    learner = desired.member(name)
+    # etcd compares the number and the URLs of the initial members with the member list.
+    # It takes the names from that list.
+    others = [_member_of(entry) for entry in seen.member_list if entry.peer_url != learner.peer_url]
+    token = next(identity.token for identity in seen.identities.values())
+    initial = render_initial([*others, learner], learner, state="existing", token=token)
+    variables = {"INITIAL": initial, **desired.target(name).revision.variables}
+    return Script("start_learner", {**variables, "REBUILD": rebuild_mark(desired, name)})
+
+
+def _member_of(entry: Entry) -> Member:
+    url = urlsplit(entry.peer_url)
+    return Member(name=entry.name, address=url.hostname or "", ports=Ports(peer=url.port or 0))
+
+
+async def _check_and_record(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    """Checks the health of the cluster with the new member, and records that member.
+
+    Members that were down before are not checked: later steps repair them.
+    """
+    down = frozenset(target.name for target in desired.members if target.name not in seen.statuses)
+    healthy = await wait_healthy(without_members(seen, desired, down - {name}), hosts, "bootstrap")
+    await record_new_member(name, healthy, desired, hosts)

@@ -1,0 +1,78 @@
+"""Does the steps that change the storage version. etcd does them for all members at once."""
+
+from functools import partial
+
+from etcd_cluster.operations.apply.leader import keep_snapshot, leader_among
+from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.rollout.downgrade import WITHOUT_DATA_VERSION, downgrade_target
+from etcd_cluster.operations.plan.steps import (
+    CancelDowngrade,
+    Downgrade,
+    FinishVersionChange,
+)
+from etcd_cluster.operations.ssh import etcdctl
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import HealthIssue, health_issues
+from etcd_cluster.operations.state.observed import Observation, minor_version
+
+DowngradeStep = Downgrade | CancelDowngrade | FinishVersionChange
+
+
+async def apply_downgrade_step(
+    step: DowngradeStep, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Returns when etcd has done the step. An error names the members that are not ready."""
+    match step:
+        case Downgrade():
+            if downgrade_target(seen) != step.minor:
+                await keep_snapshot(f"before-downgrade-to-{step.minor}", seen, desired, hosts)
+                await request_downgrade(f"validate {step.minor}", seen, desired, hosts)
+                await request_downgrade(f"enable {step.minor}", seen, desired, hosts)
+            await wait_healthy(desired, hosts, "step", partial(_storage_issues, step.minor))
+        case CancelDowngrade():
+            await request_downgrade("cancel", seen, desired, hosts)
+        case FinishVersionChange():
+            await wait_for_version(step.minor, desired, hosts)
+
+
+async def request_downgrade(
+    arguments: str, seen: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    """Has etcd `validate`, `enable` or `cancel` a downgrade."""
+    # etcdctl 3.5 has no `downgrade`.
+    through = leader_among(seen[name] for name in _storage_versions(seen))
+    endpoint = desired.member(through).loopback_client_url
+    await etcdctl.run_downgrade(through, endpoint, arguments, hosts)
+
+
+async def wait_for_version(minor: str, desired: Desired, hosts: Hosts) -> None:
+    """Returns when all members are healthy, have this storage version, and no downgrade."""
+    await wait_healthy(desired, hosts, "step", partial(_version_change_issues, minor))
+
+
+def _storage_versions(seen: Observation) -> dict[str, str]:
+    """The minor version of the data of each member whose release reports it."""
+    return {
+        name: minor_version(status.storage)
+        for name, status in seen.statuses.items()
+        if status.minor not in WITHOUT_DATA_VERSION
+    }
+
+
+def _storage_issues(minor: str, seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
+    return health_issues(seen, desired) or tuple(
+        HealthIssue(member=name, words=f"its storage version is not {minor} yet")
+        for name, version in _storage_versions(seen).items()
+        if version != minor
+    )
+
+
+def _version_change_issues(
+    minor: str, seen: Observation, desired: Desired
+) -> tuple[HealthIssue, ...]:
+    return _storage_issues(minor, seen, desired) or tuple(
+        HealthIssue(member=name, words="its downgrade is still enabled")
+        for name, status in seen.statuses.items()
+        if status.downgrade
+    )

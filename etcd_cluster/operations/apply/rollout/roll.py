@@ -1,0 +1,155 @@
+"""Switches a member to its desired revision, and rolls it back if it is not healthy with it."""
+
+from functools import partial
+from typing import NoReturn
+
+from etcd_cluster.operations.apply.rollout.upgrade import check_before_upgrade
+from etcd_cluster.operations.apply.scripts import switch_script
+from etcd_cluster.operations.errors import NotHealthyError
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.wait import wait_healthy
+from etcd_cluster.operations.plan.rollout.upgrade import is_minor_upgrade, rollback_obstacle
+from etcd_cluster.operations.plan.steps import Roll
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE
+from etcd_cluster.operations.state.health import (
+    HealthIssue,
+    health_issues,
+    is_down,
+    is_restart_needed,
+)
+from etcd_cluster.operations.state.member_list import without_members
+from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
+
+ABOUT_OTHERS = (
+    "Members that were changed before keep their new revision. "
+    "The remaining members were not changed."
+)
+
+
+async def roll_member(
+    step: Roll, seen: Observation, desired: Desired, hosts: Hosts
+) -> Observation | None:
+    """Switches the member to its new revision and checks the cluster.
+
+    If the check fails, rolls the member back.
+    """
+    name = step.members[0]
+    host = seen[name]
+    target = desired.target(name)
+    # Other unhealthy members get their new revision next. They are not checked here, because this
+    # member did not cause their problems, and they do not block its change.
+    unhealthy = frozenset(issue.member for issue in health_issues(seen, desired))
+    checked = without_members(seen, desired, unhealthy - {name})
+    if step.first_of_minor:
+        await check_before_upgrade(step.first_of_minor, seen, desired, hosts)
+        # The last observation is minutes old now.
+        await wait_healthy(without_members(seen, desired, unhealthy), hosts, "step")
+    if name not in unhealthy:
+        host = await _record_running_revision(host, hosts)
+    await hosts.run(name, switch_script(desired, name, restarted=step.restarted))
+    try:
+        healthy = await wait_healthy(checked, hosts, "step", partial(_issues_after_switch, target))
+    except NotHealthyError as error:
+        if (host.last_good or host.current) == target.revision.id:
+            raise
+        await _roll_back(step, host, checked, hosts, error, is_alone=len(desired.members) == 1)
+    await hosts.run(name, Script("mark_last_good", {"REVISION": target.revision.id}))
+    if checked != desired:  # the observation does not have all members
+        return None
+    return healthy.with_hosts(healthy[name].model_copy(update={"last_good": target.revision.id}))
+
+
+async def _record_running_revision(host: ObservedHost, hosts: Hosts) -> ObservedHost:
+    """A killed run leaves an older last good revision, whose release may not read the data."""
+    if host.current is None or host.running != host.current or host.last_good == host.current:
+        return host
+    await hosts.run(host.name, Script("mark_last_good", {"REVISION": host.current}))
+    return host.model_copy(update={"last_good": host.current, "last_good_release": host.release})
+
+
+def _issues_after_switch(
+    target: DesiredMember, seen: Observation, desired: Desired
+) -> tuple[HealthIssue, ...]:
+    """The member must also run its new revision: the former process may still be healthy."""
+    issues = health_issues(seen, desired)
+    if not issues and is_restart_needed(seen[target.name], target):
+        return (HealthIssue(member=target.name, words="it still runs its former revision"),)
+    return issues
+
+
+async def _roll_back(
+    step: Roll,
+    host: ObservedHost,
+    desired: Desired,
+    hosts: Hosts,
+    failure: NotHealthyError,
+    *,
+    is_alone: bool,
+) -> NoReturn:
+    """Raises `failure`, with the result of the rollback."""
+    name = host.name
+    revision = host.last_good or host.current
+    release = host.last_good_release if host.last_good else host.release
+    if revision is None or name not in failure.unhealthy:
+        raise failure
+    if obstacle := rollback_obstacle(await observe(desired, hosts), name, release):
+        problem = f"{failure.problem}{obstacle}"
+        raise NotHealthyError(
+            problem, *failure.fix, issues=failure.issues, unhealthy=failure.unhealthy
+        ) from None
+
+    print_progress(
+        f"{name}: not healthy with its new revision, rolling back to revision {revision}"
+    )
+    variables = {"REVISION": revision, "RESTARTED": "yes" if step.restarted else "no"}
+    await hosts.run(name, Script("rollback", variables))
+
+    report = (
+        f"{name} was not healthy with its new revision:\n{failure.problem}"
+        f"{name} was rolled back to revision {revision} and"
+    )
+    about_others = "" if is_alone else ABOUT_OTHERS
+    try:
+        await wait_healthy(desired, hosts, "step")
+    except NotHealthyError as error:
+        if is_alone and await _is_release_too_old(name, release, desired, hosts):
+            await hosts.run(name, switch_script(desired, name, restarted=True))
+            result = _describe_second_switch(name, release)
+        elif name in error.unhealthy:
+            result = "is still not healthy"
+        else:
+            result = "is healthy again, but other members are not"
+        problem = f"{report} {result}:\n{error.problem}{about_others}"
+        raise NotHealthyError(problem, *error.fix, issues=error.issues) from None
+    problem = f"{report} is healthy again. {about_others}".rstrip()
+    raise NotHealthyError(problem, *AFTER_FAILED_CHANGE) from None
+
+
+async def _is_release_too_old(
+    name: str, release: str | None, desired: Desired, hosts: Hosts
+) -> bool:
+    """Whether the only member of a cluster does not start with its former minor version.
+
+    The data of such a cluster have the later minor version a few seconds after the new release
+    started, healthy or not, and no other member can report it. So only a start shows whether the
+    former release can still read the data.
+    """
+    if not is_minor_upgrade(release, desired.target(name).revision.version):
+        return False
+    seen = await observe(desired, hosts)
+    # Only if etcd does not start: a member that starts slowly may have a long log to read.
+    return name in seen.reached and is_down(seen[name])
+
+
+def _describe_second_switch(name: str, release: str | None) -> str:
+    minor = minor_version(release or "")
+    return (
+        f"did not start, maybe because etcd {minor} cannot read its data any more. "
+        f"So {name} has the new release again. "
+        "Repair the first problem above, then run the command again with the same release. "
+        "The health check after the rollback reported"
+    )

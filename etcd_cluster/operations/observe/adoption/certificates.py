@@ -1,0 +1,70 @@
+"""Reads the certificates of a former etcd. Pure, and slow to import."""
+
+from datetime import datetime
+
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric.rsa import RSAPublicKey
+from cryptography.hazmat.primitives.serialization import Encoding
+from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+
+from etcd_cluster.operations.state.adoption.former_etcd import FormerCertificate
+
+FOR_CLIENTS = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}
+
+
+def parse_certificate(
+    files: tuple[str, str, str], chain_text: str, authorities_text: str
+) -> FormerCertificate | None:
+    """The certificate of a port; None if a file has none.
+
+    `files` are the paths of the certificate, its key and the trusted authorities.
+    """
+    try:
+        chain = x509.load_pem_x509_certificates(chain_text.encode())
+        authorities = x509.load_pem_x509_certificates(authorities_text.encode())
+    except ValueError:
+        return None
+    path, key_path, authorities_path = files
+    return FormerCertificate(
+        path=path,
+        key_path=key_path,
+        authorities_path=authorities_path,
+        authorities=tuple(one.public_bytes(Encoding.PEM).decode() for one in authorities),
+        expires=min(one.not_valid_after_utc for one in chain),
+        authority_expires=_authority_expiry(chain, authorities),
+        addresses=_addresses(chain[0]),
+        is_for_clients=_is_for_clients(chain[0]),
+        is_rsa=isinstance(chain[0].public_key(), RSAPublicKey),
+        common_name=common_name(chain[0]),
+    )
+
+
+def common_name(certificate: x509.Certificate) -> str:
+    """The name that etcd takes as the user; empty if the certificate has none."""
+    names = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
+    return str(names[-1].value) if names else ""
+
+
+def _authority_expiry(
+    chain: list[x509.Certificate], authorities: list[x509.Certificate]
+) -> datetime | None:
+    """An authority that was renewed can be there twice. Then the later end counts."""
+    issuers = {one.issuer for one in chain}
+    ends = [one.not_valid_after_utc for one in authorities if one.subject in issuers]
+    return max(ends, default=None)
+
+
+def _addresses(certificate: x509.Certificate) -> tuple[str, ...]:
+    try:
+        names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName)
+    except x509.ExtensionNotFound:
+        return ()
+    return tuple(map(str, names.value.get_values_for_type(x509.IPAddress)))
+
+
+def _is_for_clients(certificate: x509.Certificate) -> bool:
+    try:
+        uses = certificate.extensions.get_extension_for_class(x509.ExtendedKeyUsage)
+    except x509.ExtensionNotFound:
+        return True
+    return not FOR_CLIENTS.isdisjoint(uses.value)

@@ -1,0 +1,142 @@
+"""Reads an etcd that this stack has not started: its process, its files, and its answers."""
+
+import base64
+import json
+from collections import defaultdict
+
+import yaml
+
+from etcd_cluster.etcd import paths
+from etcd_cluster.operations.observe import parse
+from etcd_cluster.operations.observe.adoption.certificates import parse_certificate
+from etcd_cluster.operations.observe.adoption.process import parse_process
+from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.accounts import is_denial
+from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, FormerEtcd, FormerProcess
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import ObservedHost, Unreachable
+
+SERVER_OPTIONS = ("cert-file", "key-file", "trusted-ca-file")
+
+
+async def with_former_etcd(
+    host: ObservedHost, desired: Desired, hosts: Hosts, seconds: int
+) -> ObservedHost | Unreachable:
+    """The host with the etcd that has its peer port. Each request to etcd may take `seconds`.
+
+    If that etcd is a member of the cluster to adopt, its answers are those of the host.
+    """
+    try:
+        process = await _read_process(host, desired, hosts)
+    except (ValueError, AttributeError, yaml.YAMLError) as error:
+        reason = f"the settings of the etcd on this host cannot be read: {type(error).__name__}"
+        return Unreachable(name=host.name, reason=reason)
+    if process is None:
+        return host
+    former = await _read_files(host.name, process, desired, hosts)
+    if not (former.server and former.tools and process.etcdctl):
+        return host.model_copy(update={"former": former})
+
+    variables = {**request_variables(former, desired, host.name, seconds), "TEST_KEY": TEST_KEY}
+    answers = await read_values(host.name, Script("adoption_ask", variables), desired, hosts)
+    status = parse.parse_status(answers["status"])
+    entries = parse.parse_member_list(answers["members"]) if answers["read"] else None
+    errors = [answers[f"{name}_error"] for name in ("status", "members", "read")]
+    complaint = parse.parse_etcdctl_error(next(filter(None, errors), ""))
+    answered = {
+        "cluster_id": status.cluster_id if status else "",
+        "member_id": status.member_id if status else "",
+        "version": status.version if status else "",
+        "revision": host.running or "",
+        "members": _listed_members(answers["members"]),
+        "has_authentication": bool(answers["authentication"]) or is_denial("".join(errors)),
+        "is_denied": is_denial("".join(errors)),
+        "complaint": "" if entries else complaint,
+    }
+    changes: dict[str, object] = {"former": former.model_copy(update=answered)}
+    if status and status.cluster_id == desired.adopt:
+        changes.update(status=status, entries=entries, complaint=answered["complaint"])
+    return host.model_copy(update=changes)
+
+
+def request_variables(
+    former: FormerEtcd, desired: Desired, name: str, seconds: int
+) -> dict[str, str]:
+    """The variables of shell/adoption_etcdctl.sh, for an etcd that can be asked."""
+    if former.server is None or former.tools is None:
+        raise ValueError(f"the etcd on {name} has no certificate for etcdctl")
+    certificate, key = former.tools.path, former.tools.key_path
+    if former.process.starter == "stack":  # with authentication, its server certificate is no user
+        certificate = str(paths.SSL / paths.TOOLS_CERTIFICATE)
+        key = str(paths.SSL / paths.TOOLS_KEY)
+    return {
+        "FORMER_ETCDCTL": former.process.etcdctl,
+        "ENDPOINT": desired.member(name).client_url,
+        "SECONDS_EACH": str(seconds),
+        "CLIENT_CA": former.server.authorities_path,
+        "TOOLS_CRT": certificate,
+        "TOOLS_KEY": key,
+    }
+
+
+async def read_values(
+    name: str, script: Script, desired: Desired, hosts: Hosts
+) -> defaultdict[str, str]:
+    """The values that a script prints with `print_value`, by name."""
+    values: defaultdict[str, str] = defaultdict(str)
+    for line in (await hosts.run(name, script, desired.limits.observe)).splitlines():
+        key, _, encoded = line.partition(" ")
+        values[key] = base64.b64decode(encoded).decode(errors="replace").rstrip("\n")
+    return values
+
+
+async def _read_process(host: ObservedHost, desired: Desired, hosts: Hosts) -> FormerProcess | None:
+    variables = {
+        "PEER_PORT": str(desired.peer_port),
+        "CLIENT_PORT": str(desired.client_port),
+        "MANIFESTS": MANIFESTS,
+        "RELEASE": desired.target(host.name).revision.release or "none",
+    }
+    values = await read_values(host.name, Script("adoption_process", variables), desired, hosts)
+    if not values:
+        return None
+    return parse_process(values, is_of_stack=bool(host.identity and host.running))
+
+
+async def _read_files(
+    name: str, process: FormerProcess, desired: Desired, hosts: Hosts
+) -> FormerEtcd:
+    server = _tls_files(process, "")
+    peer = _tls_files(process, "peer-")
+    variables = {
+        "PID": str(process.pid),
+        "PATHS": "\n".join(filter(None, [process.data, process.log, *server, *peer])),
+        "CERTIFICATES": "\n".join([server[0], server[2], peer[0], peer[2]]),
+    }
+    values = await read_values(name, Script("adoption_files", variables), desired, hosts)
+    texts = [values[f"certificates{number}"] for number in range(4)]
+    return FormerEtcd(
+        process=process,
+        elsewhere=tuple(dict.fromkeys(values["elsewhere"].splitlines())),
+        server=parse_certificate(server, texts[0], texts[1]),
+        peer=parse_certificate(peer, texts[2], texts[3]),
+    )
+
+
+def _tls_files(process: FormerProcess, prefix: str) -> tuple[str, str, str]:
+    certificate, key, authorities = (
+        process.options.get(prefix + one, "") for one in SERVER_OPTIONS
+    )
+    return certificate, key, authorities
+
+
+def _listed_members(text: str) -> tuple[tuple[str, str, str], ...]:
+    """With all their URLs: an entry of the observation has only the first ones."""
+    members = json.loads(text)["members"] if text else []
+    listed = [
+        (one.get("name", ""), ",".join(one["peerURLs"]), ",".join(one.get("clientURLs") or ()))
+        for one in members
+    ]
+    return tuple(sorted(listed))

@@ -1,0 +1,104 @@
+"""Observes the hosts of clients. It is apart from the members, whose health checks do not wait."""
+
+import asyncio
+from collections.abc import Sequence
+
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.observe.links import with_links
+from etcd_cluster.operations.observe.roster import observe_roster
+from etcd_cluster.operations.ssh.client_script import client_script
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.client_hosts.hosts import (
+    ENDPOINTS,
+    ClientTarget,
+    ObservedClientHost,
+    client_targets,
+)
+from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE
+from etcd_cluster.operations.state.desired import Desired, SshAccess
+from etcd_cluster.operations.state.observed import Observation
+
+AT_ONCE = 4  # clients of one host. By default, its sshd allows ten sessions on a connection
+READYZ_SECONDS = 5.0
+DURING_RESTORE = 0.2  # /readyz waits for etcd, whose ports are closed until the last step
+
+
+async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+    """The observation of the members, with what the hosts of clients report now."""
+    if not desired.declared:
+        return seen
+    is_restoring = any(host.has_begun_restore for host in seen.hosts)
+    readyz = DURING_RESTORE if is_restoring else READYZ_SECONDS
+    observed = await _observe_all(desired, hosts, desired.limits.observe, readyz)
+    return seen.model_copy(update={"client_hosts": observed})
+
+
+async def observe_with_clients(
+    desired: Desired, hosts: Hosts, seconds: float = 0, member_seconds: float | None = None
+) -> Observation:
+    """Members and clients at the same time, and then the links between the members.
+
+    `seconds` replaces limits.observe for the clients. `member_seconds` limits each member further.
+    """
+    seen, observed = await asyncio.gather(
+        observe_roster(desired, hosts, member_seconds),
+        _observe_all(desired, hosts, seconds or desired.limits.observe),
+    )
+    return await with_links(seen.model_copy(update={"client_hosts": observed}), desired, hosts)
+
+
+async def _observe_all(
+    desired: Desired, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
+) -> tuple[ObservedClientHost, ...]:
+    targets = client_targets(desired)
+    by_login: dict[SshAccess, list[ClientTarget]] = {}
+    for target in targets.values():
+        by_login.setdefault(target.host.login, []).append(target)
+    reads = [_observe_in_turns(shared, hosts, seconds, readyz) for shared in by_login.values()]
+    observed = {host.name: host for some in await asyncio.gather(*reads) for host in some}
+    return tuple(observed[name] for name in targets)
+
+
+async def _observe_in_turns(
+    targets: Sequence[ClientTarget], hosts: Hosts, seconds: float, readyz: float
+) -> list[ObservedClientHost]:
+    """The clients of one host. Each has the whole time, but an unreachable host takes it once."""
+    observed: list[ObservedClientHost] = []
+    while waiting := targets[len(observed) :]:
+        reads = [observe_client(target, hosts, seconds, readyz) for target in waiting[:AT_ONCE]]
+        turn = await asyncio.gather(*reads)
+        observed += turn
+        if all(host.unreachable and not host.is_unreadable for host in turn):
+            observed += [turn[0].model_copy(update={"name": one.name}) for one in waiting[AT_ONCE:]]
+    return observed
+
+
+async def observe_client(
+    target: ClientTarget, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
+) -> ObservedClientHost:
+    """One host. It is unreachable if it does not answer in this time."""
+    if target.host.is_future:
+        return ObservedClientHost(name=target.name)
+    from etcd_cluster.operations.observe.client_hosts import parse as client_hosts_parse  # noqa: PLC0415
+
+    script = client_script(
+        "observe",
+        target,
+        CA=target.paths[CA],
+        CERTIFICATE=target.paths[CERTIFICATE],
+        ENDPOINTS=target.paths.get(ENDPOINTS, ""),
+        SECONDS_EACH=f"{readyz:g}",
+    )
+    try:
+        async with asyncio.timeout(seconds):  # unlike that of `run`, it includes the login
+            printed = await hosts.run(target.name, script)
+        return client_hosts_parse.parse_client_host(target.name, printed)
+    except UnreachableError as error:
+        reason = error.reason
+    except ScriptError as error:
+        problem = error.reason.removesuffix(", then run the command again")  # the fix has that
+        reason = f"its files cannot be read: {problem}"
+        return ObservedClientHost(name=target.name, unreachable=reason, is_unreadable=True)
+    except TimeoutError:
+        reason = f"it has not answered within {seconds:g} s"
+    return ObservedClientHost(name=target.name, unreachable=reason)

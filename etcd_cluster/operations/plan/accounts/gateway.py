@@ -1,0 +1,130 @@
+"""Keeps rights away from the common names of server certificates while the gateway is on. Pure.
+
+The gateway connects to its member with the server certificate. etcd gives a request without a login
+and without the header Accept the rights of that common name.
+"""
+
+import shlex
+from collections.abc import Iterator
+
+from etcd_cluster.operations.plan.accounts.changes import plan_deletion
+from etcd_cluster.operations.plan.accounts.steps import TakeRights
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.accounts import PAGE, ROOT, ObservedAccounts, own_role
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, SetKey, Way, way
+
+REASON = "clients of the gateway get its rights without a login"
+
+
+def open_users(observed: ObservedAccounts | None, desired: Desired) -> list[str]:
+    """The users whose rights every client of the gateway has now."""
+    if observed is None or not (observed.is_enabled and observed.has_gateway):
+        return []
+    return _served_users(observed, desired)
+
+
+def plan_served_deletions(observed: ObservedAccounts, desired: Desired) -> list[TakeRights]:
+    """Deletes these users, also before the gateway is turned on, unless a client may need them."""
+    if observed.accounts is None or not (observed.has_gateway or desired.gateway_users):
+        return []
+    return [
+        plan_deletion(observed.accounts, name).model_copy(update={"reason": REASON})
+        for name in _served_users(observed, desired)
+        if not _may_be_needed(name, observed, desired)
+    ]
+
+
+def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
+    """The refusal if adopted members would get the gateway while such a user must stay."""
+    if observed.has_gateway or not (desired.adopt and desired.gateway_users):
+        return None
+    needed = _needed_users(observed, desired)
+    if not needed:
+        return None
+    removals = [RemoveKey(key=f"clients.{name}.gateway") for name in desired.gateway_users]
+    ways = [
+        *_release_ways(needed, desired),
+        way(*removals, UP, when="the gateway can wait until the phase 'sign'"),
+    ]
+    if not desired.known_cluster:
+        words = "give each member a server certificate with its own name as the common name"
+        rename = ByHand(task="rename_certificates", words=words)
+        ways.append(way(rename, UP, when="no member is taken over yet"))
+    return refusal(
+        f"the gateway is not turned on: its clients would get the rights of {comma_list(needed)} "
+        "without a login, because a server certificate has this common name. "
+        f"The user is not deleted, because other clients may need it ({PAGE}).",
+        *ways,
+    )
+
+
+def gateway_warnings(observed: ObservedAccounts | None, desired: Desired) -> Iterator[str]:
+    """A warning with its fix, if there are open users."""
+    if names := open_users(observed, desired):
+        yield problem_with_fix(
+            f"every client of the gateway has the rights of {comma_list(names)} without a login, "
+            f"because a server certificate has this common name ({PAGE})",
+            gateway_fix(observed, desired),
+        )
+
+
+def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
+    """What ends the rights of the open users; nothing if there are none."""
+    if observed is None or not open_users(observed, desired):
+        return ()
+    if desired.authentication is None:
+        return (way(SetKey(key="authentication", value="true"), UP),)
+    needed = _needed_users(observed, desired)
+    if not (needed and desired.adopt):
+        return (way(UP),)
+    note = "Give every client its new files first. Repeat the run until the phase 'done'."
+    replace = way(SetKey(key="adopted_certificates", value="replace"), UP, note=note)
+    return (replace, *_release_ways(needed, desired))
+
+
+def _release_ways(needed: list[str], desired: Desired) -> Iterator[Way]:
+    """A takeover needs the user. The role marks it as one that this program may delete after it."""
+    if _configured_names(desired).isdisjoint(needed):
+        commands = [f"'etcdctl role add {shlex.quote(own_role(name))}'" for name in needed]
+        words = f"run {' and '.join(commands)} as the user root of etcd"
+        yield way(
+            ByHand(task="release_users", words=words),
+            UP,
+            when="no client uses a certificate with this common name",
+            note="That run deletes the user.",
+        )
+
+
+def _configured_names(desired: Desired) -> set[str]:
+    return {ROOT, *(user.name for user in desired.users)}
+
+
+def _served_users(observed: ObservedAccounts, desired: Desired) -> list[str]:
+    """The served common names that have rights, or get some."""
+    if observed.accounts is None:
+        return []
+    configured = _configured_names(desired)
+    # A member that joins, or that gets a certificate of this stack, serves its name.
+    coming = set(desired.names) - configured if desired.authentication else set()
+    names = coming.union(observed.served)
+    return sorted(names.difference(observed.accounts.without_rights(names - configured)))
+
+
+def _needed_users(observed: ObservedAccounts, desired: Desired) -> list[str]:
+    users = _served_users(observed, desired)
+    return [name for name in users if _may_be_needed(name, observed, desired)]
+
+
+def _may_be_needed(name: str, observed: ObservedAccounts, desired: Desired) -> bool:
+    """If members share one certificate, their clients often have it too. etcd does not show it."""
+    if name in _configured_names(desired):
+        return True
+    is_released = observed.accounts is not None and name in observed.accounts.own_users
+    if is_released or not desired.adopt:
+        return False
+    if observed.served.count(name) > 1:
+        return True
+    return len(observed.served) == 1 and name not in desired.names

@@ -1,0 +1,115 @@
+"""Places the steps for etcd's users in a plan. Pure.
+
+Rights are given before other steps can hand files to a client. They are taken, and authentication
+is turned on, after all other steps: until then, clients and tools may have their former files.
+"""
+
+from collections.abc import Iterable, Iterator
+
+from etcd_cluster.operations.plan.accounts import changes as account_changes
+from etcd_cluster.operations.plan.accounts.gateway import (
+    gateway_warnings,
+    plan_served_deletions,
+    refuse_gateway,
+)
+from etcd_cluster.operations.plan.accounts.steps import (
+    CompareAccounts,
+    DisableAuthentication,
+    DropPassword,
+    EnableAuthentication,
+    TakeRights,
+)
+from etcd_cluster.operations.plan.adoption.accounts import password_warnings, refuse_enabling
+from etcd_cluster.operations.plan.refusals import refusal
+from etcd_cluster.operations.plan.steps import Bootstrap, Plan, Refusal, Step
+from etcd_cluster.operations.state.accounts import (
+    DISABLE_AS_ROOT,
+    OPEN_WATCHES,
+    ROOT,
+    Accounts,
+    ObservedAccounts,
+)
+from etcd_cluster.operations.state.adoption.stages import members_to_take_over
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, Wait, way
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.member_list import without_unreachable
+from etcd_cluster.operations.state.observed import Observation
+
+
+def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The plan with the steps for the users; the same if the observation does not have them."""
+    observed = seen.authentication
+    if isinstance(plan, Refusal) or observed is None or desired.authentication is None:
+        return plan
+    if any(isinstance(step, Bootstrap) for step in plan):
+        observed = ObservedAccounts(accounts=Accounts())
+    if observed.accounts is None:
+        return (*plan, CompareAccounts()) if plan else refuse_unread(observed)
+    # A cluster that needs a repair may not answer for long, and the repair needs no user.
+    reachable = without_unreachable(seen, desired)
+    is_settled = not (health_issues(seen, reachable) or members_to_take_over(seen, desired))
+    refused = refuse_enabling(observed, desired) or refuse_gateway(observed, desired)
+    if is_settled and refused:
+        return refused
+    opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
+    if is_settled and len(seen.identities) == len(reachable.members):
+        return (*opening, *plan, *closing)
+    return (*plan, *opening, *closing)
+
+
+def plan_restored_accounts(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The steps until healthy members with restored data have exactly the desired users."""
+    observed = seen.authentication
+    if observed is None or desired.authentication is None:
+        return ()
+    if observed.accounts is None:
+        return refuse_unread(observed)
+    # The clients of an adopted cluster may still log in as users that they had before.
+    is_restore = not desired.adopt
+    opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=is_restore)
+    return (*opening, *closing)
+
+
+def _plan_changes(
+    observed: ObservedAccounts, accounts: Accounts, desired: Desired, *, is_restore: bool
+) -> tuple[Plan, Plan]:
+    """The steps that lock no client out, and those that can."""
+    if not desired.authentication:
+        return (DisableAuthentication(),) if observed.is_enabled else (), ()
+    deletions = plan_served_deletions(observed, desired)
+    opening = (*deletions, *account_changes.plan_grants(accounts, desired, observed.passwordless))
+    deleted = {step.user for step in deletions}
+    revocations = account_changes.plan_revocations(accounts, desired, deletes_others=is_restore)
+    revocations = [step for step in revocations if step.user not in deleted]
+    if observed.is_enabled:
+        return opening, (*revocations, *account_changes.plan_passwords(observed, desired))
+    # In a snapshot, any user can have a password that other people know. And etcd deletes root
+    # only now, while authentication is off.
+    renewals = [
+        account_changes.plan_renewal(user)
+        for user in (account_changes.ROOT_USER, *desired.users)
+        if user.gateway or is_restore or (user.name == ROOT and not desired.adopt)
+    ]
+    return opening, (*revocations, EnableAuthentication(renewals=tuple(renewals)))
+
+
+def refuse_unread(observed: ObservedAccounts) -> Refusal:
+    """The refusal if the next step depends on users that etcd has not listed."""
+    problem = f"the users of etcd cannot be read: {observed.complaint}."
+    if observed.is_denied:
+        return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)
+    return refusal(problem, way(Wait(until="etcd answers again"), AGAIN))
+
+
+def account_warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
+    """The ways in which a client can get more than its rights."""
+    observed = seen.authentication
+    return (*gateway_warnings(observed, desired), *password_warnings(observed, desired))
+
+
+def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:
+    """A warning if these steps take rights from clients that may be connected."""
+    kinds = set(map(type, steps))
+    if kinds & {TakeRights, DropPassword, EnableAuthentication} and Bootstrap not in kinds:
+        yield OPEN_WATCHES

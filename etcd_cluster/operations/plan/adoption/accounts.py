@@ -1,0 +1,103 @@
+"""Keeps an adoption from locking out clients that still have their former certificates. Pure."""
+
+from collections.abc import Iterator, Mapping
+
+from etcd_cluster.operations.plan.accounts.gateway import refuse_gateway
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.accounts import PAGE, Accounts, ObservedAccounts, tools_user
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, SetKey, Wait, way
+from etcd_cluster.operations.state.observed import Observation
+
+TURN_OFF = SetKey(key="authentication", value="false")
+
+
+def refuse_former_accounts(
+    seen: Observation, desired: Desired, formers: Mapping[str, FormerEtcd]
+) -> Refusal | None:
+    """The refusal if the configuration does not fit the users of the cluster to adopt."""
+    is_enabled = any(former.has_authentication for former in formers.values())
+    if is_enabled and desired.authentication is None:
+        name_clients = ByHand(task="name_clients", words="write each client with its `access`")
+        return refusal(
+            "authentication is enabled in this cluster, "
+            f"but the configuration has no key `authentication` ({PAGE}).",
+            way(SetKey(key="authentication", value="true"), name_clients, UP),
+            way(TURN_OFF, UP, when="every client may use all keys"),
+        )
+    observed = seen.authentication
+    has_begun = len(formers) < len(desired.members)  # then some former common names are not known
+    if observed is None or not desired.authentication or has_begun:
+        return None
+    if observed.accounts is None:
+        problem = f"the users of the cluster cannot be read: {observed.complaint}."
+        return refusal(problem, way(Wait(until="etcd answers again"), AGAIN))
+    if not observed.is_enabled:
+        return refuse_enabling(observed, desired)
+    return (
+        _refuse_unnamed(observed.accounts, desired, formers)
+        or _refuse_passwords(observed)
+        or refuse_gateway(observed, desired)
+    )
+
+
+def password_warnings(observed: ObservedAccounts | None, desired: Desired) -> Iterator[str]:
+    """A warning while an adopted cluster keeps passwords that the configuration does not have."""
+    if observed and observed.stray_passwords and desired.adopt:
+        yield (
+            f"the former passwords of these users still work, from every client: "
+            f"{comma_list(observed.stray_passwords)}. They end in the phase 'sign'. "
+            f"Before that, make sure that no client logs in with them ({PAGE})"
+        )
+
+
+def refuse_enabling(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
+    """etcd does not report the common names of its clients, so nothing shows who needs a user.
+
+    If this program has added users, the cluster has had authentication with these clients.
+    """
+    had_users = observed.accounts is not None and bool(observed.accounts.own_users)
+    if not (desired.adopt and desired.authentication) or observed.is_enabled or had_users:
+        return None
+    note = "Replace the certificates, and turn authentication on after the phase 'sign'."
+    return refusal(
+        "authentication is not turned on, because clients can still have certificates "
+        "of the adopted cluster, and their common names may be no users.",
+        way(TURN_OFF, UP, note=note),
+    )
+
+
+def _refuse_unnamed(
+    accounts: Accounts, desired: Desired, formers: Mapping[str, FormerEtcd]
+) -> Refusal | None:
+    of_members = {*desired.names, *map(tools_user, desired.names)}
+    of_members.update(former.tools.common_name for former in formers.values() if former.tools)
+    of_members.update(former.server.common_name for former in formers.values() if former.server)
+    others = set(accounts.other_users(desired)) - of_members
+    names = sorted(others.difference(accounts.without_rights(others)))
+    if not names:
+        return None
+    write = ByHand(
+        task="name_clients", words="write each of them into `clients`, with its `access`"
+    )
+    delete = ByHand(task="delete_users", words="delete that user with 'etcdctl user delete'")
+    return refusal(
+        f"the cluster has users that the configuration does not name: {comma_list(names)}. "
+        "They would get no new certificates, and a restore would delete them.",
+        way(write, UP),
+        way(delete, AGAIN, when="no client needs one of them"),
+    )
+
+
+def _refuse_passwords(observed: ObservedAccounts) -> Refusal | None:
+    if not observed.wrong_passwords:
+        return None
+    keys = comma_list(f"clients.{name}.password" for name in observed.wrong_passwords)
+    write = ByHand(task="write_passwords", words=f"set {keys} to the present password, as a secret")
+    return refusal(
+        f"the adoption would change the password of {comma_list(observed.wrong_passwords)}, "
+        "and so lock out a client.",
+        way(write, UP, note="You can remove that key after the adoption."),
+    )

@@ -1,0 +1,127 @@
+"""Describes a cluster that this stack has not started, and the configuration to adopt it. Pure."""
+
+import json
+from collections.abc import Iterator, Mapping
+from urllib.parse import urlsplit
+
+from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.etcd import paths
+from etcd_cluster.etcd.settings import Settings
+from etcd_cluster.operations.plan.adoption.settings import differing_settings, settings_lines
+from etcd_cluster.operations.state.adoption.former_etcd import KEPT, FormerCertificate, FormerEtcd
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation, minor_version
+
+OLDEST_MINOR, NEXT_MINOR = "3.4", "3.5"  # the takeover of the first is the upgrade to the second
+
+
+def former_etcds(seen: Observation) -> dict[str, FormerEtcd]:
+    """The etcds that this stack has not started, by the name of their host's member."""
+    return {host.name: host.former for host in seen.hosts if host.former}
+
+
+def minor_for_takeover(version: str) -> str:
+    """The minor version with which a member of this version is taken over."""
+    minor = minor_version(version)
+    return NEXT_MINOR if minor == OLDEST_MINOR else minor
+
+
+def describe_formers(formers: Mapping[str, FormerEtcd]) -> str:
+    """What runs on each host."""
+    lines = []
+    for name, former in formers.items():
+        process = former.process
+        cluster = f"member {former.member_id} of the cluster {former.cluster_id}"
+        answer = cluster if former.cluster_id else "which does not answer"
+        lines.append(f"{name}: {f'etcd {former.version}'.strip()}, {answer}")
+        lines.append(f"  started by {process.started_by}, as the user {process.user}")
+        lines.append(f"  data in {process.data}, write-ahead log in {process.log}")
+        lines += [f"  {line}" for line in _certificate_lines(former)]
+    return "\n".join(lines)
+
+
+def _certificate_lines(former: FormerEtcd) -> Iterator[str]:
+    if former.server == former.peer:
+        ports = {"certificate for clients and peers": former.server}
+    else:
+        ports = {"certificate for clients": former.server, "certificate for peers": former.peer}
+    for title, certificate in ports.items():
+        yield f"{title}: {_certificate_text(certificate) if certificate else 'none'}"
+
+
+def _certificate_text(certificate: FormerCertificate) -> str:
+    text = (
+        f"{certificate.path} until {certificate.expires.date()}, "
+        f"authority {certificate.authorities_path}"
+    )
+    end = certificate.authority_expires
+    return f"{text} until {end.date()}" if end else text
+
+
+def members_lines(former: FormerEtcd, desired: Desired) -> list[str]:
+    """The key `members` for this cluster, with the logins that the configuration has."""
+    logins = {target.address: target.host for target in desired.members}
+    lines = [f"  {NAMESPACE}:members:"]
+    for name, peer_urls, _ in former.members:
+        address = urlsplit(peer_urls.split(",")[0]).hostname or ""
+        login = logins.get(address)
+        keys = {
+            "kind": "ssh",
+            "address": address,
+            "user": login.user if login else "USER",
+            "host_key": login.host_key if login else "HOST KEY",
+        }
+        values = ", ".join(f"{key}: {json.dumps(value)}" for key, value in keys.items())
+        lines.append(f"    {json.dumps(name)}: {{{values}}}")
+    return lines
+
+
+def configuration_lines(former: FormerEtcd, desired: Desired) -> list[str]:
+    """The keys that adopt the cluster of this member, as they stand below `config:`."""
+    settings = differing_settings(former.process.options, Settings())
+    minor = minor_for_takeover(former.version)
+    return [
+        f'  {NAMESPACE}:adopt: "{former.cluster_id}"',
+        *members_lines(former, desired),
+        *settings_lines(settings),
+        f"  # {NAMESPACE}:release must be the latest release of {minor}",
+    ]
+
+
+def describe_takeovers(formers: Mapping[str, FormerEtcd]) -> str:
+    """What the takeover does on each host, and what changes for all of them."""
+    lines = [f"{name}: {'; '.join(_effects(former))}." for name, former in formers.items()]
+    versions = {minor_version(former.version) for former in formers.values()}
+    if OLDEST_MINOR in versions:
+        lines.append(
+            f"The last takeover cannot be undone: etcd {OLDEST_MINOR} cannot read the data then. "
+            "Each other member is given back if it is not healthy."
+        )
+    else:
+        lines.append("A member that is not healthy after its takeover is given back.")
+    if any(former.process.starter != "stack" for former in formers.values()):
+        lines.append(
+            "Afterwards, etcd has no gRPC gateway (JSON over HTTP), which Patroni and APISIX need, "
+            "unless a client has `gateway: true`. "
+            "A firewall closes the peer port to other hosts, "
+            "and the metrics port to all but `metrics_networks`."
+        )
+    return "\n".join(lines)
+
+
+def _effects(former: FormerEtcd) -> Iterator[str]:
+    process = former.process
+    yield "etcd restarts once, with its data and its certificates"
+    if process.starter == "stack":
+        yield "the other stack cannot change it any more"
+        return
+    if process.disk:
+        yield f"the data stay on the disk of {process.disk}, and are mounted at {paths.DATA}"
+    elif process.data != process.own_data:
+        yield f"the data move to {paths.DATA}"
+    if process.files:
+        yield f"these files move to {KEPT}/files: {', '.join(process.files)}"
+    if process.package:
+        yield f"the package {process.package} is removed"
+    if process.starter == "pod":
+        yield "set etcd.external in the ConfigMap kubeadm-config before the next 'kubeadm upgrade'"

@@ -1,0 +1,219 @@
+"""Why one etcd cannot be taken over as it runs, and the way that works. Pure."""
+
+import re
+import shlex
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from typing import NamedTuple
+from urllib.parse import urlsplit
+
+from etcd_cluster.etcd import paths
+from etcd_cluster.etcd.members import LOOPBACK, Member
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.state.accounts import tools_user
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd, FormerProcess
+
+PLAIN_PATH = re.compile(r"/[\w./@+:-]+")
+LAST_HOUR = timedelta(hours=1)  # a certificate must outlast the run
+OFF = {"false", "f", "0"}
+ONE_AT_A_TIME = "and restart the members one at a time"
+# Options that this program does not have. It would drop them without a word.
+DROPPED = (
+    "client-crl-file",
+    "peer-crl-file",
+    "crl-file",
+    "cert-allowed-cn",
+    "cert-allowed-hostname",
+    "client-cert-allowed-hostname",
+    "peer-cert-allowed-cn",
+    "peer-cert-allowed-hostname",
+    "client-cert-file",
+    "peer-client-cert-file",
+    "listen-client-http-urls",
+    "enable-v2",
+    "force-new-cluster",
+    "experimental-peer-skip-client-san-verification",
+    "peer-skip-client-san-verification",
+)
+
+
+class AdoptionObstacle(NamedTuple):
+    """A reason, and what removes it."""
+
+    task: str  # a fixed name for programs
+    problem: str
+    instruction: str
+
+
+def first_obstacle(former: FormerEtcd, member: Member, clock: float) -> AdoptionObstacle | None:
+    """The first reason why this etcd cannot become this member. Later ones can follow from it."""
+    now = datetime.fromtimestamp(clock, UTC)
+    for obstacles in (
+        _tls_obstacles(former),
+        _certificate_obstacles(former, member, now),
+        _answer_obstacles(former, member),
+        _starter_obstacles(former.process),
+        _data_obstacles(former.process),
+        _option_obstacles(former.process),
+        _client_obstacles(former, member),
+    ):
+        if obstacle := next(obstacles, None):
+            return obstacle
+    return None
+
+
+def _tls_obstacles(former: FormerEtcd) -> Iterator[AdoptionObstacle]:
+    options = former.process.options
+    if former.elsewhere:
+        yield AdoptionObstacle(
+            "provide_files",
+            f"etcd uses paths that the host does not have: {', '.join(former.elsewhere)}",
+            f"give the host and etcd these files under the same paths, {ONE_AT_A_TIME}",
+        )
+    listened = ",".join(options.get(f"listen-{port}-urls", "http:") for port in ("client", "peer"))
+    if "http:" in listened or not (former.server and former.peer):
+        yield AdoptionObstacle(
+            "use_tls",
+            "etcd accepts clients or peers without TLS, or without a certificate of an authority",
+            f"change the cluster to TLS, as {manual_page('adoption')} describes",
+        )
+
+
+def _certificate_obstacles(
+    former: FormerEtcd, member: Member, now: datetime
+) -> Iterator[AdoptionObstacle]:
+    for certificate in filter(None, (former.server, former.peer)):
+        if certificate.valid_until < now + LAST_HOUR:
+            yield AdoptionObstacle(
+                "renew_certificates",
+                f"{certificate.path} or its authority ends on {certificate.valid_until.date()}. "
+                "Only open connections still work, so a restarted member cannot join the others",
+                "renew the certificates with the tool that made them",
+            )
+    if former.server and not {LOOPBACK, member.address} <= set(former.server.addresses):
+        yield AdoptionObstacle(
+            "add_addresses",
+            f"{former.server.path} lacks one of the addresses {LOOPBACK} and {member.address}, "
+            "which this program uses",
+            "replace it with a certificate that has both addresses",
+        )
+    if former.tools is None:
+        yield AdoptionObstacle(
+            "allow_client_use",
+            "no certificate of the member is valid for clients, so this program cannot ask etcd",
+            "replace the server certificate with one that also has the usage 'client auth'",
+        )
+
+
+def _answer_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionObstacle]:
+    if not former.process.etcdctl:
+        yield AdoptionObstacle(
+            "install_etcdctl",
+            "the host has no etcdctl, so this program cannot ask etcd",
+            "install etcdctl on the host (on Debian, the package etcd-client)",
+        )
+    if former.is_denied and former.tools:
+        is_of_stack = former.process.starter == "stack"
+        yield _denial_obstacle(tools_user(member.name) if is_of_stack else former.tools.common_name)
+    if former.complaint or not former.cluster_id:
+        yield AdoptionObstacle(
+            "repair_former",
+            f"etcd does not answer, or has no quorum ({former.complaint or 'no error output'})",
+            "repair the cluster until 'etcdctl endpoint health --cluster' passes",
+        )
+
+
+def _denial_obstacle(user: str) -> AdoptionObstacle:
+    if not user:
+        return AdoptionObstacle(
+            "disable_authentication",
+            "authentication is enabled, and the certificate of the member has no common name",
+            "run 'etcdctl auth disable' as the user root of etcd. Users and roles stay",
+        )
+    word = shlex.quote(user)
+    return AdoptionObstacle(
+        "grant_root",
+        f"authentication is enabled, and the common name {word} does not have the role root. "
+        "This program asks etcd with that certificate of the member. "
+        "Until the takeover has ended, clients of etcd's gateway can use that role too",
+        f"run 'etcdctl user add {word} --no-password' and 'etcdctl user grant-role {word} root' "
+        "as the user root of etcd",
+    )
+
+
+def _starter_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:
+    if process.starter == "unknown":
+        yield AdoptionObstacle(
+            "use_unit",
+            f"etcd runs in {process.started_by}, and this program cannot stop it there for good",
+            f"start etcd as the main process of {paths.UNIT}, {ONE_AT_A_TIME}",
+        )
+    if process.dependent_units:
+        yield AdoptionObstacle(
+            "loosen_units",
+            f"systemd stops {', '.join(process.dependent_units)} whenever etcd stops",
+            "name etcd.service only in Wants= and After= of these units, "
+            "and run 'systemctl daemon-reload'",
+        )
+
+
+def _data_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:
+    if process.starter == "stack":
+        return
+    for path in (process.data, process.log, *process.files):
+        if not PLAIN_PATH.fullmatch(path):
+            yield AdoptionObstacle(
+                "rename_path",
+                f"the path '{path}' has a blank or another special character",
+                f"use a path without it, {ONE_AT_A_TIME}",
+            )
+    if process.is_log_on_other_disk:
+        yield AdoptionObstacle(
+            "move_log",
+            f"the database and the write-ahead log are not both on the disk of {process.data}",
+            "stop one member at a time, move its log to member/wal on that disk, "
+            "remove wal-dir from its settings, and start it again",
+        )
+    if process.blocking_paths:
+        yield AdoptionObstacle(
+            "clear_paths",
+            f"the takeover needs these paths, which exist: {', '.join(process.blocking_paths)}",
+            "make sure that etcd does not use them, and move them away or unmount them",
+        )
+    is_in_own_data = f"{process.data}/".startswith(f"{process.own_data}/")
+    if is_in_own_data and process.user not in {"root", "etcd"}:
+        yield AdoptionObstacle(
+            "change_user",
+            f"etcd runs as {process.user}, who loses access to {paths.DATA} before the takeover",
+            f"run etcd as root or as the user etcd, {ONE_AT_A_TIME}",
+        )
+
+
+def _option_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:
+    used = [name for name in DROPPED if process.options.get(name, "false").lower() not in OFF]
+    if used:
+        yield AdoptionObstacle(
+            "remove_options",
+            f"etcd runs with {', '.join(used)}, which this program does not support",
+            f"remove these options if the cluster can do without them, {ONE_AT_A_TIME}",
+        )
+
+
+def _client_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionObstacle]:
+    process = former.process
+    if others := sorted(set(process.used_addresses) - {LOOPBACK, member.address}):
+        yield AdoptionObstacle(
+            "move_clients",
+            f"clients are connected to {', '.join(others)}, "
+            f"but the member will listen only on {member.address} and {LOOPBACK}",
+            f"give these clients the endpoint {member.client_url}",
+        )
+    known_hosts = {urlsplit(url).hostname for url in process.api_server_endpoints}
+    is_only_member = known_hosts and known_hosts <= {LOOPBACK, "localhost", member.address}
+    if is_only_member and len(former.members) > 1:
+        endpoints = ",".join(client_urls for _, _, client_urls in former.members)
+        yield AdoptionObstacle(
+            "add_endpoints",
+            "the API server on this host knows only this member, so it fails during the restart",
+            f"write --etcd-servers={endpoints} into kube-apiserver.yaml, on one host at a time",
+        )

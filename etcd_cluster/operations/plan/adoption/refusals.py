@@ -1,0 +1,377 @@
+"""Why a cluster is not adopted. All of this is known before the first member stops. Pure."""
+
+from collections.abc import Iterable, Mapping
+
+from etcd_cluster.etcd.versions import Version
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.plan.adoption import look
+from etcd_cluster.operations.plan.adoption.obstacles import first_obstacle
+from etcd_cluster.operations.plan.refusals import comma_list, foreign_etcd, refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED, FormerEtcd
+from etcd_cluster.operations.state.adoption.stages import (
+    members_to_take_over,
+    own_takeover,
+    unfinished_takeover,
+)
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    UP_WITHOUT_PREVIEW,
+    Again,
+    ByHand,
+    ChangeRelease,
+    Fix,
+    Pulumi,
+    RemoveKey,
+    RemoveMembers,
+    SetKey,
+    SwitchOff,
+    way,
+)
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.names import group_by_text
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.unreachable import bring_back_way
+
+PAGE = manual_page("adoption")
+BY_RESTORE = way(
+    ByHand(task="create_other_stack", words="create another stack without `adopt`"),
+    UP,
+    when="that is not possible",
+    note=f"Restore a snapshot in its cluster ({manual_page('recovery')}). "
+    "Stop all former members before clients use the new ones.",
+    loses_data=True,
+)
+WRONG_HOSTS = way(
+    ByHand(task="correct_addresses", words="correct the addresses in the configuration"),
+    UP,
+    when="these are the wrong hosts",
+)
+OTHER_MEMBERS = way(
+    ByHand(task="write_members", words="write all its members into the configuration"),
+    UP,
+    when="the cluster still runs on other hosts",
+)
+ONLY_TAKEN_OVER = (
+    "members still use the certificates of the adopted cluster, "
+    "and only the hosts that were taken over have such a certificate"
+)
+OWN_CERTIFICATES = (
+    SetKey(key="adopted_certificates", value="replace"),
+    SetKey(key="certificates.authority.revoke_former", value="now"),
+)
+ONLY_NEW_FILES = "Then members refuse every client that does not have its new files."
+LOOPBACK_URLS = ("https://127.0.0.1:", "https://localhost:")
+Formers = Mapping[str, FormerEtcd]
+
+
+def refuse_other_etcd(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if hosts have an etcd that no stack runs: what it is, and how to adopt it."""
+    formers = {
+        name: former
+        for name, former in look.former_etcds(seen).items()
+        if seen[name].has_other_etcd
+    }
+    if not formers:
+        starting = [host.name for host in seen.hosts if host.has_other_etcd]
+        return foreign_etcd(starting) if starting else None
+    problem = (
+        f"etcd runs on {comma_list(formers)}, but this program did not start it. "
+        f"These hosts are not changed.\n{look.describe_formers(formers)}\n"
+    )
+    stop = ByHand(
+        task="stop_other_etcd",
+        words="stop it, and make sure that nothing starts it again",
+        members=tuple(formers),
+    )
+    others = (WRONG_HOSTS, way(stop, AGAIN, when="you do not need that etcd", loses_data=True))
+    if desired.adopt and (desired.known_cluster or seen.identities):
+        return refusal(problem, way(UP, when="an adoption is not finished"), *others)
+    if desired.known_cluster or seen.identities:
+        return refusal(problem, *others)
+    former = next((one for one in formers.values() if one.members and one.cluster_id), None)
+    obstacles = _refuse_obstacles(seen, desired, formers)
+    if former:
+        lines = "\n".join(look.configuration_lines(former, desired))
+        problem += f"This configuration adopts the cluster while it runs ({PAGE}):\n{lines}\n"
+    if obstacles:
+        return refusal(f"{problem}But {obstacles.problem}", *obstacles.fix, *others)
+    write = ByHand(task="write_adoption", words="write these lines into the configuration")
+    return refusal(problem, way(write, UP, when="you want to adopt that cluster"), *others)
+
+
+def refuse_unfinished_takeover(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal of other changes while a member is between its former etcd and this program."""
+    names = [host.name for host in seen.hosts if unfinished_takeover(host, desired)]
+    if not names:
+        return None
+    return refusal(f"the takeover of {comma_list(names)} was interrupted.", way(UP))
+
+
+def refuse_adopted_by_other(
+    seen: Observation, desired: Desired, foreign: tuple[str, ...]
+) -> Refusal | None:
+    """The refusal if another stack has adopted the cluster of this one from these hosts."""
+    is_adopted = any(ADOPTED in (seen[name].token or "") for name in foreign)
+    if not is_adopted or desired.known_cluster not in seen.cluster_ids:
+        return None
+    retire = Pulumi(arguments=("stack", "rm", "--force"))
+    return refusal(
+        f"another stack has adopted the cluster {desired.known_cluster}, "
+        f"so this stack does not change {comma_list(foreign)} any more.",
+        way(
+            retire,
+            when="the other stack runs the cluster",
+            note="That deletes only the state. 'pulumi destroy' would delete its VMs.",
+        ),
+    )
+
+
+def adoption_ways(theirs: Observation, desired: Desired) -> Fix:
+    """The way to adopt the cluster of another stack, if these of its hosts show that it runs."""
+    obstacle = (
+        _refuse_begun_restore(theirs)
+        or _refuse_two_minors({name: status.version for name, status in theirs.statuses.items()})
+        or _refuse_unhealthy(theirs, desired)
+    )
+    if desired.known_cluster or obstacle or len(theirs.cluster_ids) != 1:
+        return ()
+    adopt = SetKey(key="adopt", value=theirs.cluster_ids[0])
+    note = f"This stack then takes over the members while they run ({PAGE})."
+    return (way(adopt, UP, when="you have no copy", note=note),)
+
+
+def refuse_takeover(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the next member may not be taken over."""
+    formers = look.former_etcds(seen)
+    return (
+        _refuse_pause(desired)
+        or _refuse_begun_restore(seen)
+        or _refuse_unreachable(seen, desired)
+        or _refuse_nothing(seen, desired, formers)
+        or _refuse_other_cluster(desired, formers)
+        or _refuse_obstacles(seen, desired, formers)
+        or _refuse_stopped(seen, desired, formers)
+        or _refuse_other_members(desired, formers)
+        or _refuse_two_minors({name: former.version for name, former in formers.items()})
+        or refuse_release(desired, formers)
+        or _refuse_unhealthy(seen, desired)
+    )
+
+
+def _refuse_pause(desired: Desired) -> Refusal | None:
+    if not desired.pause_after:
+        return None
+    note = "A member that is not healthy is given back, and that ends the run."
+    return refusal("a takeover cannot pause.", way(RemoveKey(key="pause_after"), UP, note=note))
+
+
+def _refuse_begun_restore(seen: Observation) -> Refusal | None:
+    names = [host.name for host in seen.hosts if host.has_begun_restore]
+    if not names:
+        return None
+    end = ByHand(task="end_former_restore", words="finish it or give it up, with that stack")
+    problem = f"another stack has begun a restore on {comma_list(names)}."
+    return refusal(problem, way(end, AGAIN), BY_RESTORE)
+
+
+def _refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
+    if not seen.unreachable:
+        return None
+    names = tuple(seen.why_unreachable)
+    return refusal(
+        f"these hosts are unreachable: {seen.unreachable_text}. "
+        "A member is taken over only while every host answers.",
+        bring_back_way(seen, desired),
+        *_ways_without(seen, names, when="a host is lost"),
+        *(() if seen.has_quorum else (OTHER_MEMBERS,)),
+        BY_RESTORE,
+    )
+
+
+def _ways_without(seen: Observation, names: tuple[str, ...], *, when: str) -> Fix:
+    """The way that adopts the cluster without these members, if the others have quorum."""
+    if not any(host.has_quorum for host in seen.hosts if host.name not in names):
+        return ()
+    words = f"remove {comma_list(names)} from the cluster with 'etcdctl member remove'"
+    remove = ByHand(task="remove_former_members", words=words, members=names)
+    note = "Add members again after the phase 'sign'."
+    return (way(remove, RemoveMembers(members=names), UP, when=when, note=note),)
+
+
+def _refuse_nothing(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
+    if formers or seen.identities:
+        return None
+    start = ByHand(task="start_former", words="start its members, or correct `ports`")
+    return refusal(
+        f"the cluster {desired.adopt} cannot be adopted, because no etcd listens on the port "
+        f"{desired.peer_port} of {comma_list(desired.names)}.",
+        WRONG_HOSTS,
+        way(start, UP, when="the cluster is on these hosts"),
+        OTHER_MEMBERS,
+        way(RemoveKey(key="adopt"), UP, when="you need a new, empty cluster"),
+    )
+
+
+def _refuse_other_cluster(desired: Desired, formers: Formers) -> Refusal | None:
+    others = {
+        name: former
+        for name, former in formers.items()
+        if former.cluster_id not in {"", desired.adopt}
+    }
+    if not others:
+        return None
+    problem = (
+        f"the configuration adopts the cluster {desired.adopt}, "
+        f"but these hosts have another one:\n{look.describe_formers(others)}\n"
+    )
+    [cluster_id, *more] = {former.cluster_id for former in others.values()}
+    if more or any(former.cluster_id == desired.adopt for former in formers.values()):
+        return refusal(problem, WRONG_HOSTS)
+    adopt = way(SetKey(key="adopt", value=cluster_id), UP, when="you mean that cluster")
+    return refusal(problem, WRONG_HOSTS, adopt)
+
+
+def _refuse_obstacles(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
+    obstacles = {}
+    for name, former in formers.items():
+        if obstacle := first_obstacle(former, desired.member(name), seen[name].clock):
+            obstacles[name] = obstacle
+    if not obstacles:
+        return None
+    lines = group_by_text((name, obstacle.problem) for name, obstacle in obstacles.items())
+    tasks = {obstacle.instruction: obstacle.task for obstacle in obstacles.values()}
+    actions = [ByHand(task=task, words=words) for words, task in tasks.items()]
+    problem = "\n".join(["the cluster cannot be adopted as it runs:", *lines, ""])
+    silent = tuple(name for name, one in obstacles.items() if one.task == "repair_former")
+    without = _ways_without(seen, silent, when="it cannot be repaired") if silent else ()
+    return refusal(problem, way(*actions, AGAIN), *without, BY_RESTORE)
+
+
+def _refuse_stopped(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
+    names = tuple(name for name in members_to_take_over(seen, desired) if name not in formers)
+    if not names:
+        return None
+    listed = {peer_urls for former in formers.values() for _, peer_urls, _ in former.members}
+    if listed and any(desired.member(name).peer_url not in listed for name in names):
+        return None  # it is no member at all
+    start = ByHand(task="start_former", words=f"start etcd on {comma_list(names)}", members=names)
+    return refusal(
+        f"etcd does not run on {comma_list(names)}. Only a healthy cluster is adopted.",
+        way(start, AGAIN),
+        *_ways_without(seen, names, when="it cannot start"),
+        BY_RESTORE,
+    )
+
+
+def _refuse_other_members(desired: Desired, formers: Formers) -> Refusal | None:
+    former = next(iter(formers.values()), None)
+    configured = {(one.name, one.peer_url, one.client_url) for one in desired.voters}
+    if former is None or {_without_loopback(*one) for one in former.members} == configured:
+        return None
+    listed = "".join(
+        f"  {name or 'not started'}: peers {peer_urls}, clients {client_urls or 'none'}\n"
+        for name, peer_urls, client_urls in former.members
+    )
+    lines = "\n".join(look.members_lines(former, desired))
+    write = ByHand(task="write_members", words="write these members into the configuration")
+    update = ByHand(
+        task="update_urls",
+        words="give each member one peer URL with its address ('etcdctl member update'), and one "
+        "client URL with the same address (advertise-client-urls). All members need the same ports",
+    )
+    return refusal(
+        f"the members of the cluster are not those of the configuration:\n{listed}"
+        f"The configuration needs their names, addresses and `ports`:\n{lines}\n",
+        way(write, UP, when="the URLs have addresses", note="Change `members` after the adoption."),
+        way(update, AGAIN, when="they have host names, or a member has several"),
+    )
+
+
+def _without_loopback(name: str, peer_urls: str, client_urls: str) -> tuple[str, str, str]:
+    """No client on another host can use such a URL, and the member still listens there."""
+    urls = [url for url in client_urls.split(",") if not url.startswith(LOOPBACK_URLS)]
+    return name, peer_urls, ",".join(urls)
+
+
+def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
+    """The refusal if no release can take over all these members."""
+    if len(set(map(look.minor_for_takeover, versions.values()))) <= 1:
+        return None
+    running = "; ".join(group_by_text(versions.items()))
+    finish = ByHand(
+        task="finish_former_upgrade", words="finish the upgrade, with the tool that began it"
+    )
+    problem = f"the members run different minor versions of etcd ({running})."
+    return refusal(problem, way(finish, AGAIN), BY_RESTORE)
+
+
+def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:
+    """The refusal if the desired release cannot take over one of these etcds."""
+    wanted = Version.parse(desired.members[0].revision.version)
+    for name, former in formers.items():
+        running = Version.parse(former.version.partition("-")[0])
+        minor = look.minor_for_takeover(former.version)
+        runs = f"{name} runs etcd {running}"
+        if running < Version(3, 4, 0):
+            upgrade = ByHand(task="upgrade_former", words="upgrade the cluster to etcd 3.4")
+            return refusal(f"{runs}, which is too old to adopt.", way(upgrade, AGAIN), BY_RESTORE)
+        if wanted.minor != minor or wanted < running:
+            return refusal(
+                f"{runs}, so it cannot be taken over with etcd {wanted}.",
+                way(ChangeRelease(minor=minor), UP, note="Change the release after the adoption."),
+            )
+    return None
+
+
+def _refuse_unhealthy(seen: Observation, desired: Desired) -> Refusal | None:
+    issues = health_issues(seen, desired)
+    problems = [(issue.member, issue.words) for issue in issues]
+    for name, status in seen.statuses.items():
+        # The usual plan tolerates what it can repair. The takeover repairs nothing.
+        reported = [*status.errors, *(["a downgrade"] if status.downgrade else [])]
+        if reported and all(issue.member != name for issue in issues):
+            problems.append((name, f"etcd reports {'; '.join(reported)}"))
+    if not problems:
+        return None
+    repair = ByHand(
+        task="repair_former",
+        words="repair the cluster until all members are healthy voters, and it has no alarm",
+    )
+    lines = ["only a healthy cluster is adopted:", *group_by_text(problems), ""]
+    names = tuple(sorted({name for name, _ in problems}))
+    without = _ways_without(seen, names, when="a member cannot be repaired")
+    return refusal("\n".join(lines), way(repair, AGAIN), *without, BY_RESTORE)
+
+
+def refuse_new_host(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+    """The refusal if a member has to join on a host that has no former certificates."""
+    if not desired.adopt or own_takeover(seen[name], desired):
+        return None
+    return no_former_certificates((name,))
+
+
+def no_former_certificates(names: tuple[str, ...]) -> Refusal:
+    """Members still use the certificates of the adopted cluster, and nobody can sign another."""
+    later = f"Then replace the certificates ({PAGE}). Members can join after the phase 'sign'."
+    return refusal(
+        f"{comma_list(names)} cannot join: {ONLY_TAKEN_OVER}.",
+        way(RemoveMembers(members=names), UP, when="the others have quorum", note=later),
+        way(*OWN_CERTIFICATES, UP, when="that cannot wait", note=ONLY_NEW_FILES),
+    )
+
+
+def refuse_restore_on_new_hosts(
+    seen: Observation, desired: Desired, names: Iterable[str]
+) -> Refusal | None:
+    """The refusal if a restore needs former certificates on a host that has none."""
+    new = tuple(name for name in names if desired.adopt and not own_takeover(seen[name], desired))
+    if not new:
+        return None
+    lost = Again(add=("--lost", ",".join(new)))
+    without = way(SwitchOff(members=new), lost, when="clients do not have their new files")
+    ways = (without,) if len(new) < len(desired.members) else ()
+    with_own = way(*OWN_CERTIFICATES, UP_WITHOUT_PREVIEW, AGAIN, note=ONLY_NEW_FILES)
+    return refusal(f"{comma_list(new)} cannot start: {ONLY_TAKEN_OVER}.", *ways, with_own)

@@ -1,0 +1,82 @@
+"""Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total."""
+
+from etcd_cluster.operations.plan.adoption.accounts import refuse_former_accounts
+from etcd_cluster.operations.plan.adoption.look import former_etcds
+from etcd_cluster.operations.plan.adoption.refusals import refuse_release, refuse_takeover
+from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver
+from etcd_cluster.operations.plan.installation import refuse_missing_files
+from etcd_cluster.operations.plan.rollout.rollout import plan_leader_move, restart_order
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Step, UpdateFirewall
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.adoption.stages import (
+    is_former_running,
+    members_to_take_over,
+    unfinished_takeover,
+)
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation, minor_version
+
+INTERRUPTED = "its takeover was interrupted"
+
+
+def plan_adoption(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The steps until this program runs all members. The usual plan follows them."""
+    if unfinished := _plan_unfinished(seen, desired):
+        return unfinished
+    refusal = (
+        refuse_takeover(seen, desired)
+        or refuse_former_accounts(seen, desired, former_etcds(seen))
+        or refuse_missing_files(seen, seen.reached)
+    )
+    if refusal:
+        return refusal
+    order = restart_order(seen, members_to_take_over(seen, desired), unhealthy=())
+    steps: list[Step] = []
+    for name in order:
+        former = seen[name].former
+        is_final = name == order[-1] and former is not None and _changes_minor(former, desired)
+        is_first = len(order) == len(desired.members) and name == order[0]
+        steps += plan_leader_move(seen, name, unhealthy=())
+        steps.append(
+            TakeOver(
+                members=(name,),
+                reason="this cannot be undone" if is_final else "",
+                after_snapshot=is_first or is_final,
+                is_final=is_final,
+            )
+        )
+    return (*steps, UpdateFirewall(members=desired.names))
+
+
+def refuse_before_installation(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal that the plan will have when Pulumi has installed the release."""
+    if not members_to_take_over(seen, desired):
+        return None
+    seen = seen.with_hosts(*(host.model_copy(update={"missing": ()}) for host in seen.hosts))
+    planned = plan_adoption(seen, desired)
+    return planned if isinstance(planned, Refusal) else None
+
+
+def _plan_unfinished(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The step for a member that a killed run has left between its former etcd and this program.
+
+    It needs no healthy cluster, because it stops no member that votes.
+    """
+    for host in seen.hosts:
+        takeover = unfinished_takeover(host, desired)
+        if takeover is None or takeover.former is None:
+            continue
+        if takeover.stage == "returning" or is_former_running(host, takeover.former):
+            return (GiveBack(members=(host.name,), reason=INTERRUPTED),)
+        if host.status is None and (
+            refusal := refuse_release(desired, {host.name: takeover.former})
+        ):
+            return refusal
+        is_last = members_to_take_over(seen, desired) == (host.name,)
+        is_final = is_last and _changes_minor(takeover.former, desired)
+        return (TakeOver(members=(host.name,), reason=INTERRUPTED, is_final=is_final),)
+    return ()
+
+
+def _changes_minor(former: FormerEtcd, desired: Desired) -> bool:
+    return minor_version(former.version) != minor_version(desired.members[0].revision.version)

@@ -1,0 +1,304 @@
+"""Puts the steps on the hosts of clients in their order with the steps of members. Pure.
+
+They come last, so that no client delays a repair, and a check sees the changed cluster. They come
+earlier only if a step of a member would lock a client out.
+"""
+
+from collections.abc import Callable, Collection, Sequence
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.plan.client_hosts.problems import (
+    ClientProblem,
+    refuse_lock_out,
+    refuse_lost_names,
+)
+from etcd_cluster.operations.plan.client_hosts.restore import plan_start
+from etcd_cluster.operations.plan.client_hosts.steps import UpdateClient
+from etcd_cluster.operations.plan.client_hosts.updates import (
+    observed_pairs,
+    plan_updates,
+    renewal_step,
+)
+from etcd_cluster.operations.plan.questions import outdated_members, voting_entries
+from etcd_cluster.operations.plan.steps import (
+    Downgrade,
+    MoveLeader,
+    Pause,
+    Plan,
+    Refusal,
+    RemoveMember,
+    Roll,
+    Step,
+)
+from etcd_cluster.operations.plan.unreachable import refuse_unreachable
+from etcd_cluster.operations.state.adoption.stages import members_to_take_over
+from etcd_cluster.operations.state.client_hosts.endpoints import (
+    ending_endpoints,
+    endpoints_of,
+    has_ending_names,
+    host_in,
+    named_endpoints,
+    with_next_names,
+)
+from etcd_cluster.operations.state.client_hosts.hosts import (
+    ENDPOINTS,
+    MANIFEST,
+    changed_texts,
+    client_targets,
+    has_other_password,
+    with_only_endpoints,
+)
+from etcd_cluster.operations.state.client_hosts.texts import CA
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.member_list import find_entry
+from etcd_cluster.operations.state.observed import Entry, Observation
+
+
+def with_client_steps(
+    planned: Plan | Refusal, seen: Observation, desired: Desired
+) -> Plan | Refusal:
+    """The plan of the members, with the steps that make the hosts of clients current."""
+    if not observed_pairs(seen, desired):
+        return planned
+    if isinstance(planned, Refusal):
+        return _plan_renewals(planned, seen, desired) or planned
+    change = first_place(planned, is_change)
+    leaving = _serving_entries(planned[:change], seen, desired)
+    if leaving:
+        return _with_steps_before_removal(planned, leaving, seen, desired)
+    steps = _client_steps(seen, desired, _configured_endpoints(desired))
+    if desired.revokes_clients or members_to_take_over(seen, desired):
+        return (*planned, *steps)  # before that, members do not accept the files
+    pause = first_place(planned, lambda step: isinstance(step, Pause))
+    if change < pause and (refusal := _refuse_lost_names(seen, desired)):
+        return planned[:change] or refusal
+    urgent = _with_other_trust(seen, desired) | _with_dead_password(seen, desired)
+    first, _ = _split_steps(steps, urgent | _with_ending_names(seen, desired), desired)
+    changed = {name for step in planned[:pause] for name in step.members}
+    if (expected := with_next_names(seen, desired, changed)) is not seen:
+        steps = _client_steps(expected, desired, _configured_endpoints(desired))
+    last = [step for step in steps if step not in first]
+    return (*planned[:change], *first, *planned[change:pause], *last, *planned[pause:])
+
+
+def with_endpoint_steps(
+    planned: Plan | Refusal, seen: Observation, desired: Desired
+) -> Plan | Refusal:
+    """The plan of `leave`, after the steps that take the member from the endpoints of clients."""
+    if isinstance(planned, Refusal) or not (leaving := _serving_entries(planned, seen, desired)):
+        return planned
+    staying = [entry for entry in voting_entries(seen.member_list) if entry not in leaving]
+    endpoints = [entry.client_url for entry in sorted(staying, key=lambda entry: entry.name)]
+    updates = plan_updates(seen, with_only_endpoints(desired), endpoints)
+    if refusal := _refuse_removal(leaving, endpoints, updates.problems, seen, desired):
+        return refusal
+    users = _users_of(leaving, seen, desired)
+    return (*(step for step in updates.steps if step.members[0] in users), *planned)
+
+
+def plan_plain_endpoints(seen: Observation, desired: Desired) -> Plan:
+    """After a restore, the steps that take the lost members from clients that it did not stop."""
+    updates = plan_updates(seen, with_only_endpoints(desired), _configured_endpoints(desired))
+    return tuple(step for step in updates.steps if ENDPOINTS in step.files)
+
+
+def client_problems(seen: Observation, desired: Desired) -> list[ClientProblem]:
+    """The hosts that are not current when the plan has ended."""
+    return plan_updates(seen, desired, _configured_endpoints(desired)).problems
+
+
+def hosts_without_files(seen: Observation, desired: Desired) -> list[ClientProblem]:
+    """Those of them that may lose the cluster when members drop an authority."""
+    lacking = {
+        host.name
+        for target, host in observed_pairs(seen, desired)
+        if changed_texts(host, target) or host.is_unchecked
+    }
+    waiting = [problem for problem in client_problems(seen, desired) if problem.kind == "waits"]
+    return [problem for problem in waiting if problem.name in lacking]
+
+
+def config_map_reminders(done: Collection[Step], desired: Desired) -> list[str]:
+    """What is left to do if these steps have changed the flags of an API server."""
+    changes = [step for step in done if isinstance(step, UpdateClient) and MANIFEST in step.files]
+    return [config_map_reminder(desired)] if changes else []
+
+
+def config_map_reminder(desired: Desired) -> str:
+    """kubeadm writes the manifest again from its ConfigMap, in `upgrade` and in `join`."""
+    return (
+        f"Make sure that the ConfigMap {kubeadm.CONFIG_MAP} has the endpoints of the API servers, "
+        "or 'kubeadm upgrade' and 'kubeadm join' use the former ones. "
+        f"Run:\n  {kubeadm.EDIT_CONFIG_MAP}\nIn ClusterConfiguration, etcd.external needs:\n"
+        f"  endpoints: [{', '.join(member.endpoint for member in desired.voters)}]\n"
+        f"  caFile: {kubeadm.CA_FILE}\n  certFile: {kubeadm.CERT_FILE}\n"
+        f"  keyFile: {kubeadm.KEY_FILE}"
+    )
+
+
+def _configured_endpoints(desired: Desired) -> list[str]:
+    """All of them vote when a step for clients is the first one: joins come before it."""
+    return [member.client_url for member in desired.voters]
+
+
+def _client_steps(seen: Observation, desired: Desired, endpoints: Sequence[str]) -> Plan:
+    return (*plan_start(seen, desired, endpoints), *plan_updates(seen, desired, endpoints).steps)
+
+
+def _with_other_trust(seen: Observation, desired: Desired) -> set[str]:
+    """The hosts that may not accept the members after their restart."""
+    pairs = observed_pairs(seen, desired)
+    return {
+        host.name
+        for target, host in pairs
+        if host.authorities and CA in changed_texts(host, target)
+    }
+
+
+def _with_dead_password(seen: Observation, desired: Desired) -> set[str]:
+    """The hosts that cannot log in, because etcd has their new password already."""
+    observed = seen.authentication
+    if observed is None or not (observed.is_enabled and observed.has_gateway):
+        return set()
+    return {
+        host.name
+        for target, host in observed_pairs(seen, desired)
+        if has_other_password(host, target) and target.client.name not in observed.wrong_passwords
+    }
+
+
+def _with_ending_names(seen: Observation, desired: Desired) -> set[str]:
+    """The hosts that need the address of a member, before its certificate loses a name.
+
+    After an unfinished change, a client can still use the endpoints of its former files.
+    """
+    if not has_ending_names(seen, desired):
+        return set()
+    return {
+        host.name
+        for host in seen.client_hosts
+        if host.is_unchecked or ending_endpoints(host.endpoints, seen, desired)
+    }
+
+
+def _refuse_lost_names(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a host keeps its endpoints, and has none that works with new certificates."""
+    for problem in client_problems(seen, desired):
+        known = _last_endpoints(problem.name, seen, desired)
+        ending = ending_endpoints(known, seen, desired)
+        if ending and len(ending) == len(known) and problem.kind != "foreign":
+            return refuse_lost_names([*map(host_in, ending)], problem)
+    return None
+
+
+def _users_of(entries: Sequence[Entry], seen: Observation, desired: Desired) -> set[str]:
+    """The hosts that have the endpoint of such a member, or can get it back if a check fails."""
+    urls = {url for entry in entries for url in endpoints_of(entry, seen, desired)}
+    return {
+        host.name
+        for host in seen.client_hosts
+        if host.is_unchecked or not urls.isdisjoint(host.endpoints)
+    }
+
+
+def _split_steps(steps: Plan, urgent: Collection[str], desired: Desired) -> tuple[Plan, Plan]:
+    """The steps of the clients with such a host, and all others.
+
+    The hosts of one client keep their order, because one API server must be ready at all times.
+    """
+    clients = {name: target.client.name for name, target in client_targets(desired).items()}
+    urgent_clients = {clients.get(name) for name in urgent}
+    first = tuple(step for step in steps if clients[step.members[0]] in urgent_clients)
+    return first, tuple(step for step in steps if step not in first)
+
+
+def first_place(planned: Plan, is_wanted: Callable[[Step], bool]) -> int:
+    """The place of the first such step, or the end of the plan."""
+    return next((place for place, step in enumerate(planned) if is_wanted(step)), len(planned))
+
+
+def is_change(step: Step) -> bool:
+    """Whether the step begins a change of healthy members. Other steps repair the cluster."""
+    if isinstance(step, Roll):
+        return not step.reason
+    return isinstance(step, MoveLeader | Downgrade | Pause)
+
+
+def _with_steps_before_removal(
+    planned: Plan, leaving: Sequence[Entry], seen: Observation, desired: Desired
+) -> Plan | Refusal:
+    urls = {entry.peer_url for entry in leaving}
+    place = first_place(planned, lambda one: isinstance(one, RemoveMember) and one.peer_url in urls)
+    # A member that is rebuilt stays in the configuration.
+    endpoints = [url for url in _configured_endpoints(desired) if url != leaving[0].client_url]
+    if place == 0:  # a new member whose host is unreachable has not joined
+        voting = {entry.client_url for entry in voting_entries(seen.member_list)}
+        endpoints = [url for url in endpoints if url in voting]
+    rejects_new_files = desired.revokes_clients and outdated_members(seen, desired)
+    usable = with_only_endpoints(desired) if rejects_new_files else desired
+    problems = plan_updates(seen, usable, endpoints).problems
+    if refusal := _refuse_removal(leaving, endpoints, problems, seen, desired):
+        return planned[:place] or refusal
+    steps = _client_steps(seen, usable, endpoints) if endpoints else ()
+    first, last = _split_steps(steps, _users_of(leaving, seen, desired), desired)
+    return (*planned[:place], *first, *planned[place:], *last)
+
+
+def _serving_entries(planned: Plan, seen: Observation, desired: Desired) -> list[Entry]:
+    """The members that the plan removes while clients can use them. Any other one is a repair."""
+    if not seen.client_hosts or any(status.errors for status in seen.statuses.values()):
+        return []
+    removals = [step for step in planned if isinstance(step, RemoveMember)]
+    entries = filter(None, (find_entry(seen.member_list, step.peer_url) for step in removals))
+    return [entry for entry in entries if is_serving(entry, seen, desired)]
+
+
+def is_serving(entry: Entry, seen: Observation, desired: Desired) -> bool:
+    """Whether this voter answers clients."""
+    if entry.learner:
+        return False
+    if entry.peer_url not in {member.peer_url for member in desired.voters}:
+        return entry.peer_url not in seen.failed
+    return any(
+        host.status and host.status.member_id == entry.id for host in seen.hosts if host.data
+    )
+
+
+def _refuse_removal(
+    leaving: Sequence[Entry],
+    staying: Collection[str],
+    problems: Sequence[ClientProblem],
+    seen: Observation,
+    desired: Desired,
+) -> Refusal | None:
+    """The refusal if a host keeps its endpoints, and has none that works afterwards."""
+    if desired.revokes_clients:
+        return None
+    for problem in problems:
+        known = set(_last_endpoints(problem.name, seen, desired))
+        needed = [entry.name for entry in leaving if known & endpoints_of(entry, seen, desired)]
+        working = {*staying, *named_endpoints(staying, known, seen, desired)}
+        if needed and known.isdisjoint(working) and problem.kind != "foreign":
+            return refuse_lock_out(needed, problem)
+    return None
+
+
+def _last_endpoints(name: str, seen: Observation, desired: Desired) -> tuple[str, ...]:
+    [host] = [host for host in seen.client_hosts if host.name == name]
+    last = client_targets(desired)[name].last_delivered(desired)
+    return last.endpoints if host.unreachable and last else host.endpoints
+
+
+def _plan_renewals(refusal: Refusal, seen: Observation, desired: Desired) -> Plan:
+    """Certificates expire also while the host of a member is away."""
+    if not seen.has_quorum or desired.revokes_clients or members_to_take_over(seen, desired):
+        return ()
+    unreachable = refuse_unreachable(seen, desired)
+    if unreachable is None or refusal.fix != unreachable.fix:
+        return ()
+    steps = (
+        renewal_step(target, host, desired)
+        for target, host in observed_pairs(seen, desired)
+        if CA not in changed_texts(host, target)
+    )
+    return tuple(filter(None, steps))

@@ -1,0 +1,145 @@
+"""Keeps the password in etcd and the one on the hosts of its client the same. Pure."""
+
+from collections.abc import Collection
+from itertools import takewhile
+
+from etcd_cluster.operations.plan.accounts.order import refuse_unread
+from etcd_cluster.operations.plan.accounts.steps import (
+    AccountStep,
+    ChangePassword,
+    DropPassword,
+    EnableAuthentication,
+)
+from etcd_cluster.operations.plan.client_hosts.order import (
+    first_place,
+    hosts_without_files,
+    is_change,
+)
+from etcd_cluster.operations.plan.client_hosts.problems import (
+    ClientProblem,
+    refuse_missing_password,
+    refuse_password_change,
+)
+from etcd_cluster.operations.plan.client_hosts.steps import ClientStep, UpdateClient
+from etcd_cluster.operations.plan.client_hosts.updates import observed_pairs
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.accounts import desired_passwords
+from etcd_cluster.operations.state.client_hosts.hosts import (
+    ClientTarget,
+    client_targets,
+    has_other_password,
+    text_digest,
+    uses_other_etcd,
+)
+from etcd_cluster.operations.state.client_hosts.texts import CERTIFICATE, PASSWORD
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.observed import Observation
+
+
+def with_passwords_on_hosts(
+    planned: Plan | Refusal, seen: Observation, desired: Desired
+) -> Plan | Refusal:
+    """The plan, without a step after which the host of a client could not log in."""
+    observed = seen.authentication
+    if isinstance(planned, Refusal) or observed is None or not desired.authentication:
+        return planned
+    if observed.accounts is None:  # so etcd may have another password
+        return refuse_unread(observed) if planned and _has_password(planned[0]) else planned
+    steps = planned
+    refusal = None
+    for step in planned:
+        if step not in steps:
+            continue
+        if refused := _refuse_lock_out(step, seen, desired):
+            refusal = refusal or refused
+            steps = _without(step, steps, desired)
+        elif isinstance(step, ChangePassword):
+            steps = _with_updates(step, steps, seen, desired)
+    return steps or refusal or ()
+
+
+def _has_password(step: Step) -> bool:
+    return isinstance(step, UpdateClient) and PASSWORD in step.files
+
+
+def _refuse_lock_out(step: Step, seen: Observation, desired: Desired) -> Refusal | None:
+    if desired.revokes_clients:  # such a host is locked out anyway
+        return None
+    if not isinstance(step, EnableAuthentication | ChangePassword | DropPassword):
+        return None
+    targets = client_targets(desired)
+    refusals = (
+        _refuse_for_host(step, targets[problem.name], problem, desired)
+        for problem in hosts_without_files(seen, desired)
+    )
+    return next(filter(None, refusals), None)
+
+
+def _refuse_for_host(
+    step: Step, target: ClientTarget, problem: ClientProblem, desired: Desired
+) -> Refusal | None:
+    """The refusal, unless this host has got what it needs in an earlier run."""
+    last = target.last_delivered(desired)
+    login = last.login if last else ""
+    has_certificate = last and last.certificate == text_digest(target.texts[CERTIFICATE])
+    name = target.client.name
+    match step:
+        case ChangePassword(user=user) if user == name and login != target.login:
+            return refuse_password_change(name, "password", problem)
+        case DropPassword(user=user) if user == name and not has_certificate:
+            return refuse_password_change(name, "gateway", problem)
+        case EnableAuthentication() if PASSWORD in target.texts:
+            # Version 0.3.0 has recorded no login.
+            has_files = has_certificate and login in {"", target.login}
+            return None if has_files else refuse_missing_password(problem)
+    return None
+
+
+def _updates_of(client: str, steps: Plan, desired: Desired) -> list[UpdateClient]:
+    targets = client_targets(desired)
+    updates = [step for step in steps if isinstance(step, UpdateClient)]
+    return [step for step in updates if targets[step.members[0]].client.name == client]
+
+
+def _without(step: Step, steps: Plan, desired: Desired) -> Plan:
+    """The plan without this step, the files for it, and the steps of members that follow them."""
+    held: Collection[Step] = [step]
+    if isinstance(step, ChangePassword):
+        held = [step, *filter(_has_password, _updates_of(step.user, steps, desired))]
+    place = first_place(steps, lambda one: one in held)
+    later = takewhile(lambda one: isinstance(one, ClientStep | AccountStep), steps[place:])
+    return (*steps[:place], *(one for one in later if one not in held))
+
+
+def _with_updates(step: ChangePassword, steps: Plan, seen: Observation, desired: Desired) -> Plan:
+    """The plan in which no other step comes between the password and its files."""
+    pairs = [
+        (target, host)
+        for target, host in observed_pairs(seen, desired)
+        if target.client.name == step.user and not uses_other_etcd(host, desired)
+    ]
+    behind = {host.name for target, host in pairs if has_other_password(host, target)}
+    all_updates = _updates_of(step.user, steps, desired)
+    updates = [one for one in all_updates if one.members[0] in behind and _has_password(one)]
+    if len(updates) < len(behind):  # a later plan has them
+        return _without(step, steps, desired)
+    place = first_place(steps, lambda one: one == step or one in all_updates)
+    if not behind and any(PASSWORD in host.files for _, host in pairs):
+        place = min(place, first_place(steps, is_change))  # the client is locked out now
+    later = [one for one in steps[place:] if one != step and one not in updates]
+    return (*steps[:place], step.model_copy(update={"updates": tuple(updates)}), *later)
+
+
+def password_notes(seen: Observation, desired: Desired) -> list[str]:
+    """A restore sets the newest password, also that of a failed run, and writes it to no host."""
+    passwords = desired_passwords(desired)
+    names = [
+        host.name
+        for target, host in observed_pairs(seen, desired)
+        if target.client.name in desired.gateway_users and PASSWORD in host.files
+        if host.digest(PASSWORD) != text_digest(passwords.get(target.client.name, ""))
+    ]
+    problem = f"These hosts have another password than etcd, and cannot log in: {', '.join(names)}"
+    return [problem_with_fix(problem, [way(UP)])] if names else []

@@ -1,0 +1,48 @@
+"""The steps for clients around members that Pulumi replaces before the rollout. Pure."""
+
+from collections.abc import Collection
+
+from etcd_cluster.operations.plan.client_hosts.order import (
+    is_serving,
+    with_client_steps,
+    with_endpoint_steps,
+)
+from etcd_cluster.operations.plan.refusals import comma_list
+from etcd_cluster.operations.plan.steps import Plan, Refusal, RemoveMember
+from etcd_cluster.operations.state.client_hosts.endpoints import endpoints_of
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Entry, Observation
+
+
+def describe_leaving(seen: Observation, desired: Desired, joining: Collection[str]) -> list[str]:
+    """What `leave` does for clients. The `joining` members leave first, if they are members."""
+    texts = []
+    for entry in _leaving_entries(seen, desired, joining):
+        urls = endpoints_of(entry, seen, desired)
+        users = [host.name for host in seen.client_hosts if urls.intersection(host.endpoints)]
+        if users:
+            texts.append(f"take {entry.name} from the endpoints of {comma_list(users)}")
+    return texts
+
+
+def with_steps_after_leaving(
+    planned: Plan, seen: Observation, desired: Desired, joining: Collection[str]
+) -> Plan | Refusal:
+    """The plan of the rollout, for clients from which `leave` has taken these members."""
+    leaving = _leaving_entries(seen, desired, joining)
+    for entry in leaving:
+        removal = RemoveMember(members=(entry.name,), peer_url=entry.peer_url)
+        if isinstance(refusal := with_endpoint_steps((removal,), seen, desired), Refusal):
+            return refusal
+    gone = {url for entry in leaving for url in endpoints_of(entry, seen, desired)}
+    hosts = []
+    for host in seen.client_hosts:
+        endpoints = tuple(url for url in host.endpoints if url not in gone)
+        hosts.append(host.model_copy(update={"endpoints": endpoints}))
+    expected = seen.model_copy(update={"client_hosts": tuple(hosts)})
+    return with_client_steps(planned, expected, desired)
+
+
+def _leaving_entries(seen: Observation, desired: Desired, joining: Collection[str]) -> list[Entry]:
+    entries = [entry for entry in seen.member_list if entry.name in joining]
+    return [entry for entry in entries if is_serving(entry, seen, desired)]

@@ -1,0 +1,196 @@
+"""Why the host of a client does not get all that it needs, and what to do about it. Pure."""
+
+from collections.abc import Collection, Iterable
+from typing import Literal
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.client_hosts.hosts import ClientTarget, ObservedClientHost
+from etcd_cluster.operations.state.desired import Record
+from etcd_cluster.operations.state.fixes import (
+    UP,
+    ByHand,
+    Fix,
+    RemoveKey,
+    RepairClient,
+    RevertKeys,
+    SetKey,
+    Way,
+    way,
+)
+
+EMPTY_ETCD = "Restore them first: with an empty etcd, Kubernetes stops all its pods."
+
+
+class ClientProblem(Record):
+    """One host that a run leaves as it is, wholly or in part."""
+
+    name: str
+    # `waits`: it follows after a repair. `by_hand`: a person keeps its files current.
+    # `foreign`: it does not use this cluster.
+    kind: Literal["waits", "by_hand", "foreign"] = "waits"
+    words: str
+    fix: Fix
+
+    def __str__(self) -> str:
+        """The host, the problem and the fix."""
+        return problem_with_fix(f"{self.name}: {self.words}", self.fix)
+
+
+def remove_host_way(target: ClientTarget, when: str = "the host is gone for good") -> Way:
+    """The way with which no run looks at this host any more."""
+    return way(RemoveKey(key=target.key), UP, when=when)
+
+
+def repair_action(target: ClientTarget, part: Literal["host", "client", "kubelet"]) -> RepairClient:
+    """The repair of this part of the host."""
+    return RepairClient(client=target.client.name, host=target.host.name, part=part)
+
+
+def unreachable_client(target: ClientTarget, reason: str) -> ClientProblem:
+    """The host was not read."""
+    return ClientProblem(
+        name=target.name,
+        words=f"the host is unreachable, so its files and endpoints were not checked: {reason}",
+        fix=(way(repair_action(target, "host"), UP), remove_host_way(target)),
+    )
+
+
+def unreadable_client(target: ClientTarget, reason: str) -> ClientProblem:
+    """The host answers, but has for example a link that root does not follow."""
+    return ClientProblem(name=target.name, words=reason, fix=_repair_by_hand(target))
+
+
+def _repair_by_hand(target: ClientTarget) -> Fix:
+    repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
+    return way(repair, UP), remove_host_way(target, "you keep its files current yourself")
+
+
+def other_etcd(
+    target: ClientTarget, host: ObservedClientHost, cluster_ids: Collection[str]
+) -> ClientProblem:
+    """The client could lose its data if it got this cluster in the place of its own."""
+    endpoints = f" ({comma_list(host.endpoints)})" if host.endpoints else ""
+    key = f"clients.{target.client.name}.switch_to"
+    when = "this cluster has the data that the client needs"
+    note = EMPTY_ETCD if target.is_kubeadm else ""
+    ways = [way(SetKey(key=key, value=one), UP, when=when, note=note) for one in cluster_ids]
+    return ClientProblem(
+        name=target.name,
+        kind="foreign",
+        words=f"it uses another etcd{endpoints}, and trusts no authority of this stack. "
+        "So it is not changed",
+        fix=(*ways, remove_host_way(target, "it must keep its etcd")),
+    )
+
+
+def second_cluster(target: ClientTarget) -> ClientProblem:
+    """With the files of one cluster, the API server would lose the other one."""
+    note = f"{manual_page('component')} has files that work for two clusters."
+    return ClientProblem(
+        name=target.name,
+        kind="by_hand",
+        words=f"it has the flag {kubeadm.OVERRIDES}, so it uses its files for another etcd too. "
+        "It is not changed",
+        fix=(way(RemoveKey(key=target.key), UP, note=note),),
+    )
+
+
+def unusable_node(target: ClientTarget, problem: str) -> ClientProblem:
+    """No change of the API server could be made, or be checked."""
+    return ClientProblem(
+        name=target.name,
+        words=f"{problem}, so the API server is not changed",
+        fix=_repair_by_hand(target),
+    )
+
+
+def no_kubelet(target: ClientTarget) -> ClientProblem:
+    """Nothing would start the API server again."""
+    return ClientProblem(
+        name=target.name,
+        words="the unit kubelet does not run, so the API server cannot be restarted",
+        fix=(way(repair_action(target, "kubelet"), UP), remove_host_way(target)),
+    )
+
+
+def not_working(target: ClientTarget, reason: str) -> ClientProblem:
+    """No check could pass, and this run has no files that could change that."""
+    return ClientProblem(
+        name=target.name,
+        words=reason,
+        fix=(way(repair_action(target, "client"), UP), remove_host_way(target)),
+    )
+
+
+def changed_files(target: ClientTarget) -> ClientProblem:
+    """A reload could end a client that works, and this run has no files for it."""
+    return ClientProblem(
+        name=target.name,
+        words="its files were changed on the host, and this step cannot repair them",
+        fix=(),
+    )
+
+
+def last_ready(
+    target: ClientTarget, others: Iterable[tuple[ClientTarget, ObservedClientHost]]
+) -> ClientProblem:
+    """The `others` are the API servers that are not ready."""
+    others = list(others)
+    repairs = [
+        repair_action(other, "host" if host.unreachable else "client") for other, host in others
+    ]
+    removals = [RemoveKey(key=other.key) for other, _ in others]
+    return ClientProblem(
+        name=target.name,
+        words="it needs a restart for its authorities or endpoints, "
+        "but it is the last API server that is ready",
+        fix=(
+            way(*repairs, UP),
+            way(*removals, UP, when="Kubernetes may be without an API server during the restart"),
+        ),
+    )
+
+
+def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal:
+    """The refusal if the client knows only members that leave, and cannot get others."""
+    return refusal(
+        f"{comma_list(leaving)} cannot leave: {problem.name} knows no other member, "
+        f"and cannot get new endpoints now.\n{problem.name}: {problem.words}.",
+        *problem.fix,
+        way(RevertKeys(keys=("members",)), UP, when="the change of members can wait"),
+    )
+
+
+def refuse_lost_names(names: Collection[str], problem: ClientProblem) -> Refusal:
+    """The refusal if the client knows only names that the next certificates do not have."""
+    keep = ByHand(task="keep_names", words="add each of these names to `names` of its member")
+    return refusal(
+        f"the certificates cannot lose {comma_list(names)}: {problem.name} has no other endpoint, "
+        f"and cannot get new ones now.\n{problem.name}: {problem.words}.",
+        *problem.fix,
+        way(keep, UP, when="the certificates can keep the names for now"),
+    )
+
+
+def refuse_missing_password(problem: ClientProblem) -> Refusal:
+    """The refusal if a client of the gateway cannot get the files with which it logs in."""
+    return refusal(
+        f"authentication is not turned on: {problem.name} would be locked out without its "
+        f"password and its new certificate.\n{problem.name}: {problem.words}.",
+        *problem.fix,
+    )
+
+
+def refuse_password_change(client: str, key: str, problem: ClientProblem) -> Refusal:
+    """The refusal if a host needs the present password. `key` has asked for its end."""
+    revert = RevertKeys(keys=(f"clients.{client}.{key}",))
+    return refusal(
+        f"the password of {client} is not changed: {problem.name} would be locked out "
+        f"without its new files.\n{problem.name}: {problem.words}.",
+        *problem.fix,
+        way(revert, UP, when="you have changed this key, and that can wait"),
+    )

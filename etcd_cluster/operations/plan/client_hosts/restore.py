@@ -1,0 +1,80 @@
+"""Stops API servers for a restore, and starts them again. Pure.
+
+They stop after the restore has begun, and start before it ends, while the client ports are closed.
+So a run that is killed leaves stopped API servers only with an unfinished restore, which every
+command reports, and both ways out start them.
+"""
+
+from collections.abc import Iterable, Sequence
+
+from etcd_cluster.operations.plan.client_hosts.steps import StartApiServers, StopApiServers
+from etcd_cluster.operations.plan.client_hosts.updates import may_switch, observed_pairs
+from etcd_cluster.operations.plan.restore.steps import BeginRestore, FinishAbort
+from etcd_cluster.operations.plan.steps import Plan, Refusal
+from etcd_cluster.operations.state.client_hosts.endpoints import named_endpoints
+from etcd_cluster.operations.state.client_hosts.hosts import ApiServer, uses_this_cluster
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+
+def own_api_servers(seen: Observation, desired: Desired) -> dict[str, ApiServer]:
+    """The API servers on reachable hosts that use this cluster, by name."""
+    return {
+        host.name: host.api_server
+        for _, host in observed_pairs(seen, desired)
+        if host.api_server and uses_this_cluster(host, desired)
+    }
+
+
+def plan_start(
+    seen: Observation, desired: Desired, endpoints: Sequence[str]
+) -> tuple[StartApiServers, ...]:
+    """The step for the API servers that a restore has stopped, if there are any.
+
+    One that switches to this cluster may have been stopped by a stack that is lost.
+    """
+    stopped = []
+    for target, host in observed_pairs(seen, desired):
+        is_wanted = uses_this_cluster(host, desired) or may_switch(target, seen)
+        if is_wanted and host.api_server and host.api_server.is_stopped:
+            stopped.append(host.name)
+    if not stopped:
+        return ()
+    return (_start_step(stopped, endpoints, seen, desired),)
+
+
+def _start_step(
+    names: Iterable[str], client_urls: Sequence[str], seen: Observation, desired: Desired
+) -> StartApiServers:
+    members = tuple(names)
+    known = [set(host.endpoints) for host in seen.client_hosts if host.name in members]
+    # This step has no way back, so it gives no host a name that is new there.
+    common = set.intersection(*known)
+    endpoints = named_endpoints(client_urls, common, seen, desired, adds_names=False)
+    changes_endpoints = bool(endpoints) and any(urls != set(endpoints) for urls in known)
+    return StartApiServers(
+        members=members,
+        endpoints=endpoints,
+        changes_endpoints=changes_endpoints,
+        reason="with other endpoints" if changes_endpoints else "",
+    )
+
+
+def with_api_server_steps(
+    planned: Plan | Refusal, seen: Observation, desired: Desired
+) -> Plan | Refusal:
+    """The plan of a restore or of `restore --abort`, whose last step opens the client ports."""
+    servers = own_api_servers(seen, desired)
+    if isinstance(planned, Refusal) or not planned or not servers:
+        return planned
+    *earlier, last = planned
+    if isinstance(last, FinishAbort):
+        return (*earlier, *plan_start(seen, desired, ()), last)
+    endpoints = tuple(member.client_url for member in desired.voters)
+    if not earlier:
+        return (*plan_start(seen, desired, endpoints), last)
+    running = tuple(name for name, one in servers.items() if one.processes or not one.is_stopped)
+    if running:
+        begun = [place for place, step in enumerate(earlier, 1) if isinstance(step, BeginRestore)]
+        earlier.insert(max(begun, default=0), StopApiServers(members=running))
+    return (*earlier, _start_step(servers, endpoints, seen, desired), last)

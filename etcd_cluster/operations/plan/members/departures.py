@@ -1,0 +1,99 @@
+"""Decides whether the stack may give up hosts, before any resource changes. Pure.
+
+A member with data leaves its host only while a recorded member that stays has quorum, and no
+restore is unfinished.
+"""
+
+from collections.abc import Collection
+
+from etcd_cluster.operations.plan.members.leave import is_left_to_plan, plan_leave
+from etcd_cluster.operations.plan.refusals import (
+    DATA,
+    DESTROY,
+    IDENTITY,
+    comma_list,
+    refusal,
+    set_aside,
+)
+from etcd_cluster.operations.plan.restore.unfinished import begun_members
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    Action,
+    BringBack,
+    add_again_action,
+    set_back_action,
+    way,
+)
+from etcd_cluster.operations.state.observed import Observation
+
+
+def refuse_departed(seen: Observation, desired: Desired, then: Action = UP) -> Refusal | None:
+    """The refusal if members that have left the configuration are still needed."""
+    if seen.departed is None:
+        return None
+    if holders := _data_holders(seen.departed, desired):
+        return _refuse_loss(holders, (add_again_action(holders, desired), then), seen)
+    return _refuse_blind_bootstrap(seen.departed, seen, desired)
+
+
+def refuse_replaced(seen: Observation, desired: Desired, names: Collection[str]) -> Refusal | None:
+    """The refusal if these members may not leave their machines, which `desired` has."""
+    holders = [name for name in _data_holders(seen, desired) if name in names]
+    set_back = [set_back_action(desired.target(name)) for name in holders]
+    if holders and (loss := _refuse_loss(holders, (*set_back, UP), seen)):
+        return loss
+    for name in sorted(set(names).difference(desired.newcomers)):  # these have no `leave`
+        leave = () if is_left_to_plan(seen, desired, name) else plan_leave(seen, desired, name)
+        if isinstance(leave, Refusal):
+            return leave
+    return None
+
+
+def with_departed_hosts(seen: Observation) -> Observation:
+    """One observation with the hosts of the whole roster that answer."""
+    return Observation(hosts=(*seen.hosts, *(seen.departed.hosts if seen.departed else ())))
+
+
+def _data_holders(seen: Observation, desired: Desired) -> list[str]:
+    foreign = seen.foreign_hosts(desired.token_prefix, desired.known_cluster)
+    holders = [host for host in seen.hosts if (host.data and host.token) or host.has_begun_restore]
+    return sorted(host.name for host in holders if host.name not in foreign)
+
+
+def _refuse_loss(holders: list[str], keep: tuple[Action, ...], seen: Observation) -> Refusal | None:
+    problem = f"{comma_list(holders)} cannot leave with data of the cluster"
+    note = "Change the members when the cluster is healthy."
+    if begun_members(with_departed_hosts(seen)):
+        return refusal(f"{problem}, because a restore is not finished.", way(*keep, note=note))
+    if any(host.identity for host in seen.hosts_with_quorum):
+        return None
+    reason = (
+        "the bootstrap is not finished" if seen.has_quorum else "no member that stays has quorum"
+    )
+    problem += f", because {reason}. These data can be the newest ones."
+    if not seen.has_member_files:
+        problem += " No new, empty cluster is bootstrapped instead."
+    give_up = (*set_aside(holders, DATA, IDENTITY), AGAIN)
+    return refusal(
+        problem,
+        way(*keep, note=note),
+        way(*give_up, when="nobody needs these data", loses_data=True),
+    )
+
+
+def _refuse_blind_bootstrap(
+    departed: Observation, seen: Observation, desired: Desired
+) -> Refusal | None:
+    """A run that was killed can have bootstrapped a cluster that the stack does not know."""
+    silent = tuple(host.name for host in departed.unreachable if not host.has_other_host_key)
+    if not silent or desired.known_cluster or desired.adopt or seen.has_member_files:
+        return None
+    return refusal(
+        f"these hosts of an earlier run are unreachable: {departed.unreachable_text}. "
+        "They may have a cluster, so no new one is bootstrapped.",
+        way(BringBack(members=silent), AGAIN),
+        way(DESTROY, UP, when="they are lost for good", note="Keep them switched off."),
+    )

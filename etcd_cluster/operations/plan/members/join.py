@@ -1,0 +1,243 @@
+"""The steps with which a member joins a running cluster, or joins it again. Pure."""
+
+from collections.abc import Collection
+
+from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.adoption.refusals import refuse_new_host
+from etcd_cluster.operations.plan.alarms import refuse_alarms
+from etcd_cluster.operations.plan.installation import refuse_missing_files
+from etcd_cluster.operations.plan.lost_quorum import refuse_replacing_only_voter, restore_ways
+from etcd_cluster.operations.plan.members import membership_refusals
+from etcd_cluster.operations.plan.ownership import refuse_hosts
+from etcd_cluster.operations.plan.questions import quorum_of, unconfigured_votes, voting_entries
+from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
+from etcd_cluster.operations.plan.rollout.upgrade import refuse_other_minor
+from etcd_cluster.operations.plan.steps import (
+    AddLearner,
+    ArchiveData,
+    Plan,
+    PromoteLearner,
+    RecordNewMember,
+    Refusal,
+    RemoveMember,
+    Start,
+    StartLearner,
+    Step,
+    SwitchRevision,
+)
+from etcd_cluster.operations.state.adoption.stages import members_to_take_over
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.member_list import (
+    has_lost_data,
+    has_started_to_join,
+    is_entry_of,
+    leaving_urls,
+    listed_entry,
+    matches_entry,
+    other_peer_urls,
+    with_other_members,
+)
+from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
+from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
+from etcd_cluster.operations.state.unreachable import unreachable_fix
+
+REBUILT = "its `rebuild` has changed"
+
+
+def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
+    """The steps until the member is a recorded voter.
+
+    None if it is one already, or if no member was ever recorded. A failed member is removed before
+    its replacement is added. Members join one at a time, and each step is planned only if the other
+    members keep their quorum.
+    """
+    if not seen.identities or _is_before_takeover(seen, desired):
+        return ()
+    if refusal := refuse_any_change(seen, desired) or refuse_missing_files(seen, [name]):
+        return refusal
+    if not seen.has_quorum:
+        return _plan_without_quorum(seen, desired, name)
+    if name not in seen.reached:
+        reason = seen.why_unreachable.get(name, "not checked")
+        fix = unreachable_fix(seen, desired, [name])
+        return membership_refusals.unreachable_newcomer(name, reason, fix)
+    entry = listed_entry(seen, desired, name)
+    if entry and _has_joined(seen[name], entry) and not is_repaired_by_rebuild(seen[name], desired):
+        return ()
+    return (
+        refuse_moved(seen, desired)
+        or refuse_renamed(seen, desired)
+        or refuse_replacing_only_voter(seen, desired, name)
+        or _refuse_foreign_data(seen, desired, name)
+        or refuse_new_host(seen, desired, name)
+        or _refuse_minor_of_newcomer(seen, desired, name)
+        or refuse_weak_join(seen, desired, name)
+        or (*_removal_steps(seen, desired), *_join_steps(seen, desired, name))
+    )
+
+
+def refuse_any_change(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if no member may even start."""
+    return refuse_during_restore(seen, desired) or refuse_hosts(seen, desired)
+
+
+def _is_before_takeover(seen: Observation, desired: Desired) -> bool:
+    """The members of an adopted cluster have joined it long ago. The rollout takes them over."""
+    return bool(members_to_take_over(seen, desired))
+
+
+def _plan_without_quorum(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
+    if name in seen.reached and seen[name].has_member_files:
+        return ()
+    issues = health_issues(seen, desired)
+    return membership_refusals.joining_without_quorum(name, issues, restore_ways(seen, desired))
+
+
+def _has_joined(host: ObservedHost, entry: Entry) -> bool:
+    if entry.learner or not is_entry_of(entry, host.name):
+        return False
+    return matches_entry(host, entry) or _is_initial_member(host)
+
+
+def _is_initial_member(host: ObservedHost) -> bool:
+    """Whether its data are from the bootstrap, and not recorded yet.
+
+    One step records all initial members at once.
+    """
+    is_from_bootstrap = host.initial is not None and host.initial.state == "new"
+    return host.data and host.identity is None and is_from_bootstrap
+
+
+def refuse_moved(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a member has another peer URL in the member list than in the configuration.
+
+    If it were treated as a new member, it would lose data that the cluster needs.
+    """
+    if listed_urls := other_peer_urls(seen, desired):
+        return refusals.moved_members(listed_urls)
+    return None
+
+
+def refuse_renamed(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a peer URL has another name in the configuration.
+
+    etcd identifies members by their peer URL.
+    """
+    configured_names = {member.peer_url: member.name for member in desired.voters}
+    pairs = []
+    for entry in seen.member_list:
+        name = configured_names.get(entry.peer_url, entry.name)
+        if not is_entry_of(entry, name):
+            pairs.append(f"{entry.name} is {name} in the configuration")
+    return refusals.renamed_members(pairs) if pairs else None
+
+
+def _refuse_foreign_data(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+    """The refusal if the host has data that this program did not create for this cluster."""
+    host = seen[name]
+    if host.token is None:
+        # Data on a data volume are the member's own, from before its machine was recreated.
+        is_foreign = host.data and not desired.target(name).data_volume
+    else:
+        tokens = {identity.token for other, identity in seen.identities.items() if other != name}
+        is_foreign = host.has_member_files and bool(tokens) and host.token not in tokens
+    return refusals.other_bootstrap([name]) if is_foreign else None
+
+
+def _refuse_minor_of_newcomer(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+    entry = listed_entry(seen, desired, name)
+    if entry and not entry.learner and not _why_join_begins_again(seen, desired, seen[name], entry):
+        return None  # this voter has joined already, and only its record is missing
+    return refuse_other_minor(seen, desired, name)
+
+
+def refuse_weak_join(
+    seen: Observation, desired: Desired, name: str, returning: Collection[str] = ()
+) -> Refusal | None:
+    """The refusal if the cluster could lose its quorum when the member joins.
+
+    A member may join while another one is down, if the healthy members are a majority of the larger
+    cluster. If every unhealthy member blocked a join, several lost members would wait for each
+    other. etcd has the same rule. The `returning` members count as healthy.
+    """
+    others = with_other_members(seen, desired, name)
+    issues = [issue for issue in health_issues(seen, others) if issue.member not in returning]
+    voter_urls = {entry.peer_url for entry in voting_entries(seen.member_list)}
+    healthy = len(others.members) - len(issues) + unconfigured_votes(seen, desired)
+    new_size = len(voter_urls | {desired.member(name).peer_url})
+    if not issues or healthy >= quorum_of(new_size):
+        return None
+    return refuse_alarms(seen, desired) or membership_refusals.joining_a_weak_cluster(name, issues)
+
+
+def _removal_steps(seen: Observation, desired: Desired) -> Plan:
+    """Removes failed members, and learners that are not in the configuration any more.
+
+    etcd allows one learner at a time, so such a learner blocks the next one.
+    """
+    urls = leaving_urls(seen, desired)
+    steps: list[Step] = []
+    for entry in seen.member_list:
+        has_failed = entry.peer_url in seen.failed
+        if entry.learner and (has_failed or entry.peer_url in urls):
+            reason = "it never became a voter"
+        elif has_failed:
+            reason = "it is down, and not in the configuration"
+        else:
+            continue
+        name = entry.name or entry.peer_url
+        steps.append(RemoveMember(members=(name,), peer_url=entry.peer_url, reason=reason))
+    return tuple(steps)
+
+
+def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
+    """The steps that are left for this member."""
+    host = seen[name]
+    members = (name,)
+    entry = listed_entry(seen, desired, name)
+    if entry is None:
+        return _newcomer_steps(host)
+    if reason := _why_join_begins_again(seen, desired, host, entry):
+        return rejoin_steps(host, entry, reason)
+    has_desired_revision = host.current == desired.target(name).revision.id
+    is_starting = has_desired_revision and has_started_to_join(seen, host)
+    steps: list[Step] = []
+    if not host.data and not is_starting:
+        steps.append(StartLearner(members=members))
+    elif not has_desired_revision and entry.learner and host.identity is None:
+        steps.append(SwitchRevision(members=members))
+    elif not host.unit.is_started:
+        steps.append(Start(members=members, reason="it is stopped"))
+    if entry.learner:
+        steps.append(PromoteLearner(members=members))
+    return (*steps, RecordNewMember(members=members))
+
+
+def _why_join_begins_again(
+    seen: Observation, desired: Desired, host: ObservedHost, entry: Entry
+) -> str:
+    if has_lost_data(seen, host, entry):
+        return "its data are missing"
+    return REBUILT if is_repaired_by_rebuild(host, desired) else ""
+
+
+def rejoin_steps(host: ObservedHost, entry: Entry, reason: str) -> Plan:
+    """The steps with which a member leaves, and joins again without data."""
+    remove = RemoveMember(members=(host.name,), peer_url=entry.peer_url, reason=reason)
+    return (remove, *_newcomer_steps(host))
+
+
+def _newcomer_steps(host: ObservedHost) -> Plan:
+    """All steps of a member that is not in the member list."""
+    members = (host.name,)
+    steps = (
+        AddLearner(members=members),
+        StartLearner(members=members),
+        PromoteLearner(members=members),
+        RecordNewMember(members=members),
+    )
+    if not host.has_member_files:
+        return steps
+    archive = ArchiveData(members=members, has_data=host.data, reason="this member was removed")
+    return (archive, *steps)

@@ -1,0 +1,155 @@
+"""The steps with which a member leaves a running cluster. Pure."""
+
+from etcd_cluster.operations.plan.members import membership_refusals
+from etcd_cluster.operations.plan.questions import (
+    quorum_of,
+    unconfigured_votes,
+    unlisted_members,
+    voting_entries,
+)
+from etcd_cluster.operations.plan.refusals import FOREIGN
+from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
+from etcd_cluster.operations.plan.rollout.upgrade import refuse_other_minor
+from etcd_cluster.operations.plan.steps import ArchiveData, Plan, Refusal, RemoveMember
+from etcd_cluster.operations.state.alarms import without_quota
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
+from etcd_cluster.operations.state.member_list import (
+    find_entry,
+    is_entry_of,
+    listed_entry,
+    without_members,
+)
+from etcd_cluster.operations.state.observed import Entry, Observation
+from etcd_cluster.operations.state.unreachable import bring_back_way
+
+
+def plan_leave(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
+    """The steps until the member is removed and its data are archived.
+
+    The other members keep their quorum.
+    """
+    refusal = refuse_during_restore(seen, desired) or _refuse_unseen_cluster(seen, desired, name)
+    if refusal:
+        return refusal
+    if why_nothing_to_leave(seen, desired, name):
+        return ()
+    if not seen.has_quorum:
+        others = _other_recorded_members(seen, name)
+        return membership_refusals.leaving_without_quorum(
+            desired.target(name), others, health_issues(seen, desired), desired.stack
+        )
+    archive = ArchiveData(members=(name,), reason="this member was removed")
+    entry = listed_entry(seen, desired, name)
+    if entry is None:
+        return (archive,)
+    if refusal := _refuse_removal(seen, desired, name, entry):
+        return refusal
+    reason = "its host is removed or replaced"
+    remove = RemoveMember(members=(name,), peer_url=entry.peer_url, reason=reason)
+    return (remove, archive) if name in seen.reached else (remove,)
+
+
+def is_left_to_plan(seen: Observation, desired: Desired, name: str) -> bool:
+    """Whether Pulumi can take nothing from this member. Then its successor's join removes it.
+
+    Without quorum, the stack must not forget a silent host: it can come back with its data.
+    """
+    if name in seen.reached:
+        return not seen[name].has_member_files
+    if desired.target(name).data_volume:
+        return desired.vm_deleted
+    is_kept_by_pulumi = name in desired.preflight.existing
+    return seen.has_other_host_key(name) or (is_kept_by_pulumi and seen.has_quorum)
+
+
+def why_nothing_to_leave(seen: Observation, desired: Desired, name: str) -> str:
+    """Why the member does not have to leave a cluster; empty if it does."""
+    if name in seen.foreign_hosts(desired.token_prefix, desired.known_cluster):
+        return f"{name} {FOREIGN}"
+    if not _is_cluster_seen(seen, name):
+        reasons = f" ({seen.unreachable_text})" if seen.unreachable_text else ""
+        return f"no reachable host reports a cluster that {name} could leave{reasons}"
+    entry = listed_entry(seen, desired, name)
+    if entry and not is_entry_of(entry, name):
+        return (
+            f"{name} is not a member of the cluster: the member at {entry.peer_url} is {entry.name}"
+        )
+    if not seen.has_quorum or entry or _was_removed(seen, name):
+        return ""
+    return f"{name} is not a member of the cluster"
+
+
+def _other_recorded_members(seen: Observation, name: str) -> set[str]:
+    return seen.identities.keys() - {name}
+
+
+def _is_cluster_seen(seen: Observation, name: str) -> bool:
+    """Whether a host has quorum, or another host has the identity of a member."""
+    return seen.has_quorum or bool(_other_recorded_members(seen, name))
+
+
+def _was_removed(seen: Observation, name: str) -> bool:
+    """Whether the host of a member that is not listed still has the token of this cluster."""
+    host = seen.reached.get(name)
+    if host is None or host.token is None:
+        return False
+    return any(other.token == host.token for other in seen.hosts_with_quorum if other.name != name)
+
+
+def _refuse_unseen_cluster(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+    """The refusal if only unreachable hosts could show a cluster that needs the member."""
+    unreachable = {other: reason for other, reason in seen.why_unreachable.items() if other != name}
+    if not unreachable or _is_cluster_seen(seen, name):
+        return None
+    bring_back = bring_back_way(seen, desired, unreachable)
+    return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)
+
+
+def _refuse_removal(seen: Observation, desired: Desired, name: str, entry: Entry) -> Refusal | None:
+    # Without a preview, only this check stops a member from leaving
+    # that could not join again with its new release.
+    if desired.returning:
+        refusal = refuse_other_minor(seen, desired, name, desired.returning)
+        if refusal:
+            return refusal
+    if entry.learner:
+        return None
+    return _refuse_weak_leave(seen, desired, name)
+
+
+def _refuse_weak_leave(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+    """The refusal if the cluster could lose its quorum without this voter.
+
+    A voter that is down may leave if the healthy members are a majority of the rest:
+    the cluster is safer without it.
+    """
+    others = [host for host in seen.hosts_with_quorum if host.name != name]
+    healthy = [host for host in others if host.status and not host.status.learner]
+    if not healthy:
+        return membership_refusals.leaving_last(desired.target(name))
+    size = len(voting_entries(seen.member_list))
+    is_answering = name in seen.statuses
+    if not is_answering and len(healthy) + unconfigured_votes(seen, desired) >= quorum_of(size - 1):
+        return None
+    unlisted = unlisted_members(seen, desired, desired.names)
+    issues = _issues_before_leave(seen, without_members(seen, desired, unlisted), name)
+    later = unlisted.intersection((*desired.newcomers, *desired.unconfigured))
+    missing = unlisted - later if size < len(desired.names) - len(later) else ()
+    if missing or issues:
+        return membership_refusals.leaving_a_weak_cluster(desired.target(name), missing, issues)
+    return None
+
+
+def _issues_before_leave(seen: Observation, desired: Desired, name: str) -> list[HealthIssue]:
+    """The issues of all other members, and that of this member if it may still vote."""
+    may_vote = name not in seen.reached
+    if not may_vote and is_down(seen[name]):
+        # Members with a full database still vote, and get a larger quota only after this repair.
+        desired = without_quota(desired)
+    issues = [issue for issue in health_issues(seen, desired) if issue.member != name or may_vote]
+    for peer_url in seen.failed:
+        entry = find_entry(seen.member_list, peer_url)
+        member = entry.name if entry and entry.name else peer_url
+        issues.append(HealthIssue(member=member, words="etcd does not answer"))
+    return issues

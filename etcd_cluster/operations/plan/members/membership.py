@@ -1,0 +1,100 @@
+"""The steps that make the member list of a running cluster match the configuration. Pure."""
+
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.members import membership_refusals
+from etcd_cluster.operations.plan.members.join import plan_join
+from etcd_cluster.operations.plan.questions import members_in_firewalls, names_of
+from etcd_cluster.operations.plan.steps import Plan, Refusal, RemoveMember, Step
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import health_issues, is_down
+from etcd_cluster.operations.state.member_list import leaving_urls, listed_entry, with_other_members
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+
+
+def plan_membership(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The steps that replace lost members, add new ones, and remove others, in this order."""
+    if not seen.has_quorum:
+        return _refuse_lost_data(seen, desired) or ()
+    joins = plan_joins(seen, desired, *seen.reached)
+    if isinstance(joins, Refusal):
+        return joins
+    removals = _plan_removals(seen, desired)
+    if not joins:
+        return removals
+    if isinstance(removals, Refusal):
+        return joins
+    removed_urls = {step.peer_url for step in joins if isinstance(step, RemoveMember)}
+    return (*joins, *(step for step in removals if step.peer_url not in removed_urls))
+
+
+def plan_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refusal:
+    """The steps with which these members join, one at a time."""
+    steps: list[Step] = []
+    first_refusal: Refusal | None = None
+    for name in _join_order(seen, desired, names):
+        join = plan_join(seen, desired, name)
+        if isinstance(join, Refusal):
+            first_refusal = first_refusal or join
+        else:
+            steps += [step for step in join if step not in steps]
+    # The steps of one member may remove the reason for the refusal of another member.
+    if steps or first_refusal is None:
+        return tuple(steps)
+    return first_refusal
+
+
+def _join_order(seen: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
+    """Members that were added before come first, also if they are not among `names`."""
+    added = [name for name in sorted(seen.reached) if listed_entry(seen, desired, name)]
+    # Pulumi may still be installing on the host of another member.
+    # That member joins with its own command.
+    ready = [name for name in added if name in names or not seen[name].missing]
+    return [*ready, *sorted(set(names) - set(ready))]
+
+
+def _plan_removals(seen: Observation, desired: Desired) -> tuple[RemoveMember, ...] | Refusal:
+    """Removes members that are not configured, if all members that stay are healthy."""
+    urls = leaving_urls(seen, desired)
+    leaving = [entry for entry in seen.member_list if entry.peer_url in urls]
+    if not leaving:
+        return ()
+    # Failed members leave first: until then, the cluster needs those that work.
+    leaving.sort(key=lambda entry: entry.peer_url not in seen.failed)
+    names = [entry.name or entry.peer_url for entry in leaving]
+    if issues := health_issues(seen, with_other_members(seen, desired, "")):
+        return membership_refusals.removing_from_a_weak_cluster(names, issues)
+    reason = "it is not in the configuration"
+    return tuple(
+        RemoveMember(members=(name,), peer_url=entry.peer_url, reason=reason)
+        for name, entry in zip(names, leaving, strict=True)
+    )
+
+
+def _refuse_lost_data(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a host has no data. Without quorum, the cluster cannot replace its member."""
+    lost = names_of(host for host in seen.hosts if not host.data)
+    if not lost:
+        return None
+    issues = health_issues(seen, desired)
+    return membership_refusals.lost_without_quorum(lost, issues, restore_ways(seen, desired))
+
+
+def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the cluster cannot get quorum without members that are not configured.
+
+    Without quorum, only the firewalls show who the members are.
+    They can be outdated, so other causes come first.
+    """
+    if seen.has_quorum or any(map(is_down, seen.hosts)):
+        return None
+    learners = [host.name for host in seen.hosts if _may_be_learner(host)]
+    voters = members_in_firewalls(seen).difference(learners)
+    removed = voters.difference(desired.names)
+    if not removed or 2 * len(removed) < len(voters):
+        return None
+    return membership_refusals.only_a_minority_configured(removed, restore_ways(seen, desired))
+
+
+def _may_be_learner(host: ObservedHost) -> bool:
+    """If etcd does not answer, only the identity shows that the member is a voter."""
+    return host.status.learner if host.status else host.identity is None

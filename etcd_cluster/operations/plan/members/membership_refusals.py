@@ -1,0 +1,250 @@
+"""Every refusal to let a member join, leave or stop: the danger, the member, and the fix."""
+
+from collections.abc import Collection, Iterable, Mapping
+
+from etcd_cluster.etcd.versions import Version
+from etcd_cluster.operations.plan.questions import quorum_of
+from etcd_cluster.operations.plan.refusals import (
+    DESTROY,
+    FORMER_MEMBERS,
+    after_repair,
+    comma_list,
+    refusal,
+)
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import DesiredMember
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    ByHand,
+    ChangeRelease,
+    Command,
+    Fix,
+    Pulumi,
+    RemoveMembers,
+    RevertKeys,
+    Wait,
+    Way,
+    set_back_action,
+    way,
+)
+from etcd_cluster.operations.state.health import HealthIssue, repair_action
+from etcd_cluster.operations.state.unreachable import host_problem
+
+# Machines are replaced before the plan starts, so only a run without this change repairs others.
+REPAIR_FIRST = way(
+    RevertKeys(),
+    UP,
+    note="That run repairs the cluster, or shows how to. Make the change again after it.",
+)
+
+
+def unreachable_newcomer(name: str, reason: str, fix: Fix) -> Refusal:
+    """The host of a new member is unreachable."""
+    return refusal(f"{name} cannot join: {host_problem(reason)} ({reason}).", *fix)
+
+
+def joining_unseen_cluster(
+    name: str, unreachable_text: str, bring_back: Way, stack: str
+) -> Refusal:
+    """The stack has a cluster, and no reachable host belongs to it."""
+    return refusal(
+        f"{name} cannot join yet: no reachable host belongs to this stack's cluster, "
+        f"and these hosts are unreachable: {unreachable_text}.",
+        bring_back,
+        _status_way(stack),
+        retryable=True,
+    )
+
+
+def joining_without_quorum(name: str, issues: Iterable[HealthIssue], restore: Fix) -> Refusal:
+    """Hosts of an existing cluster answer, but the cluster has no quorum."""
+    problem = (
+        f"{name} cannot join: the cluster has no quorum, and without quorum it cannot add a member."
+    )
+    return _without_quorum(problem, issues, *restore)
+
+
+def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
+    """Too few of the other members are healthy."""
+    problem = (
+        f"{name} cannot join: "
+        f"the cluster with {name} needs more healthy members for quorum than there are now."
+    )
+    issues = _without_journals(issues)
+    note = f"That run repairs the other members, or shows how to. Add {name} again after it."
+    postpone = way(RemoveMembers(members=(name,)), UP, note=note)
+    if any(issue.fix for issue in issues):
+        return after_repair(problem, issues)
+    return refusal(problem, postpone, issues=issues)
+
+
+def joining_with_another_minor(name: str, wanted: Version, running: Collection[Version]) -> Refusal:
+    """One run would change the minor version and the members.
+
+    The former configuration may have that release too, for example in a paused upgrade.
+    """
+    minors = sorted({version.minor for version in running})
+    newest = max(running)
+    change = ChangeRelease(minor=newest.minor, version=str(newest))
+    return refusal(
+        f"{name} cannot join with etcd {wanted}, "
+        f"because the other members run {' and '.join(minors)}. "
+        "The release and the members change in separate runs.",
+        way(change, UP, note=f"Change to {wanted} after {name} has joined."),
+        way(FORMER_MEMBERS, UP, when=f"{name} can wait until all members run {wanted}"),
+    )
+
+
+def lost_without_quorum(
+    names: Iterable[str], issues: Iterable[HealthIssue], restore: Fix
+) -> Refusal:
+    """Members without their data, in a cluster that cannot replace them."""
+    members = tuple(sorted(names))
+    problem = (
+        f"the data of {comma_list(members)} are missing, "
+        "and without quorum the cluster cannot replace a member. "
+        "Starting etcd without its data could lose acknowledged writes."
+    )
+    mount = ByHand(task="find_data", words="mount them at /opt/etcd/data", members=members)
+    find_data = way(mount, AGAIN, when="the data are on a volume that is not mounted")
+    return _without_quorum(problem, issues, find_data, *restore)
+
+
+def only_a_minority_configured(removed: Collection[str], restore: Fix) -> Refusal:
+    """The members that are `removed` from the configuration are gone, and quorum needs them."""
+    return refusal(
+        f"the cluster has no quorum without {comma_list(removed)}, "
+        "which the configuration does not have any more. "
+        "Without quorum it cannot remove a member.",
+        *restore,
+    )
+
+
+def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIssue]) -> Refusal:
+    """Members would be removed while a member that stays is unhealthy."""
+    return after_repair(
+        f"{comma_list(names)} cannot be removed yet: "
+        "members that stay are unhealthy, and the cluster could lose its quorum.",
+        _without_journals(issues),
+    )
+
+
+def leaving_unseen_cluster(
+    name: str, unreachable: Mapping[str, str], bring_back: Way, stack: str
+) -> Refusal:
+    """An unreachable host may belong to a cluster that needs the member."""
+    reasons = "; ".join(f"{other}: {reason}" for other, reason in sorted(unreachable.items()))
+    return refusal(
+        f"{name} cannot leave yet: no reachable host reports a cluster, "
+        f"and these hosts are unreachable: {reasons}. Their cluster may need {name}.",
+        bring_back,
+        _status_way(stack),
+        way(DESTROY, when="you want to delete the cluster", loses_data=True),
+        retryable=True,  # hosts that boot answer later
+    )
+
+
+def leaving_without_quorum(
+    member: DesiredMember, others: Iterable[str], issues: Iterable[HealthIssue], stack: str
+) -> Refusal:
+    """Hosts of an existing cluster answer, but the cluster has no quorum."""
+    return refusal(
+        f"{member.name} cannot leave: the cluster of {comma_list(others)} has no quorum, "
+        "and without quorum it cannot remove a member.",
+        _postpone_way(member),
+        _status_way(stack),
+        issues=_without_journals(filter(_can_bring_vote, issues)),
+    )
+
+
+def leaving_a_weak_cluster(
+    member: DesiredMember, absent: Collection[str], issues: Iterable[HealthIssue]
+) -> Refusal:
+    """Another member is missing or unhealthy."""
+    problem = (
+        f"{member.name} cannot leave yet: "
+        "other members are missing or unhealthy, and the cluster could lose its quorum."
+    )
+    missing = [
+        HealthIssue(member=other, words="the member is not in the cluster at the moment")
+        for other in sorted(absent)
+    ]
+    # Pulumi begins all replacements of a run at once, so the absent ones may join in a moment.
+    issues = _without_journals([*missing, *issues])
+    return refusal(problem, _postpone_way(member), issues=issues, retryable=bool(absent))
+
+
+def leaving_last(member: DesiredMember) -> Refusal:
+    """No other voter answers."""
+    name = member.name
+    snapshot = ByHand(task="take_snapshot", words="take a snapshot")
+    return refusal(
+        f"{name} cannot leave: no other voting member answers, "
+        f"and without {name} the cluster and its data are lost.",
+        way(set_back_action(member), UP),
+        way(snapshot, DESTROY, when="you want to delete the cluster", loses_data=True),
+    )
+
+
+def stopping_needed_member(
+    name: str, size: int, healthy: int, issues: Iterable[HealthIssue]
+) -> Refusal:
+    """The cluster loses its quorum without the member."""
+    problem = (
+        f"{name} cannot be stopped: {healthy} of the other members are healthy, "
+        f"but a cluster of {size} needs {quorum_of(size)} for quorum."
+    )
+    if issues := _without_journals(issues):
+        repair = way(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
+        return refusal(problem, REPAIR_FIRST, repair, issues=issues)
+    wait = way(Wait(until="the other members are healthy voters"), AGAIN)
+    return refusal(problem, wait, REPAIR_FIRST)
+
+
+def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: str) -> Refusal:
+    """No reachable host reports a quorum, but there may be one."""
+    return _without_quorum(
+        f"{name} cannot be stopped: "
+        f"no reachable host reports a cluster, but a cluster may need {name}.",
+        issues,
+        REPAIR_FIRST.model_copy(update={"when": "the configuration has changed"}),
+        way(Pulumi(arguments=("refresh",)), AGAIN, when="VMs were deleted"),
+        _status_way(stack),
+    )
+
+
+def _without_quorum(problem: str, issues: Iterable[HealthIssue], *ways: Way) -> Refusal:
+    """A refusal with these ways. Before them comes the repair of members, if that can help."""
+    if repairable := _without_journals(filter(_can_bring_vote, issues)):
+        return after_repair(problem, repairable, *ways)
+    return refusal(problem, *ways)
+
+
+def _can_bring_vote(issue: HealthIssue) -> bool:
+    """Whether the fix of this issue helps a cluster without quorum.
+
+    Members without a fix only report that they have no leader.
+    A host with a new key has no data, so it cannot vote.
+    """
+    return bool(issue.fix) and not issue.has_other_host_key
+
+
+def _without_journals(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
+    """Each of the issues once, without its journal."""
+    return tuple(dict.fromkeys(issue.without_journal() for issue in issues))
+
+
+def _status_way(stack: str) -> Way:
+    """A member that leaves or stops lacks the whole configuration, so it cannot name a restore."""
+    return way(
+        Command(arguments=("status",), stack=stack),
+        when="a majority of the members is lost for good",
+        note="It shows how the cluster can continue.",
+    )
+
+
+def _postpone_way(member: DesiredMember) -> Way:
+    """A member leaves its machine before the plan starts, so only another run repairs others."""
+    note = f"That run repairs the cluster, or shows how to. Change {member.name} again after it."
+    return way(set_back_action(member), UP, note=note)

@@ -1,0 +1,32 @@
+"""Rebuilds healthy members, after all other steps. Any other rebuild is a join. Pure."""
+
+from etcd_cluster.operations.plan.members.join import REBUILT, rejoin_steps
+from etcd_cluster.operations.plan.refusals import refusal
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, SetKey, way
+from etcd_cluster.operations.state.member_list import listed_entry
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.rebuilds import is_rebuild_due, last_rebuild
+
+
+def plan_rebuilds(seen: Observation, desired: Desired) -> Plan:
+    """The steps of one member after the other. The steps before them make all members healthy."""
+    steps: list[Step] = []
+    for host in seen.hosts_with_quorum:
+        entry = listed_entry(seen, desired, host.name)
+        if entry and is_rebuild_due(host, desired):
+            steps += rejoin_steps(host, entry, REBUILT)
+    return tuple(steps)
+
+
+def refuse_rebuild_of_only_member(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if no other member would have the data."""
+    [name, *others] = desired.names
+    if others or name not in seen.reached or not is_rebuild_due(seen[name], desired):
+        return None
+    set_back = SetKey(key=f"members.{name}.rebuild", value=str(last_rebuild(seen[name], desired)))
+    return refusal(
+        f"{name} cannot be rebuilt: it is the only member, so no other one has its data.",
+        way(set_back, UP),
+    )

@@ -1,0 +1,107 @@
+"""Checks whether a cluster keeps its quorum without a member. Pure.
+
+`healthy_urls` has the client URLs of the healthy members.
+"""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.operations.plan.links import refuse_interruption
+from etcd_cluster.operations.plan.members import membership_refusals
+from etcd_cluster.operations.plan.questions import is_checked, names_of, quorum_of, voting_entries
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
+from etcd_cluster.operations.state.member_list import leaving_urls
+from etcd_cluster.operations.state.observed import Entry, Observation
+
+SMALL_CLUSTER = 2  # a cluster of so many voters loses its quorum whenever one of them stops
+
+
+def refuse_stop(
+    name: str, seen: Observation, desired: Desired, healthy_urls: Collection[str]
+) -> Refusal | None:
+    """The refusal if the cluster loses its quorum without this member, or cuts another one off.
+
+    None otherwise, and always in a cluster of one or two members.
+    """
+    own_url = desired.member(name).client_url
+    if not (desired.known_cluster or seen.identities or seen.statuses):
+        return None  # no cluster was ever in use
+    if _is_seen_down(seen, name):
+        return None  # this etcd does not vote
+    if not seen.has_quorum:
+        return _refuse_stop_unseen(name, seen, desired)
+    voter_urls = _voter_urls(seen.member_list)
+    size = len(voter_urls)
+    if own_url not in voter_urls or _is_small(size, desired):
+        return None
+    # Without any healthy member, the health request failed. That does not show that it is dead.
+    is_dead = name not in seen.reached and bool(healthy_urls) and own_url not in healthy_urls
+    healthy_others = len(voter_urls.intersection(healthy_urls) - {own_url})
+    if is_dead or healthy_others >= quorum_of(size):
+        return refuse_interruption(name, seen) if own_url in healthy_urls else None
+    issues = _issues_of_others(name, seen, desired)
+    refusal = membership_refusals.stopping_needed_member(name, size, healthy_others, issues)
+    return refusal.model_copy(update={"retryable": _is_join_expected(desired, voter_urls)})
+
+
+def can_stop(entry: Entry, entries: Collection[Entry], healthy_urls: Collection[str]) -> bool:
+    """Whether this member is healthy, and the other healthy members are a quorum."""
+    voter_urls = _voter_urls(entries)
+    healthy_voters = voter_urls.intersection(healthy_urls)
+    if entry.client_url not in healthy_voters:
+        return False
+    return len(healthy_voters) - 1 >= quorum_of(len(voter_urls))
+
+
+def healthy_client_urls(seen: Observation, desired: Desired) -> frozenset[str]:
+    """The client URLs of voters with quorum, and of members that leave and have not failed."""
+    voters = [host for host in seen.hosts_with_quorum if host.status and not host.status.learner]
+    urls = {desired.member(host.name).client_url for host in voters}
+    leaving = set(leaving_urls(seen, desired)) - set(seen.failed)
+    urls |= {entry.client_url for entry in seen.member_list if entry.peer_url in leaving}
+    return frozenset(urls)
+
+
+def _voter_urls(entries: Iterable[Entry]) -> set[str]:
+    return {entry.client_url for entry in voting_entries(entries)}
+
+
+def _is_seen_down(seen: Observation, name: str) -> bool:
+    return name in seen.reached and is_down(seen[name])
+
+
+def _is_small(voters: int, desired: Desired) -> bool:
+    if voters == 1:
+        return True
+    # Two voters with a third configured member are no small cluster: the third is about to join.
+    has_few_configured = len(desired.members) <= SMALL_CLUSTER and not desired.export_error
+    return voters <= SMALL_CLUSTER and has_few_configured
+
+
+def _is_join_expected(desired: Desired, voter_urls: Collection[str]) -> bool:
+    """Whether a member on an existing host may join in the same run, so that a retry can help.
+
+    A new VM does not count: it may wait for the machine of the member that stops.
+    """
+    existing = names_of(target for target in desired.members if not target.data_volume)
+    return any(desired.member(name).client_url not in voter_urls for name in existing)
+
+
+def _issues_of_others(name: str, seen: Observation, desired: Desired) -> list[HealthIssue]:
+    """The health issues with a fix, of the other members whose hosts were checked."""
+    return [
+        issue
+        for issue in health_issues(seen, desired)
+        if issue.fix and issue.member != name and is_checked(seen, issue.member)
+    ]
+
+
+def _refuse_stop_unseen(name: str, seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if no host reports a quorum. None if too many members are down for a quorum."""
+    size = len(desired.members)
+    may_vote = [other for other in desired.names if not _is_seen_down(seen, other)]
+    if size <= SMALL_CLUSTER or len(may_vote) < quorum_of(size):
+        return None
+    issues = _issues_of_others(name, seen, desired)
+    return membership_refusals.stopping_in_unseen_cluster(name, issues, desired.stack)

@@ -1,0 +1,131 @@
+"""Starts or repairs members that do not answer, before anything else changes. Pure."""
+
+from collections.abc import Collection
+
+from etcd_cluster.operations.plan.questions import (
+    can_repairs_bring_quorum,
+    has_healthy_majority,
+    names_of,
+    outdated_members,
+    reached_members,
+)
+from etcd_cluster.operations.plan.steps import Plan, RestartFrozen, Start, SwitchRevision
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.health import is_outdated
+from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
+
+
+def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
+    """Whether a member of the cluster is stopped, and has the desired revision and its data."""
+    host = seen[target.name]
+    if host.unit.is_started or is_outdated(host, target):
+        return False
+    return _has_member_data(seen, desired, target.name)
+
+
+def plan_starts(seen: Observation, desired: Desired) -> Plan:
+    """The repairs that need no new files, so that they can come before a join of a new machine."""
+    reached = reached_members(seen, desired)
+    if stopped := names_of(target for target in reached if can_start(seen, desired, target)):
+        return (Start(members=stopped, reason="not running"),)
+    return plan_frozen_restart(seen, desired) or plan_owner_repair(seen, desired)
+
+
+def down_and_outdated(seen: Observation, desired: Desired) -> list[str]:
+    """The members of the cluster that are down and have another revision than the desired one."""
+    return [
+        name
+        for name in outdated_members(seen, desired)
+        if seen[name].status is None and _has_member_data(seen, desired, name)
+    ]
+
+
+def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
+    """The step that starts these members without a health check.
+
+    They cannot become healthy before the others are back.
+
+    An interrupted run may have left a member on a revision that was never healthy. This may be why
+    the member is down, so it switches to the desired revision. A stopped member starts with the
+    revision that it has, but only if the cluster has quorum: without quorum nothing is changed.
+    """
+    if untested := tuple(name for name in down if _has_untested_revision(seen[name])):
+        return (SwitchRevision(members=untested, reason="down since an interrupted change"),)
+    stopped = tuple(name for name in down if not seen[name].unit.is_started)
+    if stopped and seen.has_quorum:
+        return (Start(members=stopped, reason="not running"),)
+    return ()
+
+
+def plan_frozen_restart(seen: Observation, desired: Desired) -> Plan:
+    """The step for frozen members. They do not vote, so it needs no quorum, and may bring it.
+
+    They keep their revision, as after a crash.
+    """
+    frozen = tuple(
+        name
+        for name in names_of(reached_members(seen, desired))
+        if seen[name].frozen and seen[name].current and _has_member_data(seen, desired, name)
+    )
+    return (RestartFrozen(members=frozen, reason="etcd is frozen"),) if frozen else ()
+
+
+def plan_owner_repair(seen: Observation, desired: Desired) -> Plan:
+    """The step for members that cannot open their files.
+
+    This program repairs the owner when it starts a member, and systemd never does. The step comes
+    before every step that needs healthy members, because these may need the quorum that it brings.
+    """
+    failed = tuple(
+        name
+        for name in names_of(reached_members(seen, desired))
+        if seen[name].fails_for_its_owner and _has_member_data(seen, desired, name)
+    )
+    if not failed:
+        return ()
+    return (Start(members=failed, reason="the user etcd gets its files back"),)
+
+
+def members_to_renew(seen: Observation, desired: Desired) -> tuple[str, ...]:
+    """The running members that do not answer and need only other certificates.
+
+    Members with expired certificates still vote over connections that are open, and a restart would
+    end this. If their certificates were changed one at a time, no member would pass its health
+    check. Without quorum these are all running members with other certificates than desired,
+    because then the expired ones cannot be told from the others. If too few members are left for a
+    quorum, no certificate helps.
+    """
+    outdated = outdated_members(seen, desired)
+    renewable = tuple(name for name in outdated if _can_renew(seen[name], desired.target(name)))
+    if not seen.has_quorum and not has_healthy_majority(seen, desired):
+        return renewable if can_repairs_bring_quorum(seen, desired) else ()
+    return tuple(name for name in renewable if _is_rejected_by_clients(seen[name]))
+
+
+def _has_member_data(seen: Observation, desired: Desired, name: str) -> bool:
+    """Whether the host has the data of the member in the member list."""
+    host = seen[name]
+    if not host.data:
+        return False
+    if not seen.has_quorum:
+        return True  # the member list cannot be read
+    entry = listed_entry(seen, desired, name)
+    if entry is None or is_repaired_by_rebuild(host, desired):
+        return False
+    return host.identity is None or matches_entry(host, entry)
+
+
+def _has_untested_revision(host: ObservedHost) -> bool:
+    """Whether neither its current nor its running revision is the last good one."""
+    return host.last_good is None or host.last_good not in {host.current, host.running}
+
+
+def _can_renew(host: ObservedHost, target: DesiredMember) -> bool:
+    """Whether the member runs, and can switch to the desired revision without a restart."""
+    return host.unit.is_started and host.restart == target.revision.restart
+
+
+def _is_rejected_by_clients(host: ObservedHost) -> bool:
+    return host.status is None and any(certificate.is_wrong for certificate in host.served)

@@ -1,0 +1,20 @@
+"""Pauses a change after its first members, until `pause_after` is raised or removed. Pure."""
+
+from collections.abc import Sequence
+
+from etcd_cluster.operations.plan.questions import quorum_of
+from etcd_cluster.operations.state.desired import Desired
+
+
+def paused_members(desired: Desired, restarts: Sequence[str]) -> set[str]:
+    """The members that wait for `pause_after`. `restarts` has all that must restart, in order.
+
+    If a majority runs the desired revision, no member waits.
+    So a pause never delays a return to the former revision.
+    """
+    size = len(desired.members)
+    changed = size - len(restarts)
+    if not desired.pause_after or changed >= quorum_of(size):
+        return set()
+    allowed = max(0, desired.pause_after - changed)
+    return set(restarts[allowed:])

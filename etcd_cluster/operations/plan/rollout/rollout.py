@@ -1,0 +1,283 @@
+"""Plans the steps for a cluster whose members were recorded as healthy before. Pure, and total."""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.alarms import plan_disarm, refuse_alarms
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.members.join import refuse_moved, refuse_renamed
+from etcd_cluster.operations.plan.members.membership import plan_membership, refuse_minority
+from etcd_cluster.operations.plan.members.rebuild import (
+    plan_rebuilds,
+    refuse_rebuild_of_only_member,
+)
+from etcd_cluster.operations.plan.ownership import refuse_wrong_identity
+from etcd_cluster.operations.plan.questions import (
+    has_healthy_majority,
+    members_in_firewalls,
+    names_of,
+    outdated_members,
+    reached_members,
+    unhealthy_members,
+)
+from etcd_cluster.operations.plan.rollout import downgrade
+from etcd_cluster.operations.plan.rollout.down_members import (
+    can_start,
+    down_and_outdated,
+    members_to_renew,
+    plan_frozen_restart,
+    plan_owner_repair,
+    plan_start_outdated,
+)
+from etcd_cluster.operations.plan.rollout.pausing import paused_members
+from etcd_cluster.operations.plan.rollout.upgrade import first_of_minor, refuse_release
+from etcd_cluster.operations.plan.steps import (
+    MoveLeader,
+    Pause,
+    Plan,
+    RecordMembers,
+    Refusal,
+    RenewCertificates,
+    Roll,
+    Start,
+    Step,
+    WaitHealthy,
+)
+from etcd_cluster.operations.plan.unreachable import can_leave_out, refuse_unreachable
+from etcd_cluster.operations.state.causes import damage_cause, failure_cause
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import (
+    has_unrecorded_revision,
+    health_issues,
+    is_restart_needed,
+    issue_of,
+)
+from etcd_cluster.operations.state.links import unlinked_members
+from etcd_cluster.operations.state.member_list import has_new_cluster_id, without_unreachable
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+
+# Log entries that a new leader may be behind the newest member. It applies them within moments.
+MAX_ENTRIES_BEHIND = 1000
+
+
+def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
+    """The steps from the running cluster to the desired one; none if they are the same."""
+    planned = _plan_changes(seen, desired)
+    if isinstance(planned, Refusal) or seen.unreachable:
+        return planned
+    return (*planned, *plan_rebuilds(seen, desired))
+
+
+def _plan_changes(seen: Observation, desired: Desired) -> Plan | Refusal:
+    refusal = (
+        refuse_wrong_identity(seen, desired)
+        or refuse_renamed(seen, desired)
+        or refuse_moved(seen, desired)
+        or refuse_release(seen, desired)
+        or refuse_rebuild_of_only_member(seen, desired)
+    )
+    if refusal:
+        return refusal
+
+    if restart := plan_frozen_restart(seen, desired):
+        return (*restart, *_plan_revisions(seen, desired))
+    reached = reached_members(seen, desired)
+    if stopped := names_of(target for target in reached if can_start(seen, desired, target)):
+        return (Start(members=stopped, reason="not running"), *_plan_revisions(seen, desired))
+    if repair := plan_owner_repair(seen, desired):
+        return repair
+
+    down = down_and_outdated(seen, desired)
+    start_down = plan_start_outdated(seen, down)
+    expired = members_to_renew(seen, desired)
+    if expired and not start_down:
+        return (RenewCertificates(members=expired, reason="clients reject the current ones"),)
+
+    membership = plan_membership(seen, desired)
+    if isinstance(membership, Refusal):
+        alarm = refuse_alarms(seen, desired) if seen.member_list else None
+        return start_down or alarm or membership
+    if membership:
+        return membership
+
+    # A single member that is down is rolled, with a health check, unless it waits in a pause.
+    # If several are down, none can become healthy before the others are back.
+    is_rolled = len(down) == 1 and not _paused_members(seen, desired).issuperset(down)
+    if start_down and not (seen.has_quorum and is_rolled):
+        return (*start_down, *_plan_revisions(seen, desired))
+
+    # All members that can start were started. No step repairs what is refused here.
+    if unreachable := refuse_unreachable(seen, desired):
+        return _plan_without_unreachable(seen, desired, unreachable)
+    return (
+        refuse_minority(seen, desired)
+        or refuse_alarms(seen, desired)
+        or _refuse_change_without_quorum(seen, desired)
+        # Another revision may read the data, for example after a downgrade that was not finished.
+        or refuse_damaged(seen, desired, besides=outdated_members(seen, desired))
+        or _plan_new_ids(seen, desired)
+        or _plan_revisions(seen, desired)
+        or plan_disarm(seen, desired)
+    )
+
+
+def _plan_without_unreachable(
+    seen: Observation, desired: Desired, refusal: Refusal
+) -> Plan | Refusal:
+    """The steps of the other members, if none of them has to stop. Otherwise the refusal."""
+    is_recorded = all(map(_is_recorded, seen.hosts)) and not _plan_new_ids(seen, desired)
+    if not is_recorded or not can_leave_out(seen, desired) or plan_rebuilds(seen, desired):
+        return refusal
+    others = without_unreachable(seen, desired).model_copy(update={"pause_after": 0})
+    # Members are recorded only when all of them are healthy.
+    steps = tuple(
+        one for one in _plan_revisions(seen, others) if not isinstance(one, RecordMembers)
+    )
+    disarm = plan_disarm(seen, others)
+    may_restart = desired.may_interrupt and bool(disarm)
+    if all(_can_go_on(step, may_restart=may_restart) for step in steps):
+        return steps or disarm
+    problem = f"the change waits, because it restarts members and {refusal.problem}"
+    return refusal.model_copy(update={"problem": problem})
+
+
+def _can_go_on(step: Step, *, may_restart: bool) -> bool:
+    if isinstance(step, Roll):
+        return may_restart or not step.restarted
+    return isinstance(step, MoveLeader)
+
+
+def _refuse_change_without_quorum(seen: Observation, desired: Desired) -> Refusal | None:
+    if not outdated_members(seen, desired):
+        return None
+    size = len(desired.members)
+    # If the only configured member answers without quorum, the cluster has more members.
+    answers_without_quorum = bool(seen.statuses) and not seen.has_quorum
+    has_peers = answers_without_quorum or len(members_in_firewalls(seen)) > 1
+    is_alone = size == 1 and not has_peers
+    if is_alone or has_healthy_majority(seen, desired):
+        return None
+    return refusals.no_quorum(size, health_issues(seen, desired), restore_ways(seen, desired))
+
+
+def refuse_damaged(
+    seen: Observation, desired: Desired, besides: Collection[str] = ()
+) -> Refusal | None:
+    """The refusal if a member cannot read its data."""
+    issues = []
+    for host in seen.hosts:
+        cause = damage_cause(host, seen)
+        if cause and host.name not in besides:
+            issues.append(issue_of(host, cause))
+    return refusals.needs_repair(issues, restore_ways(seen, desired)) if issues else None
+
+
+def _plan_new_ids(seen: Observation, desired: Desired) -> Plan:
+    """Records the IDs of members that were restored from a snapshot, before any member changes."""
+    if any(map(has_new_cluster_id, seen.hosts)):
+        return (RecordMembers(members=desired.names, reason="restored from a snapshot"),)
+    return ()
+
+
+def _plan_revisions(seen: Observation, desired: Desired) -> Plan:
+    """The steps until all started members are healthy and recorded with the desired revision."""
+    all_members = desired.names
+    reached = names_of(reached_members(seen, desired))
+    unhealthy = unhealthy_members(seen, desired)
+    outdated = set(outdated_members(seen, desired))
+    paused = _paused_members(seen, desired)
+    switching = outdated - paused
+    unrecorded = [
+        name for name in reached if has_unrecorded_revision(seen[name], desired.target(name))
+    ]
+    # An interrupted run left these members unhealthy on a new revision.
+    # Only the step Roll can roll them back.
+    interrupted = {name for name in unrecorded if name in unhealthy and seen[name].last_good}
+    # The user may have removed the cause since the last attempt. Only a start shows this.
+    failing = {name for name in reached if failure_cause(seen[name])} - paused
+    rolled = switching | interrupted | failing
+
+    steps: list[Step] = []
+    if starting := unhealthy - rolled:
+        reason = f"not healthy yet: {refusals.comma_list(starting)}"
+        steps.append(WaitHealthy(members=all_members, reason=reason))
+    steps += downgrade.steps_before_restarts(seen, desired, unhealthy)
+    # Members are recorded only if all are healthy, so the unhealthy ones are rolled before that.
+    steps += _roll_steps(seen, desired, rolled & unhealthy, unhealthy)
+    new_members = [name for name in reached if not _is_recorded(seen[name])]
+    if new_members:
+        reason = f"not recorded yet: {', '.join(new_members)}"
+        steps.append(RecordMembers(members=all_members, reason=reason))
+    steps += _roll_steps(seen, desired, rolled - unhealthy, unhealthy)
+    pending = [name for name in unrecorded if name not in interrupted]
+    if pending and not new_members:
+        reason = f"new revision not recorded yet: {', '.join(pending)}"
+        steps.append(RecordMembers(members=all_members, reason=reason))
+    if paused:
+        steps.append(Pause(members=tuple(sorted(paused))))
+    elif switching:
+        steps += downgrade.steps_after_restarts(seen, desired)
+    return tuple(steps)
+
+
+def _is_recorded(host: ObservedHost) -> bool:
+    """Whether the step RecordMembers has written both of its files on this host."""
+    is_existing = host.initial is not None and host.initial.state == "existing"
+    return host.identity is not None and is_existing
+
+
+def _paused_members(seen: Observation, desired: Desired) -> set[str]:
+    order = restart_order(seen, outdated_members(seen, desired), unhealthy_members(seen, desired))
+    restarts = [name for name in order if _needs_restart(seen, desired, name)]
+    return paused_members(desired, restarts)
+
+
+def _needs_restart(seen: Observation, desired: Desired, name: str) -> bool:
+    """Whether the member restarts when it switches to the desired revision."""
+    host = seen[name]
+    if not host.unit.is_started or host.status is None:
+        return True
+    return is_restart_needed(host, desired.target(name))
+
+
+def _roll_steps(
+    seen: Observation, desired: Desired, names: Iterable[str], unhealthy: Collection[str]
+) -> Plan:
+    """Rolls one member at a time. Before the leader restarts, leadership moves."""
+    order = restart_order(seen, names, unhealthy)
+    steps: list[Step] = []
+    for name in order:
+        restarts = _needs_restart(seen, desired, name)
+        if restarts:
+            steps += plan_leader_move(seen, name, unhealthy)
+        reason = "unhealthy" if name in unhealthy else ""
+        new_minor = first_of_minor(seen, desired.target(name)) if name == order[0] else ""
+        steps.append(
+            Roll(members=(name,), reason=reason, restarted=restarts, first_of_minor=new_minor)
+        )
+    return tuple(steps)
+
+
+def restart_order(seen: Observation, names: Iterable[str], unhealthy: Collection[str]) -> list[str]:
+    """Unhealthy members first, then followers, the leader last."""
+    return sorted(names, key=lambda name: (name not in unhealthy, seen[name].is_leader, name))
+
+
+def plan_leader_move(seen: Observation, name: str, unhealthy: Collection[str]) -> Plan:
+    """The step before this member stops; none if it does not lead, or no other member can."""
+    if not seen[name].is_leader:
+        return ()
+    successor = new_leader(seen, name, unhealthy)
+    return (MoveLeader(members=(name, successor)),) if successor else ()
+
+
+def new_leader(seen: Observation, name: str, unhealthy: Collection[str]) -> str | None:
+    """The first healthy other member that has no broken link, and is not behind.
+
+    Hosts are not read at the same instant.
+    """
+    healthy = seen.statuses.keys() - {name, *unhealthy}
+    candidates = [other for other in healthy if not unlinked_members(seen, other)]
+    applied = {other: seen.statuses[other].applied for other in candidates}
+    least = max(applied.values(), default=0) - MAX_ENTRIES_BEHIND
+    return min((other for other in candidates if applied[other] >= least), default=None)

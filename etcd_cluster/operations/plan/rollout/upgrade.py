@@ -1,0 +1,207 @@
+"""Checks whether a running cluster can change to another release of etcd. Pure."""
+
+from collections.abc import Collection
+from functools import lru_cache
+
+from etcd_cluster.etcd.upgrades import Obstacle, upgrade_obstacle
+from etcd_cluster.etcd.versions import Version
+from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.members import membership_refusals
+from etcd_cluster.operations.plan.questions import members_with_data, unhealthy_members
+from etcd_cluster.operations.plan.rollout.downgrade import downgrade_target
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    ChangeRelease,
+    Fix,
+    FreeSpace,
+    RevertKeys,
+    SetKey,
+    way,
+)
+from etcd_cluster.operations.state.member_list import leaving_urls
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+
+SNAPSHOTS = "/opt/etcd/snapshots"
+
+
+def refuse_release(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the cluster cannot change from the running release to the desired one."""
+    running = _running_versions(seen)
+    # Members that leave may be unhealthy: they are removed first.
+    tolerant = desired.model_copy(update={"leaving_urls": leaving_urls(seen, desired)})
+    unhealthy = unhealthy_members(seen, tolerant)
+    enabled_downgrade = downgrade_target(seen)
+    for wanted in set(filter(None, map(_desired_version, desired.members))):
+        obstacle = upgrade_obstacle(
+            running, wanted, unhealthy=unhealthy, asked=desired.downgrade, ordered=enabled_downgrade
+        )
+        if obstacle:
+            fix = _ways_around(obstacle, wanted, running.values())
+            return refusals.release_change(str(wanted), obstacle.words, *fix)
+    return _refuse_full_disk(seen, desired, running.values())
+
+
+def _ways_around(obstacle: Obstacle, wanted: Version, running: Collection[Version]) -> Fix:
+    former = max(set(running) - {wanted}, default=wanted)
+    revert = RevertKeys(
+        keys=("release",), values=(SetKey(key="release.version", value=str(former)),)
+    )
+    afterwards = f"Change to {wanted} after that."
+    if obstacle.first:
+        return (
+            way(ChangeRelease(minor=obstacle.first), UP, note=afterwards),
+            way(revert, UP, when="you want no change"),
+        )
+    if obstacle.downgrade:
+        allow = SetKey(key="release.downgrade", value=wanted.minor)
+        return (
+            way(allow, UP, when="you want etcd to downgrade the data"),
+            way(revert, UP, when="you do not"),
+        )
+    return (way(revert, UP, note=f"This repairs the members, or shows how to. {afterwards}"),)
+
+
+def _refuse_full_disk(
+    seen: Observation, desired: Desired, running: Collection[Version]
+) -> Refusal | None:
+    """The refusal if the leader has no space for the snapshot before another minor version."""
+    wanted = _desired_version(desired.members[0])
+    if wanted is None or downgrade_target(seen) == wanted.minor:
+        return None
+    if any(version.minor == wanted.minor for version in running):
+        return None  # the minor version stays, or its change has begun
+    leader = next((host for host in seen.hosts if host.is_leader), None)
+    if leader is None or leader.status is None or leader.snapshot_room is None:
+        return None
+    needed = leader.status.db_size * 9 // 8  # as in snapshot.sh
+    if leader.snapshot_room > needed:
+        return None
+    free_space = FreeSpace(member=leader.name, path=SNAPSHOTS)
+    return refusals.release_change(
+        str(wanted),
+        f"the snapshot before this change needs {needed >> 20} MiB in {SNAPSHOTS} "
+        f"on the host of the leader, {leader.name}, "
+        f"but only {leader.snapshot_room >> 20} MiB are free.",
+        way(free_space, AGAIN, note="Old snapshots can be deleted."),
+    )
+
+
+def refuse_other_minor(
+    seen: Observation, desired: Desired, name: str, release: str = ""
+) -> Refusal | None:
+    """The refusal if a new member has another minor version than the cluster.
+
+    The cluster rejects an earlier version, and a later one needs the checks of an upgrade first.
+    Without `release`, the release of the member's revision counts.
+    """
+    running = [version for other, version in _running_versions(seen).items() if other != name]
+    wanted = _parse_version(release or desired.target(name).revision.version)
+    if wanted and running and all(version.minor != wanted.minor for version in running):
+        return membership_refusals.joining_with_another_minor(name, wanted, running)
+    return None
+
+
+def refuse_minor_during_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if the data of an unfinished bootstrap are from another minor version.
+
+    Such a bootstrap switches all members at once, without the checks of an upgrade or a downgrade.
+    """
+    holders = members_with_data(seen)
+    for name in holders:
+        begun = _running_version(seen[name])
+        wanted = _desired_version(desired.target(name))
+        if begun and wanted and begun.minor != wanted.minor:
+            return refusals.release_changed_during_bootstrap(holders, str(begun), str(wanted))
+    return None
+
+
+def first_of_minor(seen: Observation, target: DesiredMember) -> str:
+    """The new minor version, if this member is the first to run it; empty otherwise."""
+    wanted = _desired_version(target)
+    if wanted is None:
+        return ""
+    if all(_is_later_minor(wanted, _running_version(host)) for host in _member_hosts(seen)):
+        return wanted.minor
+    return ""
+
+
+def rollback_obstacle(seen: Observation, name: str, former: str | None) -> str:
+    """Why a member cannot go back from a later release to the former one; empty if it can.
+
+    Seconds after the last member runs another minor version, etcd changes the cluster and all data
+    to this version. It does not wait for our health check. The former binary cannot read either
+    (etcd: etcdserver/version/monitor.go, api/membership/downgrade.go).
+    """
+    before = _release_version(former)
+    if before is None:
+        return ""
+    hosts = _member_hosts(seen)
+    data_versions = [_parse_version(host.status.storage) for host in hosts if host.status]
+    has_later_data = any(_is_later_minor(version, before) for version in data_versions)
+    is_active = name in seen.reached and seen[name].unit.active == "active"
+    all_run_later = all(_is_later_minor(_running_version(host), before) for host in hosts)
+    if has_later_data or (is_active and all_run_later):
+        return (
+            f"{name} cannot go back to etcd {before}, "
+            "because that release cannot read the current data of the members. "
+            "Keep the release in the configuration."
+        )
+    return ""
+
+
+def is_minor_upgrade(former: str | None, wanted: str) -> bool:
+    """Whether the desired release has a later minor version than the former one."""
+    return _is_later_minor(_parse_version(wanted), _release_version(former))
+
+
+def _is_later_minor(version: Version | None, other: Version | None) -> bool:
+    """False if one of them is not known."""
+    if version is None or other is None:
+        return False
+    return version.minor_number > other.minor_number
+
+
+def _member_hosts(seen: Observation) -> list[ObservedHost]:
+    """Hosts with a recorded member, without hosts that have only files of a removed member."""
+    listed_ids = {entry.id for entry in seen.member_list}
+    return [
+        seen[name]
+        for name, identity in seen.identities.items()
+        if not seen.has_quorum or identity.member_id in listed_ids
+    ]
+
+
+def _running_versions(seen: Observation) -> dict[str, Version]:
+    """The versions that are known, by member."""
+    versions = {}
+    for host in _member_hosts(seen):
+        if version := _running_version(host):
+            versions[host.name] = version
+    return versions
+
+
+def _running_version(host: ObservedHost) -> Version | None:
+    """The version that the member runs, or runs after its next start."""
+    if host.status:
+        return _parse_version(host.status.version)
+    return _release_version(host.release)
+
+
+def _release_version(directory: str | None) -> Version | None:
+    """The version in the name of a release directory on a host."""
+    return _parse_version((directory or "").partition("-")[0])
+
+
+def _desired_version(target: DesiredMember) -> Version | None:
+    return _parse_version(target.revision.version)
+
+
+@lru_cache
+def _parse_version(text: str) -> Version | None:
+    try:
+        return Version.parse(text)
+    except ValueError:
+        return None

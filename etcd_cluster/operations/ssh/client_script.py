@@ -1,0 +1,24 @@
+"""The scripts for the host of a client."""
+
+from collections.abc import Iterable
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.client_hosts.hosts import ClientTarget, file_mode
+
+
+def client_script(verb: str, target: ClientTarget, **values: str) -> Script:
+    """The script client_hosts_VERB.sh, with the places of this client."""
+    places = {
+        "DIRECTORY": target.client.directory,
+        "RECORDS": target.records,
+        "FILES": file_lines(target, target.paths).rstrip("\n"),
+        "MANIFEST": kubeadm.MANIFEST if target.is_kubeadm else "",
+        "STOPPED": kubeadm.STOPPED_MANIFEST if target.is_kubeadm else "",
+    }
+    return Script(f"client_hosts_{verb}", {**places, **values})
+
+
+def file_lines(target: ClientTarget, names: Iterable[str]) -> str:
+    """A line for each of these files, as the scripts read them."""
+    return "".join(f"{name} {file_mode(name)} {target.paths[name]}\n" for name in names)

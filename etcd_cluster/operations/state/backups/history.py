@@ -1,0 +1,68 @@
+"""Whose backups a store has, and which one is `latest`. Pure.
+
+A second stack can have the same name, store and password. Only the ID of its cluster differs.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.operations.state.backups.reports import Backup
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+
+@dataclass(frozen=True)
+class BackupHistories:
+    """The backups in a store. Everywhere, the one that was made last is first."""
+
+    own: Sequence[Backup]
+    others: Mapping[str, Sequence[Backup]]  # by the ID of their cluster
+
+    def history_of(self, backup: Backup) -> Sequence[Backup]:
+        """The backups whose revisions can be compared with the revision of this one."""
+        return self.others.get(backup.cluster_id, self.own)
+
+    def newest_beside(self, backup: Backup) -> tuple[Backup, ...]:
+        """The newest backup of each history that does not have this one."""
+        histories = (self.own, *self.others.values())
+        return tuple(history[0] for history in histories if history and backup not in history)
+
+    def latest_candidates(self, *, has_identity: bool) -> list[Backup]:
+        """The backups that `latest` can mean. If there are several, a person has to choose.
+
+        `has_identity`: a host has recorded the ID of its cluster. The ID in the stack can be from
+        before a restore, so without a host, a cluster that began later can be this one.
+        """
+        others = list(self.others.values())
+        if self.own:
+            later = [history[0] for history in others if history[-1].rank > self.own[0].rank]
+            return [self.own[0]] if has_identity else [*later, self.own[0]]
+        # Of clusters that ran at the same time, none has replaced the other.
+        return [history[0] for history in others if history[0].rank >= others[0][-1].rank]
+
+
+def recorded_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]:
+    """The ID of this cluster, and those that it had before earlier restores."""
+    cluster_ids = {desired.known_cluster}
+    for identity in seen.identities.values():
+        cluster_ids.add(identity.cluster_id)
+        if identity.origin:
+            cluster_ids.update(identity.origin.former)
+    return tuple(sorted(cluster_ids - {""}))
+
+
+def own_cluster_ids(seen: Observation, desired: Desired) -> set[str]:
+    """The same, and the ID after a restore by hand, which no host may have recorded yet."""
+    return {*recorded_cluster_ids(seen, desired), *seen.cluster_ids, desired.restored_cluster}
+
+
+def split_backups(backups: Sequence[Backup], own_ids: Collection[str]) -> BackupHistories:
+    """The backups of these clusters, and those of each other one."""
+    own = []
+    others: dict[str, list[Backup]] = {}
+    for backup in backups:
+        if not backup.cluster_id or backup.cluster_id in own_ids:
+            own.append(backup)
+        else:
+            others.setdefault(backup.cluster_id, []).append(backup)
+    return BackupHistories(own, others)

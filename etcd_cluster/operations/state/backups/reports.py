@@ -1,0 +1,308 @@
+"""The backups and drills that hosts report, and what is wrong with them. Pure.
+
+The scripts for backups on a host can be newer than this program.
+So unknown keys are no error here.
+"""
+
+from collections.abc import Iterator, Mapping
+from datetime import UTC, datetime, timedelta
+from typing import Literal
+
+from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, ValidationError
+
+from etcd_cluster.etcd.quantities import format_duration
+from etcd_cluster.operations.state.backups.store_causes import cause_named_in
+from etcd_cluster.operations.state.fixes import Fix
+from etcd_cluster.operations.state.units import duration_text, size_text
+
+SHORT_ID_LENGTH = 8  # characters of an ID that people see, and that restic accepts
+MAX_INTERVALS = 2  # a backup is too old after so many intervals
+DRILL_LATE = timedelta(weeks=3)  # one is due every week
+FIRST_DRILL_LATE = timedelta(days=3)  # each host tries daily
+CLOCK_TOLERANCE = timedelta(minutes=5)  # clocks of hosts may differ so much
+OTHER_ENDED = timedelta(days=1)  # without a backup, at least: then another cluster has stopped
+READ_ONLY = (
+    "backup.read_only is set, so this cluster makes no backups. "
+    "If it needs them, set a backup.store that no other cluster uses, remove backup.read_only, "
+    "and run 'pulumi up'"
+)
+UNREADABLE = (
+    "the host does not report its backups. "
+    "Run '/opt/etcd/backup/bin/state' on the host: it prints the reason"
+)
+
+
+class HostReport(BaseModel):
+    """Data that a script on a host has written. Frozen; unknown keys are ignored."""
+
+    model_config = ConfigDict(frozen=True, extra="ignore", coerce_numbers_to_str=True)
+
+
+class Backup(HostReport):
+    """One backup in the store."""
+
+    id: str
+    time: AwareDatetime
+    member: str = ""
+    revision: int | None = None
+    size: int | None = None  # bytes
+    version: str = ""  # of etcd
+    cluster_id: str = ""
+    sha256: str = ""
+    # Its time, but later than the order of all backups before it. Earlier releases stored none.
+    order: AwareDatetime | None = None
+
+    @property
+    def rank(self) -> datetime:
+        """Greater for a backup that was made later, also if a clock was wrong."""
+        return self.order or self.time
+
+
+class BackupAttempt(HostReport):
+    """The last time when a host made a backup, or looked for one."""
+
+    time: AwareDatetime
+    ended: Literal["done", "skipped", "failed"]
+    reason: str = ""
+    newest: Backup | None = None  # in the store; other members may have made it
+    awaits_restore: bool = False  # the cluster is empty, and the store has backups of a former one
+
+    @property
+    def has_problem(self) -> bool:
+        """Whether the backup failed, or something after it, such as the removal of old ones."""
+        return self.ended == "failed" or (self.ended == "done" and self.reason != "")
+
+
+class Drill(HostReport):
+    """The last drill of a host: a backup was restored and compared."""
+
+    id: str = ""  # of the backup; empty if the drill found none
+    time: AwareDatetime
+    ended: Literal["passed", "failed"]
+    seconds: float | None = None
+    reason: str = ""
+
+
+class HostBackups(HostReport):
+    """What one host knows of the backups of its cluster."""
+
+    every: int = 0  # seconds between two backups; 0: the host does not report its backups
+    since: AwareDatetime | None = None  # the host has the timers since this time
+    restored: bool = False  # the data of the cluster came from a restore
+    read_only: bool = False  # the host writes nothing into the store
+    other: Backup | None = None  # the newest backup of another cluster with the same name
+    backup: BackupAttempt | None = None
+    drill: Drill | None = None
+
+    @property
+    def awaits_restore(self) -> bool:
+        """Whether the last attempt asks for a restore, and none was made since then."""
+        return self.backup is not None and self.backup.awaits_restore and not self.restored
+
+
+class BackupSummary(BaseModel):
+    """What all hosts know of the backups of their cluster."""
+
+    model_config = ConfigDict(frozen=True)
+
+    newest: Backup | None
+    age: float | None  # of the newest backup, in seconds
+    drill: Drill | None  # the newest one
+    drill_age: float | None  # in seconds
+    warnings: tuple[str, ...]
+    # By cause, for each cause that a host has named for its last backup.
+    fixes: Mapping[str, Fix] = Field(default={})
+
+    def __str__(self) -> str:
+        """The newest backup and the newest drill in one line."""
+        backup = drill = "none yet"
+        if self.newest:
+            size = size_text(self.newest.size)
+            backup = f"{duration_text(self.age)} ago, {size}, by {self.newest.member}"
+        if self.drill:
+            drill = f"{self.drill.ended} {duration_text(self.drill_age)} ago"
+        return f"newest backup: {backup}; newest drill: {drill}"
+
+
+Reports = Mapping[str, HostBackups]  # by member
+
+
+def parse_host_backups(printed: str) -> HostBackups | None:
+    """Parses the output of bin/state. None if the host makes no backups."""
+    if not printed:
+        return None
+    try:
+        return HostBackups.model_validate_json(printed)
+    except ValidationError:  # never an error: no plan depends on backups
+        return HostBackups()
+
+
+def summarize_backups(
+    hosts: Mapping[str, HostBackups | None], clock: float
+) -> BackupSummary | None:
+    """The newest backup and drill, and all warnings; None if no host makes backups."""
+    reports = {name: report for name, report in hosts.items() if report}
+    if not reports:
+        return None
+    now = datetime.fromtimestamp(clock, UTC)
+    backup = _newest_backup(reports)
+    drill_host, drill = _newest_drill(reports)
+    age = _age(backup.time, now) if backup else None
+    drill_age = _age(drill.time, now) if drill else None
+    warnings = [
+        *_awaited_restore_warnings(reports),
+        *_shared_store_warnings(reports, now),
+        *_age_warnings(backup, reports, now),
+        *_unreadable_warnings(reports),
+        *_problem_warnings(reports, now),
+    ]
+    if all(report.read_only for report in reports.values()):
+        warnings = [READ_ONLY]  # no timer runs that could end another warning
+    elif drill:
+        warnings += _drill_warnings(drill_host, drill, now)
+    else:
+        warnings += _no_drill_warnings(reports, now)
+    return BackupSummary(
+        newest=backup,
+        age=age,
+        drill=drill,
+        drill_age=drill_age,
+        warnings=tuple(warnings),
+        fixes=_fixes_by_cause(reports),
+    )
+
+
+def reason_kind(reason: str) -> str:
+    """Equal for reasons with the same cause. Their errors differ by ports, times and file names."""
+    cause = cause_named_in(reason)
+    if cause and reason.startswith(cause.problem):
+        return cause.problem
+    return reason
+
+
+def _newest_backup(reports: Reports) -> Backup | None:
+    attempts = [report.backup for report in reports.values() if report.backup]
+    backups = [attempt.newest for attempt in attempts if attempt.newest]
+    return max(backups, key=lambda backup: backup.rank, default=None)
+
+
+def _newest_drill(reports: Reports) -> tuple[str, Drill | None]:
+    """The member whose host did the newest drill, and this drill."""
+    drills = {name: report.drill for name, report in reports.items() if report.drill}
+    if not drills:
+        return "", None
+    member = max(drills, key=lambda name: (drills[name].time, name))
+    return member, drills[member]
+
+
+def _attempts_with_problems(reports: Reports) -> dict[str, BackupAttempt]:
+    return {
+        name: report.backup
+        for name, report in sorted(reports.items())
+        if report.backup and report.backup.has_problem
+    }
+
+
+def _fixes_by_cause(reports: Reports) -> dict[str, Fix]:
+    fixes = {}
+    for attempt in _attempts_with_problems(reports).values():
+        if cause := cause_named_in(attempt.reason):
+            fixes[cause.name] = cause.fix
+    return fixes
+
+
+def _awaited_restore_warnings(reports: Reports) -> list[str]:
+    """The reason why an empty cluster makes no backups."""
+    reasons = set()
+    for report in reports.values():
+        if report.backup and report.awaits_restore:
+            reasons.add(report.backup.reason)
+    return sorted(reasons)
+
+
+def _shared_store_warnings(reports: Reports, now: datetime) -> Iterator[str]:
+    """A warning if another cluster that may still run makes backups under the same name."""
+    others = [report.other for report in reports.values() if report.other]
+    other = max(others, key=lambda backup: backup.rank, default=None)
+    interval = timedelta(seconds=max(report.every for report in reports.values()))
+    ended = max(OTHER_ENDED, MAX_INTERVALS * interval)
+    if other and now - other.time < ended:
+        yield (
+            f"the store is shared: another cluster with this name, {other.cluster_id}, "
+            f"made a backup {_age_text(other.time, now)} ago. If both clusters run, "
+            "set backup.read_only or another backup.store in the stack that came later, "
+            f"and run 'pulumi up' for it. This warning ends {format_duration(ended)} "
+            "after the last backup of the other cluster"
+        )
+
+
+def _age_warnings(newest: Backup | None, reports: Reports, now: datetime) -> Iterator[str]:
+    """A warning if the newest backup is too old, or from the future."""
+    interval = timedelta(seconds=max(report.every for report in reports.values()))
+    if newest is None or not interval:
+        return
+    if newest.time > now + CLOCK_TOLERANCE:
+        yield (
+            f"the newest backup has a time in the future, {newest.time:%Y-%m-%d %H:%M} UTC. "
+            f"Correct the clock of {newest.member or 'the member that made it'}"
+        )
+    elif now - newest.time > MAX_INTERVALS * interval:
+        yield (
+            f"the newest backup is {_age_text(newest.time, now)} old, "
+            f"but one is due every {format_duration(interval)}. "
+            "The command 'backup' makes one now"
+        )
+
+
+def _unreadable_warnings(reports: Reports) -> Iterator[str]:
+    names = sorted(name for name, report in reports.items() if not report.every)
+    if names:
+        yield f"{', '.join(names)}: {UNREADABLE}"
+
+
+def _problem_warnings(reports: Reports, now: datetime) -> Iterator[str]:
+    """A warning for each problem; hosts with the same one share a line."""
+    groups: dict[tuple[bool, str], dict[str, BackupAttempt]] = {}
+    for name, attempt in _attempts_with_problems(reports).items():
+        has_failed = attempt.ended == "failed"
+        groups.setdefault((has_failed, reason_kind(attempt.reason)), {})[name] = attempt
+    for (has_failed, _), attempts in sorted(groups.items()):
+        ended = "failed" if has_failed else "ended with a problem"
+        last = max(attempts.values(), key=lambda attempt: attempt.time)
+        yield (
+            f"{', '.join(attempts)}: the last backup {ended} {_age_text(last.time, now)} ago: "
+            f"{last.reason or 'no reason'}"
+        )
+
+
+def _drill_warnings(name: str, drill: Drill, now: datetime) -> Iterator[str]:
+    """A warning if the newest drill failed or is too old; `name` is the host that did it."""
+    age = _age_text(drill.time, now)
+    if drill.ended == "failed":
+        backup = f" of backup {drill.id[:SHORT_ID_LENGTH]}" if drill.id else ""
+        yield f"{name}: the last drill{backup} failed {age} ago: {drill.reason or 'no reason'}"
+    elif now - drill.time > DRILL_LATE:
+        yield (
+            f"the last drill was {age} ago, but one is due every week. "
+            "Run 'journalctl -u etcd-drill' on the hosts: it prints the reason"
+        )
+
+
+def _no_drill_warnings(reports: Reports, now: datetime) -> Iterator[str]:
+    """A warning if the hosts have had time for their first drill."""
+    since = min((report.since for report in reports.values() if report.since), default=now)
+    if now - since > FIRST_DRILL_LATE:
+        yield (
+            "no host reports a drill, "
+            f"although backups were configured {_age_text(since, now)} ago. "
+            "The command 'drill' tests the newest backup now. "
+            "'journalctl -u etcd-drill' on the hosts prints why the timer ran no drill"
+        )
+
+
+def _age(time: datetime, now: datetime) -> float:
+    return max(0, (now - time).total_seconds())
+
+
+def _age_text(time: datetime, now: datetime) -> str:
+    return duration_text(_age(time, now))

@@ -1,0 +1,273 @@
+"""The hosts of clients: what they must have, and what they have. Pure."""
+
+import hashlib
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from functools import cached_property
+
+from pydantic import ConfigDict, Field
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
+from etcd_cluster.operations.state.desired import (
+    Delivered,
+    Desired,
+    DesiredClient,
+    DesiredClientHost,
+    DesiredMember,
+    Record,
+)
+
+ENDPOINTS = "endpoints"  # the file of a plain client: URLs in one line, with commas between
+MANIFEST = "kube-apiserver.yaml"
+PUBLIC = (CA, CERTIFICATE, ENDPOINTS)  # only the owner can read all other files
+KUBEADM_PATHS = {CA: kubeadm.CA_FILE, CERTIFICATE: kubeadm.CERT_FILE, KEY: kubeadm.KEY_FILE}
+DELIVERED = "client_hosts"  # the key of `delivered_hosts` in the output of the rollout
+RECORDS = "/var/lib/etcd-cluster"
+
+
+def client_host_name(client: str, host: str) -> str:
+    """Its name in messages and in connections. No member has a name with a blank."""
+    return f"{client} on {host}"
+
+
+def text_digest(text: str) -> str:
+    """What sha256sum prints for a file with this text."""
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def login_digest(key_digest: str, password_digest: str) -> str:
+    """Stands for a password; empty without one. The key keeps people from guessing the password."""
+    return text_digest(key_digest + password_digest) if key_digest and password_digest else ""
+
+
+@dataclass(frozen=True)
+class ClientTarget:
+    """The desired state of one client on one of its hosts."""
+
+    client: DesiredClient
+    host: DesiredClientHost
+
+    @property
+    def name(self) -> str:
+        """The client and the host."""
+        return client_host_name(self.client.name, self.host.name)
+
+    @property
+    def key(self) -> str:
+        """Its place in the configuration."""
+        host = self.host.name
+        entry = f'["{host}"]' if "." in host else f".{host}"
+        return f"clients.{self.client.name}.hosts{entry}"
+
+    @property
+    def is_kubeadm(self) -> bool:
+        """Whether the client is an API server in a static pod."""
+        return self.client.kind == "kubeadm"
+
+    @property
+    def machine(self) -> str:
+        """Another text means another machine."""
+        login = self.host.login
+        return text_digest(f"{login.address} {login.host_key}")[:16]
+
+    @property
+    def login(self) -> str:
+        """The `login_digest` of a client of the gateway."""
+        return login_digest(text_digest(self.texts[KEY]), text_digest(self.texts[PASSWORD]))
+
+    def last_delivered(self, desired: Desired) -> Delivered | None:
+        """What this machine had when a rollout has last read it; None if none has."""
+        last = desired.delivered.get(self.name)
+        return last if last and last.machine == self.machine else None
+
+    @property
+    def records(self) -> str:
+        """The directory in which the host has its record, and the files from before a change."""
+        return f"{RECORDS}/{text_digest(self.client.directory)[:16]}"
+
+    @cached_property
+    def paths(self) -> dict[str, str]:
+        """The path of each file, by its name. The manifest of an API server is not among them."""
+        if self.is_kubeadm:
+            return KUBEADM_PATHS
+        names = (CA, CERTIFICATE, KEY, PASSWORD, ENDPOINTS)
+        return {name: f"{self.client.directory}/{name}" for name in names}
+
+    @cached_property
+    def texts(self) -> dict[str, str]:
+        """The certificates and secrets, by the name of their file."""
+        files = self.client.files
+        return {name: files[name].get_secret_value() for name in self.paths if name in files}
+
+
+def client_targets(desired: Desired) -> dict[str, ClientTarget]:
+    """All hosts of all clients, by their names."""
+    targets = (ClientTarget(client, host) for client in desired.declared for host in client.hosts)
+    return {target.name: target for target in targets}
+
+
+def all_logins(desired: Desired) -> tuple[DesiredMember, ...]:
+    """What connections need: the hosts of clients, then those of the members."""
+    clients = (
+        DesiredMember(name=name, address="", host=target.host.login, host_identity="")
+        for name, target in client_targets(desired).items()
+    )
+    return (*clients, *desired.departed, *desired.members)
+
+
+def without_client_hosts(desired: Desired) -> Desired:
+    """The desired state for a command that neither reads nor changes the hosts of clients."""
+    return desired.model_copy(update={"declared": ()}) if desired.declared else desired
+
+
+def with_only_endpoints(desired: Desired) -> Desired:
+    """The desired state for a command that changes no certificates: members may not accept them."""
+    clients = tuple(client.model_copy(update={"files": {}}) for client in desired.declared)
+    return desired.model_copy(update={"declared": clients})
+
+
+def file_mode(name: str) -> str:
+    """The mode of a client's file, as stat prints it."""
+    return "644" if name in PUBLIC else "600"
+
+
+class ObservedFile(Record):
+    """A file of a client."""
+
+    digest: str = Field(exclude=True)  # that of a weak password shows the password
+    owner: tuple[str, str]  # the name and the ID
+    mode: str
+
+
+class ClientRecord(Record):
+    """What this program has written into a directory last. Later versions may add keys."""
+
+    model_config = ConfigDict(extra="ignore")
+
+    stack: str = ""  # its token prefix
+    check: str = ""  # the digest of the command
+    files: Mapping[str, str] = Field(default={})  # their digests
+
+
+class ApiServer(Record):
+    """The static pod of an API server."""
+
+    manifest: str = Field(exclude=True)  # it can have secrets
+    flags: Mapping[str, str] = Field(default={})  # those for etcd
+    problem: str = ""  # why this program cannot change the manifest, or check the result
+    is_stopped: bool = False  # a restore has moved the manifest away
+    has_kubelet: bool = True  # it runs, so it starts the API server again
+    processes: tuple[str, ...] = ()
+    runs_manifest: bool = False  # each process has these flags
+    answer: str = ""  # of /readyz
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether /readyz passes, which includes a read from etcd."""
+        return self.answer == "ok"
+
+
+class ObservedClientHost(Record):
+    """The observed state of one client on one host."""
+
+    name: str
+    unreachable: str = ""  # the reason. Then all other fields are empty
+    is_unreadable: bool = False  # with `unreachable`: the host answers, but the script fails
+    clock: float = 0  # seconds since 1970
+    files: Mapping[str, ObservedFile] = Field(default={})
+    endpoints: tuple[str, ...] = ()
+    expires: datetime | None = None  # of its certificate
+    authorities: tuple[str, ...] = ()  # the digests of those that it trusts
+    record: ClientRecord = Field(default=ClientRecord(), exclude=True)
+    is_unchecked: bool = False  # a run has changed files, and ended before its check
+    needs_reload: bool = False  # that change needs a reload or a restart
+    api_server: ApiServer | None = None  # None also on a node without a manifest
+
+    def digest(self, name: str) -> str:
+        """The digest of this file; empty if it does not exist."""
+        return self.files[name].digest if name in self.files else ""
+
+
+def changed_texts(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
+    """The certificates and secrets that are missing on the host, or have another text."""
+    texts = target.texts
+    return tuple(name for name in texts if host.digest(name) != text_digest(texts[name]))
+
+
+def outdated_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
+    """Those, the ones with a wrong owner or mode, and the ones to remove."""
+    changed = changed_texts(host, target)
+    wrong = [
+        name for name in target.texts if name in changed or has_wrong_rights(host, target, name)
+    ]
+    return (*wrong, *dropped_files(host, target))
+
+
+def dropped_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
+    """The files that this program has written, and that the client does not get any more."""
+    written = [name for name, digest in host.record.files.items() if host.digest(name) == digest]
+    return tuple(name for name in written if target.texts and name not in target.texts)
+
+
+def has_other_password(host: ObservedClientHost, target: ClientTarget) -> bool:
+    """Whether the host has a password, and must get another one."""
+    return PASSWORD in host.files and PASSWORD in changed_texts(host, target)
+
+
+def has_wrong_rights(host: ObservedClientHost, target: ClientTarget, name: str) -> bool:
+    """Whether the file exists, with another owner or mode than it must have."""
+    file = host.files.get(name)
+    if file is None:
+        return False
+    return target.client.owner not in file.owner or file.mode != file_mode(name)
+
+
+def has_other_paths(server: ApiServer) -> bool:
+    """Whether the manifest names other files than those that this program writes."""
+    return any(server.flags.get(flag) != path for flag, path in kubeadm.FILE_FLAGS.items())
+
+
+def uses_this_cluster(host: ObservedClientHost, desired: Desired) -> bool:
+    """Whether the client trusts an authority that this stack has or had.
+
+    The addresses prove nothing: a new, empty cluster can have those of a lost one. The record
+    alone does not either: it stays after `kubeadm reset`.
+    """
+    if not set(" ".join(desired.client_authorities).split()).isdisjoint(host.authorities):
+        return True
+    if not host.record.stack or host.record.stack != desired.token_prefix:
+        return False
+    if host.api_server and host.api_server.flags.get(kubeadm.CA_FLAG) != kubeadm.CA_FILE:
+        return False
+    return not host.authorities or host.digest(CA) == host.record.files.get(CA)
+
+
+def uses_other_etcd(host: ObservedClientHost, desired: Desired) -> bool:
+    """Whether the client is set up, but not for this cluster."""
+    is_set_up = host.api_server is not None or bool(host.authorities)
+    return is_set_up and not uses_this_cluster(host, desired)
+
+
+def delivered_hosts(hosts: Iterable[ObservedClientHost], desired: Desired) -> dict[str, Delivered]:
+    """What each host of this cluster has now. An unreachable one has what it had before."""
+    targets = client_targets(desired)
+    delivered = {}
+    for host in hosts:
+        target = targets[host.name]
+        last = target.last_delivered(desired) if host.unreachable else _delivered(host, target)
+        if last and not uses_other_etcd(host, desired):
+            is_behind = last.certificate != text_digest(target.texts.get(CERTIFICATE, ""))
+            delivered[host.name] = last.model_copy(update={"is_behind": is_behind})
+    return delivered
+
+
+def _delivered(host: ObservedClientHost, target: ClientTarget) -> Delivered:
+    return Delivered(
+        machine=target.machine,
+        endpoints=host.endpoints,
+        certificate=host.digest(CERTIFICATE),
+        expires=host.expires,
+        login=login_digest(host.digest(KEY), host.digest(PASSWORD)),
+    )

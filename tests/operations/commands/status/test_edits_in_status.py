@@ -1,0 +1,123 @@
+"""`status` names the keys that were edited since the last `pulumi up`, and no others."""
+
+import asyncio
+import json
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from etcd_cluster.components.stack.stack_state import SECRET, SIGNATURE
+from etcd_cluster.config.parse import parse
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.commands.status import watch
+from etcd_cluster.operations.commands.status.edits import edited_keys
+from etcd_cluster.operations.environments.edits import APPLIED, configuration_record
+from etcd_cluster.operations.stack import current_config, export
+from etcd_cluster.operations.state.desired import Desired
+from tests.components.stacks import RELEASE, S3, VIRTUAL, existing
+from tests.config.fixtures import changed
+from tests.operations.targets import desired
+from tests.operations.walk import edges
+from tests.operations.walk.commands import STATUS, UP, command
+from tests.operations.walk.engine import run_command
+from tests.operations.walk.histories import add_m4, cluster
+from tests.operations.walk.hosts import Connections
+from tests.operations.walk.world import World
+from tests.program import run
+
+CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1"), "backup": S3}
+THEN = "2026-01-01T00:00:00Z"
+WAIT = "edits of the configuration wait: members.m4"
+
+
+def spec(change: dict[str, Any]) -> ClusterSpec:
+    return parse(changed(CONFIG, change), secrets=["backup"])
+
+
+def recorded() -> Desired:
+    member = desired(1).members[0].model_copy(update={"address": CONFIG["members"]["m1"]["address"]})
+    return desired(1).model_copy(update={"members": (member,)})
+
+
+@pytest.mark.parametrize(
+    ("change", "keys"),
+    [
+        ({}, ()),
+        ({"settings": {"quota": "2048MiB"}, "members": {"m1": {"port": 22}}, "probe": False}, ()),
+        ({"release": {"url": RELEASE["url"].replace("example.org", "mirror.example.org")}}, ()),
+        ({"settings": {"quota": "3GiB"}}, ("settings.quota",)),
+        ({"members": {"m1": {"rebuild": 1}}}, ("members.m1",)),
+        ({"members": existing("m1", "m2", "m3")}, ("members.m2", "members.m3")),
+        ({"backup": {"credentials": "ID:OTHER"}}, ("backup",)),
+        ({"clients": {"app": {}}}, ("clients.app",)),
+        ({"client_networks": ["192.0.2.0/24"]}, ("client_networks",)),
+    ],
+)
+def test_only_keys_with_another_meaning_are_edits(change: dict[str, Any], keys: tuple[str, ...]) -> None:
+    assert edited_keys(spec(change), configuration_record(spec({})), recorded(), {}) == keys
+
+
+@pytest.mark.parametrize("record", ["", json.dumps({"version": "0.0.1", "digests": {"ssh": "other"}})])
+def test_after_a_run_of_another_version_only_what_every_version_records_is_compared(record: str) -> None:
+    history = {"release": {THEN: "3.6.16-ab"}, "settings.quota": {THEN: "3GiB"}}
+    same = spec({"settings": {"quota": "3GiB"}, "profile": "kubernetes"})
+    assert edited_keys(same, record, recorded(), history) == edited_keys(same, record, recorded(), {}) == ()
+    release = {key: value.replace("3.6.16", "3.6.18") for key, value in RELEASE.items()}
+    edited = spec({"members": existing("m1", "m2", "m3"), "release": release})
+    assert edited_keys(edited, record, recorded(), history) == ("members.m2", "members.m3", "release", "settings.quota")
+
+
+def test_keys_of_other_providers_do_not_hide_the_configuration() -> None:
+    printed = {f"etcd-cluster:{key}": {"value": json.dumps(CONFIG[key])} for key in ("release", "members")}
+    printed |= {"etcd-cluster:name": {"value": "c"}, "aws:region": {"value": "north"}}
+    assert list(current_config.parse_spec(json.dumps(printed), "c").members) == ["m1"]
+
+
+@pytest.mark.slow
+def test_the_program_records_as_a_secret_what_another_process_finds_unedited() -> None:
+    vm = {"kind": "libvirt", "hypervisor": "hv", "address": "192.0.2.11", "mac": "52:54:00:00:00:11"}
+    config = VIRTUAL | {"members": existing("m1", "m2") | {"m3": vm}, "probe": False}
+    config |= {"clients": {"app": {}}, "preflight": {"skip": ["clock", "memory"]}}
+    output = run(config)["c component"].outputs[APPLIED]
+    assert output == {SIGNATURE: SECRET, "value": configuration_record(replace(parse(config), profile="kubernetes"))}
+
+
+@pytest.fixture
+def edited(tmp_path: Path) -> Iterator[World]:
+    with edges.simulated(tmp_path):
+        world = cluster()
+        add_m4(world)
+        yield world
+
+
+def test_table_json_and_page_have_the_edits_until_they_are_applied(edited: World, tmp_path: Path) -> None:
+    table = command(edited, "status", "--html", "page.html")
+    assert table.code == 0
+    for text in (table.words, (tmp_path / "page.html").read_text()):
+        assert WAIT in text
+        assert "nothing to change" not in text
+        assert "matches the configuration" not in text
+    assert json.loads(run_command(*STATUS, "--stack", "s").text)["edits"] == ["members.m4"]
+    command(edited, *UP)
+    assert command(edited, "status").words.endswith("plan: nothing to change")
+
+
+def test_a_repair_is_still_shown_beside_the_edits(edited: World) -> None:
+    edited.machines["m3"].stop()
+    table = command(edited, "status")
+    assert (table.code, "plan: start m3" in table.words, WAIT in table.words) == (4, True, True)
+
+
+@pytest.mark.usefixtures("edited")
+def test_the_first_table_of_watch_has_the_edits(monkeypatch: pytest.MonkeyPatch) -> None:
+    def end(_: str) -> None:
+        raise EOFError
+
+    monkeypatch.setattr(watch, "_write_now", end)
+    view = watch.StatusView(export.read_desired("s"), "s")
+    with pytest.raises(EOFError):
+        asyncio.run(view.refresh_until_other_hosts(Connections(edges.runs[-1], view.desired.members)))
+    assert WAIT in view.table

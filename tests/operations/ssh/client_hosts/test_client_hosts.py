@@ -1,0 +1,346 @@
+"""The real scripts and steps for the host of a client, on a directory of this machine."""
+
+import asyncio
+import getpass
+import time
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.apply.client_hosts.update import apply_client_step
+from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
+from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
+from etcd_cluster.operations.plan.client_hosts.steps import StartApiServers, StopApiServers, UpdateClient
+from etcd_cluster.operations.plan.client_hosts.updates import ClientUpdates, plan_updates
+from etcd_cluster.operations.ssh.client_script import client_script
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.client_hosts import hosts as client_hosts
+from etcd_cluster.operations.state.client_hosts.texts import authority_digests
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+from tests.operations.directory import Place
+from tests.operations.walk.client_hosts import MANIFEST
+from tests.operations.walk.stack import pems
+from tests.operations.world import KilledError
+
+pytestmark = pytest.mark.slow
+
+CA = pems(["1g1"])
+URLS = ["https://192.0.2.1:2379", "https://192.0.2.2:2379"]
+NAME = "app on h"
+
+
+class Node:
+    """Implements `Hosts` for one client."""
+
+    def __init__(self, place: Place, folder: Path) -> None:
+        self.place, self.folder, self.directory = place, folder, folder / "it's $(a) `dir`"
+        self.killed_at = ""
+        self.keys: dict[str, object] = {"reload": "cat client.crt >>../reloads", "check": "grep -qv bad client.crt"}
+
+    async def run(self, name: str, script: Script, _seconds: float = 0) -> str:
+        if script.name.endswith(f"_{self.killed_at}"):
+            raise KilledError
+        done = self.place.run(script.name, **script.values)
+        if done.returncode:
+            raise ScriptError(name, script.name, done.returncode, done.stderr.strip())
+        return done.stdout
+
+    async def sleep(self, _seconds: float) -> None:
+        """Nothing here changes by itself."""
+
+    def clock(self) -> float:
+        return time.monotonic()
+
+    def desired(self, certificate: str = "one") -> Desired:
+        client = {
+            "name": "app",
+            "kind": "plain",
+            "hosts": [{"name": "h", "login": {"address": "", "user": "root", "host_key": ""}}],
+            "files": {"ca.crt": CA, "client.crt": f"{certificate}\n", "client.key": "'$secret' \\n\n"},
+            "directory": str(self.directory),
+            "owner": getpass.getuser(),
+            "timeout": 0.1,
+        }
+        authorities = tuple(authority_digests(CA))
+        declared = [client | self.keys]
+        return Desired(
+            cluster="c", stack="s", founder="p", members=(), declared=declared, client_authorities=authorities
+        )
+
+    def observe(self, desired: Desired) -> Observation:
+        return asyncio.run(with_client_hosts(Observation(hosts=()), desired, self))
+
+    def plan(self, certificate: str = "one") -> ClientUpdates:
+        desired = self.desired(certificate)
+        return plan_updates(self.observe(desired), desired, URLS)
+
+    def update(self, certificate: str = "one") -> None:
+        [step] = self.plan(certificate).steps
+        self.apply(step, certificate)
+
+    def apply(self, step, certificate: str = "one") -> None:
+        desired = self.desired(certificate)
+        asyncio.run(apply_client_step(step, self.observe(desired), desired, self))
+
+    @property
+    def files(self) -> dict[str, tuple[str, str]]:
+        return {path.name: (path.read_text(), f"{path.stat().st_mode:o}"[-3:]) for path in self.directory.iterdir()}
+
+    @property
+    def reloads(self) -> list[str]:
+        return (self.folder / "reloads").read_text().split()
+
+
+@pytest.fixture
+def node(place: Place, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
+    monkeypatch.setattr(client_hosts, "RECORDS", str(tmp_path / "records"))
+    return Node(place, tmp_path)
+
+
+def test_a_new_host_gets_all_files_as_they_are_and_a_second_plan_is_empty(node: Node) -> None:
+    node.update()
+    assert node.files == {
+        "ca.crt": (CA, "644"),
+        "client.crt": ("one\n", "644"),
+        "client.key": ("'$secret' \\n\n", "600"),
+        "endpoints": (f"{','.join(URLS)}\n", "644"),
+    }
+    assert (node.reloads, node.plan()) == (["one"], ClientUpdates())
+    assert "secret" not in node.observe(node.desired()).model_dump_json()
+
+
+def test_a_check_that_fails_brings_back_the_former_files_and_reloads_them(node: Node) -> None:
+    node.update()
+    before = node.files
+    with pytest.raises(OperationError, match="check has the exit code 1\nIt has its former files again, and works"):
+        node.update("bad")
+    assert (node.files, node.reloads, node.plan()) == (before, ["one", "bad", "one"], ClientUpdates())
+
+
+@pytest.mark.parametrize("name", ["ca.crt", "endpoints"])
+def test_a_check_that_fails_does_not_delete_a_file_again_that_the_host_had_lost(node: Node, name: str) -> None:
+    node.update()
+    before = node.files
+    (node.directory / name).unlink()
+    with pytest.raises(OperationError, match=f"works with them. It keeps the new {name}, which it did not have"):
+        node.update("bad")
+    assert node.files == before
+
+
+@pytest.mark.parametrize(
+    ("keys", "problem"),
+    [
+        ({"reload": "echo no unit >&2; exit 5"}, "reload has the exit code 5, and this output:\n  no unit"),
+        ({"reload": "sleep 60"}, "reload did not end within 1 s"),
+        ({"check": "sleep 60"}, "check did not end within 1 s"),
+    ],
+)
+def test_a_first_delivery_that_fails_names_its_cause_and_keeps_the_files(node: Node, keys: dict, problem: str) -> None:
+    node.keys |= keys
+    with pytest.raises(OperationError, match=f"{problem}\nIt had no files before, so it keeps the new ones"):
+        node.update()
+    assert sorted(node.files) == ["ca.crt", "client.crt", "client.key", "endpoints"]
+
+
+def test_an_owner_that_the_host_does_not_have_gets_no_file(node: Node) -> None:
+    node.keys |= {"owner": "nobody-here"}
+    with pytest.raises(OperationError, match="this host has no user nobody-here"):
+        node.update()
+    assert node.files == {}
+
+
+def test_each_run_repeats_the_first_reload_until_the_client_was_started_with_its_files(node: Node) -> None:
+    node.keys = {"reload": "test -e ../started && cat client.crt >>../reloads"}
+    for _ in range(2):
+        with pytest.raises(OperationError, match="reload has the exit code 1"):
+            node.update()
+    (node.folder / "started").write_text(node.files["client.key"][0])
+    node.update()
+    assert (node.reloads, node.plan()) == (["one"], ClientUpdates())
+
+
+def test_a_check_that_fails_after_a_killed_first_delivery_brings_back_the_files_of_that_one(node: Node) -> None:
+    node.killed_at = "finish"
+    with pytest.raises(KilledError):
+        node.update()
+    node.killed_at, before = "", node.files
+    with pytest.raises(OperationError, match="It has its former files again, and works"):
+        node.update("bad")
+    assert node.files == before
+
+
+@pytest.mark.parametrize(("stay", "returned"), [("", "password\n"), ("password", "")])
+def test_a_removed_file_comes_back_unless_it_must_stay_away(node: Node, stay: str, returned: str) -> None:
+    node.update()
+    (node.directory / "password").write_text("dropped")
+    node.killed_at = "command"
+    with pytest.raises(KilledError):
+        node.apply(UpdateClient(members=(NAME,), files=("password",), endpoints=URLS, reload="reload"))
+    assert "password" not in node.files
+    [target] = client_hosts.client_targets(node.desired()).values()
+    assert asyncio.run(node.run(NAME, client_script("undo", target, STAY=stay))) == returned
+    assert ("password" in node.files) == bool(returned)
+
+
+def test_a_daemon_that_reload_starts_does_not_hold_the_step(node: Node) -> None:
+    node.keys |= {"reload": "(sleep 3; touch ../ended) &"}
+    node.update()
+    assert not (node.folder / "ended").exists()
+
+
+def test_a_killed_change_is_checked_by_the_next_run_and_goes_back_to_the_last_files_that_worked(node: Node) -> None:
+    node.update()
+    before = node.files
+    node.killed_at = "command"
+    with pytest.raises(KilledError):
+        node.update("bad")
+    node.killed_at = ""
+    assert str(node.plan("bad").steps[0]) == "update app on h with a reload (an earlier run has not finished)"
+    with pytest.raises(OperationError):
+        node.update("bad too")
+    assert node.files == before
+
+
+def test_another_check_is_tried_at_once_without_a_reload(node: Node) -> None:
+    node.update()
+    node.keys |= {"check": "false"}
+    with pytest.raises(OperationError, match="Its files are the same as before"):
+        node.update()
+    assert (node.reloads, len(node.plan().steps)) == (["one"], 1)
+
+
+def test_a_key_that_this_program_did_not_write_is_kept_and_its_own_files_are_not(node: Node) -> None:
+    node.directory.mkdir()
+    (node.directory / "client.key").write_text("the only copy")
+    node.update()
+    node.update("two")
+    assert [path.read_text() for path in node.folder.glob("records/*/*/client.*")] == ["the only copy"]
+
+
+def test_a_link_in_place_of_a_file_does_not_lead_root_to_another_file(node: Node) -> None:
+    other = node.folder / "other"
+    other.write_text("untouched")
+    node.directory.mkdir()
+    for name in ("client.key", ".etcd-cluster.new"):
+        (node.directory / name).symlink_to(other)
+    node.update()
+    assert other.read_text() == "untouched"
+
+
+@pytest.fixture
+def manifest(node: Node, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A control plane node on which no API server runs, and whose curl always answers."""
+    path = node.folder / "manifests/kube-apiserver.yaml"
+    path.parent.mkdir()
+    monkeypatch.setattr(kubeadm, "MANIFEST", str(path))
+    monkeypatch.setattr(kubeadm, "STOPPED_MANIFEST", str(node.folder / "stopped.yaml"))
+    for name in client_hosts.KUBEADM_PATHS:
+        monkeypatch.setitem(client_hosts.KUBEADM_PATHS, name, f"{node.folder}/pki/{name}")
+    (node.place.bin / "curl").write_text("#!/bin/bash\nprintf ok\n")
+    (node.place.bin / "curl").chmod(0o755)
+    (node.folder / "former-ca.crt").write_text(CA)
+    path.write_text(MANIFEST.format("https://old").replace(kubeadm.CA_FILE, f"{node.folder}/former-ca.crt"))
+    path.chmod(0o600)
+    node.keys = {"kind": "kubeadm", "directory": f"{node.folder}/pki"}
+    return path
+
+
+def test_an_api_server_that_does_not_start_gets_its_manifest_back(node: Node, manifest: Path) -> None:
+    before = manifest.read_text()
+    with pytest.raises(OperationError, match="no API server runs"):
+        node.update()
+    assert (manifest.read_text(), manifest.stat().st_mode & 0o777) == (before, 0o600)
+    assert [*manifest.parent.iterdir(), *(node.folder / "pki").iterdir()] == [manifest]
+
+
+def test_a_manifest_that_kubeadm_has_written_after_a_killed_run_is_not_replaced_by_an_older_one(
+    node: Node, manifest: Path
+) -> None:
+    upgraded = f"{manifest.read_text()}    image: newer\n"
+    node.killed_at = "undo"
+    with pytest.raises(KilledError):
+        node.update()
+    node.killed_at = ""
+    manifest.write_text(upgraded)
+    with pytest.raises(OperationError):
+        node.update()
+    assert manifest.read_text() == upgraded
+
+
+def test_a_manifest_that_has_changed_since_the_observation_is_not_written(node: Node, manifest: Path) -> None:
+    desired = node.desired()
+    seen = node.observe(desired)
+    manifest.write_text("another")
+    with pytest.raises(ScriptError, match="another program has just changed"):
+        asyncio.run(apply_client_step(plan_updates(seen, desired, URLS).steps[0], seen, desired, node))
+    assert manifest.read_text() == "another"
+
+
+def test_a_stopped_api_server_starts_with_other_endpoints_and_the_same_mode(node: Node, manifest: Path) -> None:
+    before = manifest.read_text()
+    node.apply(StopApiServers(members=(NAME,)))
+    assert list(manifest.parent.iterdir()) == []
+    node.apply(StartApiServers(members=(NAME,), endpoints=("https://new",)))
+    assert (manifest.read_text(), manifest.stat().st_mode & 0o777) == (before.replace("//old", "//new"), 0o600)
+    assert not (node.folder / "stopped.yaml").exists()
+
+
+@pytest.mark.parametrize(
+    ("line", "problem"),
+    [("--etcd-servers-overrides=/events#https://e", "uses its files for another etcd too"), ("[", "is not one valid")],
+)
+def test_a_manifest_that_is_not_for_this_program_is_left_alone(
+    node: Node, manifest: Path, line: str, problem: str
+) -> None:
+    manifest.write_text(manifest.read_text().replace("- kube-apiserver", f"- {line}"))
+    planned = node.plan()
+    assert planned.steps == []
+    assert problem in str(*planned.problems)
+
+
+@pytest.mark.usefixtures("manifest")
+def test_no_api_server_is_restarted_without_its_kubelet(node: Node) -> None:
+    (node.place.bin / "systemctl").write_text("#!/bin/bash\nexit 3\n")
+    planned = node.plan()
+    assert planned.steps == []
+    assert "Start the kubelet on h" in str(*planned.problems)
+
+
+def test_no_secret_is_an_argument_of_a_program(node: Node) -> None:
+    [target] = client_hosts.client_targets(node.desired()).values()
+    script = client_script("command", target, COMMAND="cat /proc/$$/cmdline /proc/$PPID/cmdline; env # t0ken")
+    node.directory.mkdir()
+    printed = node.place.run(script.name, **script.values, SECONDS_EACH="5").stdout
+    assert printed.startswith("0\n")
+    assert "t0ken" not in printed
+
+
+def test_a_host_with_a_link_that_others_can_replace_is_left_alone_until_the_link_is_gone(node: Node) -> None:
+    node.update()
+    node.directory.chmod(0o775)
+    (node.directory / "endpoints").unlink()
+    (node.directory / "endpoints").symlink_to("client.key")
+    planned = node.plan("two")
+    assert planned.steps == []
+    assert f"{NAME}: its files cannot be read: {node.directory}/endpoints is a symbolic link" in str(*planned.problems)
+    assert "reachable" not in str(*planned.problems)
+    (node.directory / "endpoints").unlink()
+    node.update("two")
+
+
+def test_an_unreachable_host_is_not_awaited_for_each_of_its_clients(node: Node) -> None:
+    desired, asked = node.desired(), []
+
+    async def run(name: str, _script: Script) -> str:
+        asked.append(name)
+        raise UnreachableError(name, "it is off")
+
+    node.run = run
+    clients = [desired.declared[0].model_copy(update={"name": f"c{one}"}) for one in range(12)]
+    seen = node.observe(desired.model_copy(update={"declared": clients}))
+    assert {host.name: host.unreachable for host in seen.client_hosts} == {
+        f"c{one} on h": "it is off" for one in range(12)
+    }
+    assert len(asked) == 4
