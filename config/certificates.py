@@ -9,6 +9,7 @@ from pydantic import AfterValidator, Field
 
 from etcd_cluster.config.served_names import ServedName
 from etcd_cluster.config.types import Label
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Days
 
@@ -121,7 +122,7 @@ class Certificates(Strict):
     def with_clients(self, names: Iterable[str]) -> "Certificates":
         """The same, with a certificate for each of these clients too."""
         clients = tuple(dict.fromkeys((*self.clients, *names)))
-        return self.model_copy(update={"clients": clients})
+        return copy_with(self, clients=clients)
 
     @property
     def client_names(self) -> tuple[str, ...]:

@@ -11,6 +11,7 @@ from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.parse import ALWAYS_HIDDEN, parse
 from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
+from etcd_cluster.etcd.copies import copy_with
 
 # None of these decides which resources exist.
 MEMBER_KEYS = ("address", "ssh_address", "host_key", "machine_id")
@@ -133,5 +134,5 @@ def _with_value(whole: Any, place: Place, value: object) -> Any:  # noqa: ANN401
         return {**whole, key: _with_value(whole[key], place[1:], value)}
     changed = {key: _with_value(getattr(whole, key), place[1:], value)}
     if isinstance(whole, BaseModel):
-        return whole.model_copy(update=changed)
+        return copy_with(whole, **changed)
     return replace(whole, **changed)

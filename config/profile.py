@@ -3,6 +3,7 @@
 from datetime import timedelta
 from typing import Any, Literal
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 
 Profile = Literal["kubernetes", "etcd"]
@@ -18,4 +19,4 @@ def with_profile(profile: Profile | None, settings: Settings) -> Settings:
     """The settings with the values of the profile."""
     values = PROFILE_VALUES[profile] if profile else {}
     unset_keys = values.keys() - settings.model_fields_set
-    return settings.model_copy(update={key: values[key] for key in unset_keys})
+    return copy_with(settings, **{key: values[key] for key in unset_keys})

@@ -181,3 +181,8 @@ def test_no_two_test_files_name_the_same_set_of_machines() -> None:
 def test_the_name_of_a_script_finds_one_file() -> None:
     names = Counter(path.stem for path in (OPERATIONS_FOLDER / "ssh/scripts").rglob("*.sh"))
     assert set(names.values()) == {1}
+
+
+def test_changed_copies_are_made_where_mypy_checks_them() -> None:
+    unchecked = [name for name, tree in package_modules().items() if ".model_copy(" in ast.unparse(tree)]
+    assert unchecked == ["etcd_cluster.etcd.copies"]

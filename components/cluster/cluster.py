@@ -27,6 +27,7 @@ from etcd_cluster.components.operation_input import (
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import STASH
 from etcd_cluster.operations.state.authorities import Rotation
@@ -252,7 +253,7 @@ def _rollout_input(
     )
     if rotation.phase == "done":
         return desired
-    return replace(desired, renewal=rotation.model_copy(update={"quiet": spec.limits.quiet}))
+    return replace(desired, renewal=copy_with(rotation, quiet=spec.limits.quiet))
 
 
 def _member_input(files: MemberFiles, rotation: Rotation) -> MemberInput:

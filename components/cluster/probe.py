@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import pulumi
 
 from etcd_cluster.components.stack.neighbours import own_advice
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
@@ -56,7 +57,7 @@ async def probe_hosts(
     members = tuple(member for member in desired.members if member.name in existing)
     not_checked = f"{desired.cluster} was not checked"
     try:
-        seen = await observe_now(desired.model_copy(update={"members": members}), SECONDS)
+        seen = await observe_now(copy_with(desired, members=members), SECONDS)
     except OperationError as error:
         pulumi.log.warn(f"{not_checked}: {error}")
         return None
@@ -127,14 +128,14 @@ async def observe_now(desired: Desired, seconds: float | None = None) -> Observa
     # etcdctl waits for a part of limits.observe. With a high limit, a member without quorum would
     # not answer in time.
     etcdctl_limits = _with_observe_at_most(desired.limits, DesiredLimits().observe)
-    limited = desired.model_copy(update={"limits": etcdctl_limits})
+    limited = copy_with(desired, limits=etcdctl_limits)
     async with Connections(all_logins(desired), host_limits, patience=0) as hosts:
         seen = await observe_with_clients(limited, hosts, CLIENT_SECONDS, seconds)
         return await with_accounts(seen, limited, hosts)
 
 
 def _with_observe_at_most(limits: DesiredLimits, seconds: float) -> DesiredLimits:
-    return limits.model_copy(update={"observe": min(seconds, limits.observe)})
+    return copy_with(limits, observe=min(seconds, limits.observe))
 
 
 def is_repair_needed(result: ProbeResult) -> bool:
@@ -172,10 +173,10 @@ def print_preview(
     reason, and a restore needs them too. So `pulumi up` has to start, and it refuses after the
     installation.
     """
-    desired = result.desired.model_copy(update={"known_cluster": known_cluster})
+    desired = copy_with(result.desired, known_cluster=known_cluster)
     print_warnings(result)
     # Pulumi installs the desired revisions before the plan starts.
-    complete_hosts = [host.model_copy(update={"missing": ()}) for host in result.observation.hosts]
+    complete_hosts = [copy_with(host, missing=()) for host in result.observation.hosts]
     seen = result.observation.with_hosts(*complete_hosts)
     with own_advice(desired):
         expected = preview(seen, desired, result.recreated, joining)

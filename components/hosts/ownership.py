@@ -10,6 +10,7 @@ from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack import export, no_cluster
 from etcd_cluster.remote.host import SshTarget
 
@@ -87,7 +88,7 @@ class Ownership:
         if refusal:
             # A cluster of this stack can have another token, for example after a restore by hand.
             cluster_id = await asyncio.to_thread(export.read_cluster_id, desired)
-            known = desired.model_copy(update={"known_cluster": cluster_id})
+            known = copy_with(desired, known_cluster=cluster_id)
             with own_advice(desired):
                 # The rollout takes over a member again that was given back.
                 is_adoption = adoption_stages.members_to_take_over(seen, known)

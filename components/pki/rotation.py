@@ -22,6 +22,7 @@ from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.components.stack import stack_state
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.environments.history import OUTPUT as HISTORY
 from etcd_cluster.operations.plan.rotation.phases import (
@@ -71,7 +72,7 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
     if isinstance(now, str):
         raise pulumi.RunError(f"{KEY}: {authority.generation} {now}")
     _require_company_files(folder, before, now)
-    now = now.model_copy(update={"by_company": company.has_signed(folder, now.generation)})
+    now = copy_with(now, by_company=company.has_signed(folder, now.generation))
     if now.phase == "trust" and folder and not now.by_company:
         pulumi.log.warn(company.signing_instructions(folder, now.generation))
         return before
@@ -137,7 +138,7 @@ def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
     is_cancelled = spec.certificates.authority.generation < completed.generation
     if is_cancelled:
         if _has_signed(memory, completed.generation):
-            return completed.model_copy(update={"phase": "sign"})
+            return copy_with(completed, phase="sign")
         return completed
     for urn, outputs_of_pki in outputs_by_urn(memory.resources, PKI).items():
         if stack_state.resource_name(urn) == f"{memory.cluster}-pki":
@@ -187,7 +188,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
         return last  # the rollout has not looked for clients
     refused = tuple(rollout.refused or ())
     accepted = None if rollout.accepted is None else tuple(rollout.accepted)
-    return now.model_copy(update={"refused": refused, "accepted": accepted})
+    return copy_with(now, refused=refused, accepted=accepted)
 
 
 def record_phase(memory: Memory, phases: RotationPhases, cluster: RunningCluster) -> None:

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 from tests.etcd.cases import CUSTOMISED, RELEASES
 from tests.etcd.tls_member import ADDRESS, metrics, running
@@ -32,7 +33,7 @@ def test_corruption_checks_are_on_in_every_minor_version(version: str, tmp_path:
 
 @pytest.mark.parametrize("version", RELEASES)
 def test_etcd_uses_custom_settings(version: str, tmp_path: Path) -> None:
-    settings = CUSTOMISED[0].model_copy(update={"log_level": "info"})
+    settings = copy_with(CUSTOMISED[0], log_level="info")
     with running(version, settings, tmp_path) as member:
         logged = member.logged()
         assert logged["name"] == "y"

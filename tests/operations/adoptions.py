@@ -3,6 +3,7 @@
 from datetime import UTC, datetime
 from typing import Any
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.adoption.former_etcd import (
     FormerCertificate,
     FormerEtcd,
@@ -38,10 +39,9 @@ def foreign(version: str = "3.6.16", release: str = "3.6.16", size: int = 3) -> 
     """A healthy cluster that no stack has started, and a configuration that adopts it. m1 leads."""
     seen, wanted = confirmed(size)
     members = tuple(
-        target.model_copy(update={"revision": target.revision.model_copy(update={"release": release})})
-        for target in wanted.members
+        copy_with(target, revision=copy_with(target.revision, release=release)) for target in wanted.members
     )
-    wanted = wanted.model_copy(update={"adopt": "c1", "token_prefix": PREFIX, "members": members})
+    wanted = copy_with(wanted, adopt="c1", token_prefix=PREFIX, members=members)
     return Observation(hosts=tuple(_foreign_host(host, wanted, version) for host in seen.hosts)), wanted
 
 
@@ -67,20 +67,20 @@ def _foreign_host(host: ObservedHost, wanted: Desired, version: str) -> Observed
         members=tuple((one.name, one.peer_url, one.client_url) for one in wanted.voters),
     )
     bare = dict.fromkeys(("identity", "initial", "current", "last_good", "running", "restart"))
-    status = host.status.model_copy(update={"version": version})
-    return host.model_copy(update={**bare, "data": False, "has_other_etcd": True, "former": former, "status": status})
+    status = copy_with(host.status, version=version)
+    return copy_with(host, **{**bare, "data": False, "has_other_etcd": True, "former": former, "status": status})
 
 
 def with_former(seen: Observation, name: str, **fields: Any) -> Observation:
-    return changed(seen, name, former=seen[name].former.model_copy(update=fields))
+    return changed(seen, name, former=copy_with(seen[name].former, **fields))
 
 
 def with_process(seen: Observation, name: str, **fields: Any) -> Observation:
-    return with_former(seen, name, process=seen[name].former.process.model_copy(update=fields))
+    return with_former(seen, name, process=copy_with(seen[name].former.process, **fields))
 
 
 def with_certificates(seen: Observation, name: str, **fields: Any) -> Observation:
-    certificate = seen[name].former.server.model_copy(update=fields)
+    certificate = copy_with(seen[name].former.server, **fields)
     return with_former(seen, name, server=certificate, peer=certificate)
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.firewall import Networks, cluster_files
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.state.desired import Desired
@@ -53,7 +54,7 @@ def drawn_entries(draw: Draw, wanted: Desired) -> tuple[Entry, ...]:
     first = listed[0]
     odd = draw.of(["none", "none", "none", "fewer", "more", "learner", "unnamed"])
     listed += [entry("m9", "https://192.0.2.9:2380", "https://192.0.2.9:2379")] if odd == "more" else []
-    listed[0] = first.model_copy(update={"learner": odd == "learner", "name": "" if odd == "unnamed" else first.name})
+    listed[0] = copy_with(first, learner=odd == "learner", name="" if odd == "unnamed" else first.name)
     return tuple(listed[1:] if odd == "fewer" else listed)
 
 
@@ -132,7 +133,7 @@ def situation(numbers: list[int], kind: str) -> tuple[Observation, Desired]:
         "bootstrap": {"identity": None},
         "bare": {"identity": None, "data": False},
     }
-    reached = tuple(host.model_copy(update=less[kind]) for host in seen if isinstance(host, ObservedHost))
+    reached = tuple(copy_with(host, **less[kind]) for host in seen if isinstance(host, ObservedHost))
     return Observation(hosts=reached, unreachable=tuple(host for host in seen if isinstance(host, Unreachable))), wanted
 
 

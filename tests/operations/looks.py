@@ -1,5 +1,6 @@
 """The facts of three hosts. Tests change the facts of the first one."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.facts import Facts, HostVisit, Reach, UnreachableHost, parse_facts
 from etcd_cluster.operations.preflight.finding import Finding
@@ -27,7 +28,7 @@ def facts(name: str = "m1", *more: str) -> Facts:
 
 def wanted(skip: tuple[str, ...] = (), existing: tuple[str, ...] = ("m1", "m2", "m3")) -> Desired:
     asked = DesiredPreflight.model_validate({"quota": 2 * GIB, "max_wals": 5, "skip": skip, "existing": existing})
-    return desired(3).model_copy(update={"preflight": asked})
+    return copy_with(desired(3), preflight=asked)
 
 
 def look(
@@ -35,7 +36,7 @@ def look(
 ) -> HostVisit:
     """Three hosts. The first one has more output lines, or other facts."""
     hosts = {name: facts(name) for name in ("m1", "m2", "m3")}
-    hosts["m1"] = facts("m1", *one).model_copy(update=changed)
+    hosts["m1"] = copy_with(facts("m1", *one), **changed)
     return HostVisit(
         began=0.0,
         ended=1.0,
@@ -56,6 +57,6 @@ def bad(seen: HostVisit, **given: tuple[str, ...]) -> list[Finding]:
 def unreachable(*, refuses: bool = False) -> HostVisit:
     """The same without facts of m1."""
     hosts = {name: facts(name) for name in ("m2", "m3")}
-    return look().model_copy(
-        update={"hosts": hosts, "unreachable": {"m1": UnreachableHost(why="the host is unreachable", refuses=refuses)}}
+    return copy_with(
+        look(), hosts=hosts, unreachable={"m1": UnreachableHost(why="the host is unreachable", refuses=refuses)}
     )

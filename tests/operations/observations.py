@@ -1,5 +1,6 @@
 """Changes observations for tests, and reads the plans that are made from them."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.state.desired import Desired
@@ -13,7 +14,7 @@ BARE = {"identity": None, "initial": None, "data": False, **DOWN}
 
 
 def changed(seen: Observation, name: str, /, **fields: object) -> Observation:
-    return Observation(hosts=tuple(h.model_copy(update=fields) if h.name == name else h for h in seen.hosts))
+    return Observation(hosts=tuple(copy_with(h, **fields) if h.name == name else h for h in seen.hosts))
 
 
 def without(seen: Observation, name: str) -> Observation:
@@ -25,12 +26,12 @@ def without(seen: Observation, name: str) -> Observation:
 
 def removed(seen: Observation, name: str) -> Observation:
     """The same observation, but this member was removed from the cluster."""
-    left = [h.model_copy(update={"entries": tuple(e for e in h.entries or () if e.name != name)}) for h in seen.hosts]
+    left = [copy_with(h, entries=tuple(e for e in h.entries or () if e.name != name)) for h in seen.hosts]
     return changed(Observation(hosts=tuple(left)), name, **DOWN)
 
 
 def unreachable(seen: Observation, name: str) -> Observation:
-    return without(seen, name).model_copy(update={"unreachable": (Unreachable(name=name, reason="no route to host"),)})
+    return copy_with(without(seen, name), unreachable=(Unreachable(name=name, reason="no route to host"),))
 
 
 def with_settings(wanted: Desired, settings: str) -> Desired:
@@ -45,8 +46,8 @@ def newcomer() -> Observation:
 
 def listed(seen: Observation, entry: Entry) -> Observation:
     """The same observation, with one more entry in the member list."""
-    told = [h.model_copy(update={"entries": (*h.entries, entry)}) if h.entries is not None else h for h in seen.hosts]
-    return seen.model_copy(update={"hosts": tuple(told)})
+    told = [copy_with(h, entries=(*h.entries, entry)) if h.entries is not None else h for h in seen.hosts]
+    return copy_with(seen, hosts=tuple(told))
 
 
 def as_learner(name: str) -> Entry:
@@ -59,7 +60,7 @@ def alone(applied: int = 9) -> Observation:
     seen, _ = confirmed()
     status = seen["m1"].status
     assert status
-    left = changed(seen, "m1", entries=None, status=status.model_copy(update={"applied": applied}))
+    left = changed(seen, "m1", entries=None, status=copy_with(status, applied=applied))
     away = (Unreachable(name="m2", reason="no route to host"), Unreachable(name="m3", reason="no route to host"))
     return Observation(hosts=(left["m1"],), unreachable=away)
 

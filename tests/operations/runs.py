@@ -2,6 +2,7 @@
 
 import asyncio
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from tests.operations.machines import Machine
 from tests.operations.minors import LOOK, minor
@@ -35,7 +36,7 @@ def at(*releases: str) -> World:
 def go(place: World, release: str, *, downgrade: str = "", cut: int | None = None) -> list[tuple[str, str]]:
     """Changes the cluster to the release. Returns the scripts that ran."""
     before = len(place.done)
-    place.wanted = desired(3, revision(release=release)).model_copy(update={"downgrade": downgrade})
+    place.wanted = copy_with(desired(3, revision(release=release)), downgrade=downgrade)
     place.cut = None if cut is None else 2 * place.changes + cut
     asyncio.run(converge(place.wanted, place))
     return place.done[before:]

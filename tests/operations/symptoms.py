@@ -1,5 +1,6 @@
 """Observations in which one member is not healthy."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.observed import Observation, Unit
 from tests.operations.drawn import confirmed
 from tests.operations.observations import changed
@@ -18,5 +19,5 @@ def crashed(journal: str, unit: Unit = CRASHES, *, quorum: bool = True) -> Obser
 def with_status(seen: Observation, name: str, **fields: object) -> Observation:
     status = seen[name].status
     assert status is not None
-    fresh = seen[name].model_copy(update={"status": status.model_copy(update=fields)})
+    fresh = copy_with(seen[name], status=copy_with(status, **fields))
     return Observation(hosts=tuple(fresh if host.name == name else host for host in seen.hosts))

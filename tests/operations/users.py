@@ -4,6 +4,7 @@ from datetime import UTC, datetime
 
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.accounts import READ_AND_WRITE, Accounts, ObservedAccounts, Permission
 from etcd_cluster.operations.state.desired import Desired, DesiredUser
 from etcd_cluster.operations.state.observed import Observation
@@ -36,4 +37,4 @@ def situation(
         "clients": dict.fromkeys((user.name for user in users), datetime(2030, 1, 1, tzinfo=UTC)),
     }
     answer = ObservedAccounts(through="m1", accounts=accounts, is_enabled=is_enabled, **observed)
-    return seen.model_copy(update={"authentication": answer}), desired.model_copy(update=keys)
+    return copy_with(seen, authentication=answer), copy_with(desired, **keys)

@@ -4,6 +4,7 @@ from textwrap import indent
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, Way, way
@@ -28,7 +29,7 @@ ACTIONS = (
     fixes.RevertKeys(),
     fixes.RevertKeys(keys=("release", "ports.peer")),
     fixes.set_back_action(DESIRED.members[0]),
-    fixes.add_again_action(BOTH, DESIRED.model_copy(update={"departed": DESIRED.members})),
+    fixes.add_again_action(BOTH, copy_with(DESIRED, departed=DESIRED.members)),
     fixes.ChangeRelease(minor="3.6", version="3.6.16"),
     fixes.RemoveMembers(members=BOTH),
     fixes.ReplaceHosts(members=BOTH),

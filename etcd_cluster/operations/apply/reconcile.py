@@ -4,6 +4,7 @@ import json
 from collections.abc import Callable
 from itertools import count
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.accounts import explain_denial
 from etcd_cluster.operations.apply.client_hosts.waits import (
     started_api_servers,
@@ -253,7 +254,7 @@ async def _with_users(
 ) -> Observation:
     """The observation with the `earlier` accounts if the next step needs no newer ones."""
     if earlier and earlier.accounts:
-        assumed = seen.model_copy(update={"authentication": earlier})
+        assumed = copy_with(seen, authentication=earlier)
         if begins_unrelated(planner(assumed, desired)):
             return assumed
     return await with_accounts(seen, desired, hosts)

@@ -6,6 +6,7 @@ Each change on a host is complete or absent, so the same command finishes an int
 import json
 from functools import partial
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.operations.apply.members.identity import record_members
@@ -165,5 +166,5 @@ def _without_alarms(host: ObservedHost) -> ObservedHost:
     if host.status is None:
         return host
     errors = tuple(error for error in host.status.errors if not is_alarm(error))
-    status = host.status.model_copy(update={"errors": errors})
-    return host.model_copy(update={"status": status})
+    status = copy_with(host.status, errors=errors)
+    return copy_with(host, status=status)

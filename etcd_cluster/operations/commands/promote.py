@@ -18,6 +18,7 @@ from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.config.stack_names import in_one_organization, is_outputs_file
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.argument_changes import argument_changes
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
@@ -110,7 +111,7 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
 
     reasons_to_wait: list[str] = []
     if promotion and in_one_organization(promotion.source, stack)[0] == source:
-        promotion = promotion.model_copy(update={"exceptions": exceptions})
+        promotion = copy_with(promotion, exceptions=exceptions)  # type: ignore[call-arg]  # an alias
         reasons_to_wait = _reasons_to_wait(stack, own, promotion, history)
     text_file.replace_text_file(path, new_text, encoding)
     print_progress(

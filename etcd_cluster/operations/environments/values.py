@@ -8,6 +8,7 @@ from pydantic import BaseModel
 from etcd_cluster.config.profile import PROFILE_VALUES
 from etcd_cluster.config.schema_walk import kind_of
 from etcd_cluster.config.spec import ClusterSpec, ImageSpec
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 
 DEFAULT = "default"  # the value of a setting that is not set
@@ -51,7 +52,7 @@ def settings_values(model: BaseModel) -> dict[str, str]:
 
 def profile_settings(profile: str | None) -> dict[str, str]:
     """The settings that this profile sets."""
-    return settings_values(Settings().model_copy(update=PROFILE_VALUES.get(profile or "", {})))
+    return settings_values(copy_with(Settings(), **PROFILE_VALUES.get(profile or "", {})))
 
 
 def _set_values(model: BaseModel, prefix: str) -> Iterator[tuple[str, str]]:

@@ -6,6 +6,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe, request_seconds
 from etcd_cluster.operations.observe.parse import parse_etcdctl_error
@@ -37,7 +38,7 @@ async def with_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> Ob
     """The observation with the accounts, if the configuration has the key `authentication`."""
     if desired.authentication is None:
         return seen
-    return seen.model_copy(update={"authentication": await read_accounts(seen, desired, hosts)})
+    return copy_with(seen, authentication=await read_accounts(seen, desired, hosts))
 
 
 async def read_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> ObservedAccounts:
@@ -78,7 +79,7 @@ async def _with_served_names(
     served: list[str] = []
     for host, values in zip(members, answers, strict=True):
         served += sorted(_served_names(host, values, desired))
-    return observed.model_copy(update={"has_gateway": has_gateway, "served": tuple(served)})
+    return copy_with(observed, has_gateway=has_gateway, served=tuple(served))
 
 
 def _served_names(

@@ -3,6 +3,7 @@
 import asyncio
 from urllib.parse import urlsplit
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.parse import parse_host
 from etcd_cluster.operations.ssh import etcdctl
@@ -28,7 +29,7 @@ async def observe(desired: Desired, hosts: Hosts, seconds: float | None = None) 
     reachable = tuple(host for host in results if isinstance(host, ObservedHost))
     unreachable = tuple(host for host in results if isinstance(host, Unreachable))
     seen = Observation(hosts=reachable, unreachable=unreachable)
-    return seen.model_copy(update={"failed": await _failed_peer_urls(seen, desired, hosts)})
+    return copy_with(seen, failed=await _failed_peer_urls(seen, desired, hosts))
 
 
 async def _observe_within(

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Collection
 from itertools import chain, permutations
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe, request_seconds
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -23,14 +24,14 @@ async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Obser
     failed = await _failed_routes(routes, desired, hosts, handshake=True)
     if failed:  # a member may have stopped or restarted since the observation
         ends = tuple(map(desired.target, sorted(set(chain(*failed)))))
-        now = await observe(desired.model_copy(update={"members": ends}), hosts)
+        now = await observe(copy_with(desired, members=ends), hosts)
         failed &= _expected_routes(now, desired)
         failed = await _failed_routes(failed, desired, hosts, handshake=False)
     links = tuple(
         BrokenLink(source=source, target=target, port=desired.peer_port)
         for source, target in sorted(failed)
     )
-    return seen.model_copy(update={"broken_links": links})
+    return copy_with(seen, broken_links=links)
 
 
 async def _with_departed_voters(
@@ -42,10 +43,10 @@ async def _with_departed_voters(
     voters = tuple(member for member in desired.departed if member.name in names)
     if not voters:
         return seen, desired
-    others = desired.model_copy(update={"members": voters})
+    others = copy_with(desired, members=voters)
     departed = seen.departed or await observe(others, hosts, desired.limits.observe)
     more = [host for host in departed.hosts if host.name in names]
-    return seen.model_copy(update={"hosts": (*seen.hosts, *more)}), desired.with_members(voters)
+    return copy_with(seen, hosts=(*seen.hosts, *more)), desired.with_members(voters)
 
 
 def _expected_routes(seen: Observation, desired: Desired) -> set[Route]:

@@ -2,6 +2,7 @@
 
 import asyncio
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -14,8 +15,8 @@ async def observe_roster(
     """The observation with its part `departed`."""
     if not desired.departed:
         return await observe(desired, hosts, seconds)
-    others = desired.model_copy(update={"members": desired.departed})
+    others = copy_with(desired, members=desired.departed)
     seen, departed = await asyncio.gather(
         observe(desired, hosts, seconds), observe(others, hosts, seconds)
     )
-    return seen.model_copy(update={"departed": departed})
+    return copy_with(seen, departed=departed)

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Awaitable, Callable
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.progress import print_progress
@@ -65,7 +66,7 @@ async def wait_for_reachable(
 ) -> Observation:
     """Like `wait_healthy`, but hosts that were unreachable before the step are not asked."""
     healthy = await wait_healthy(without_unreachable(before, desired), hosts, limit)
-    return healthy.model_copy(update={"unreachable": before.unreachable})
+    return copy_with(healthy, unreachable=before.unreachable)
 
 
 async def wait_until(

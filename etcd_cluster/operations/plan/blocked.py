@@ -6,6 +6,7 @@ But by then, other members may have left or stopped.
 
 from collections.abc import Collection
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.members.join import refuse_renamed, refuse_weak_join
@@ -97,7 +98,7 @@ def _with_voter(seen: Observation, member: Member) -> Observation:
         learner=False,
     )
     hosts = [
-        host.model_copy(update={"entries": (*host.entries, entry)})
+        copy_with(host, entries=(*host.entries, entry))
         for host in seen.hosts
         if host.entries is not None
     ]

@@ -4,6 +4,7 @@ If all links of the leader work, every healthy member counts for quorum, and can
 a stop. So a member is interrupted only under such a leader, and leadership moves only to one.
 """
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.adoption.steps import TakeOver
 from etcd_cluster.operations.plan.maintenance.steps import Defragment, Reboot
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
@@ -69,7 +70,7 @@ def unless_links_block(planned: Plan | Refusal, seen: Observation) -> Plan | Ref
 
 def _without_links_of(name: str, seen: Observation) -> Observation:
     links = tuple(link for link in seen.broken_links if name not in {link.source, link.target})
-    return seen.model_copy(update={"broken_links": links})
+    return copy_with(seen, broken_links=links)
 
 
 def refuse_interruption(

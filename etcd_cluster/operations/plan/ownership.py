@@ -2,6 +2,7 @@
 
 from statistics import mode
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.adoption.refusals import (
     adoption_ways,
@@ -65,7 +66,7 @@ def _after_repairs(theirs: Observation, desired: Desired, move_data: Way) -> Fix
         note = "With quorum, no write is lost. 'journalctl -u etcd' shows why a start fails."
         ways.append(way(start, AGAIN, note=note))
     when = "that is not possible" if ways else ""
-    return (*ways, move_data.model_copy(update={"when": when}))
+    return (*ways, copy_with(move_data, when=when))
 
 
 def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, ...]:

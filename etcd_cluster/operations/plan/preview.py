@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable, Sequence
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.adoption.look import (
     describe_formers,
     describe_takeovers,
@@ -151,10 +152,8 @@ def _plan_after_replacements(
     """The plan for the members whose hosts answer."""
     reached = with_only(desired, seen.reached)
     # A member that joins again gets new data first, so its former errors do not count.
-    rejoining = [
-        host.model_copy(update={"journal": ""}) for host in seen.hosts if host.name in joining
-    ]
-    expected = seen.with_hosts(*rejoining).model_copy(update={"unreachable": ()})
+    rejoining = [copy_with(host, journal="") for host in seen.hosts if host.name in joining]
+    expected = copy_with(seen.with_hosts(*rejoining), unreachable=())
     planned = plan(expected, reached)
     if not isinstance(planned, Refusal) or not seen.has_quorum:
         return planned
@@ -162,7 +161,7 @@ def _plan_after_replacements(
     down = [host for host in rejoining if host.data and host.status is None]
     if not down:
         return planned
-    emptied = [host.model_copy(update={"data": False}) for host in down]
+    emptied = [copy_with(host, data=False) for host in down]
     return plan(expected.with_hosts(*emptied), reached)
 
 

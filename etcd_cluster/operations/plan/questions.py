@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import health_issues, is_outdated
@@ -17,7 +18,7 @@ def names_of(members: Iterable[DesiredMember | ObservedHost]) -> tuple[str, ...]
 def with_only(desired: Desired, names: Collection[str]) -> Desired:
     """The desired state with only these of its members."""
     members = tuple(target for target in desired.members if target.name in names)
-    return desired.model_copy(update={"members": members})
+    return copy_with(desired, members=members)
 
 
 def reached_members(seen: Observation, desired: Desired) -> list[DesiredMember]:

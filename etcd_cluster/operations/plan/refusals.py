@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping
 from urllib.parse import urlsplit
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.fixes import (
@@ -175,8 +176,7 @@ def _ways_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
     )
     switch_off = SwitchOff(members=left_out)
     without_them = tuple(
-        way_out.model_copy(update={"actions": (switch_off, *way_out.actions)})
-        for way_out in take_over
+        copy_with(way_out, actions=(switch_off, *way_out.actions)) for way_out in take_over
     )
     return (
         way(add, UP, when="you have no copy", note=note),
@@ -188,7 +188,7 @@ def _with_condition(condition: str, fix: Fix) -> Fix:
     ways = []
     for way_out in fix:
         when = f"{condition} and {way_out.when}" if way_out.when else condition
-        ways.append(way_out.model_copy(update={"when": when}))
+        ways.append(copy_with(way_out, when=when))
     return tuple(ways)
 
 

@@ -2,6 +2,7 @@
 
 import sys
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.facts import Facts
 from etcd_cluster.operations.preflight.finding import Finding, error
 
@@ -25,12 +26,12 @@ def former_etcd_error(process: str) -> Finding:
 def without_former_etcd(facts: Facts) -> Facts:
     """The facts without the ports, unit and data of that etcd. The planner judges those."""
     processes = {process.split()[0] for process in facts.foreign}
-    changes = {
-        "foreign": (),
-        "holders": tuple(holder for holder in facts.holders if holder.pid not in processes),
-        "leftovers": (),
-        "unit": "",
-        "data": "",
-        "free": sys.maxsize,  # the data stay on the disk that they are on
-    }
-    return facts.model_copy(update=changes)
+    return copy_with(
+        facts,
+        foreign=(),
+        holders=tuple(holder for holder in facts.holders if holder.pid not in processes),
+        leftovers=(),
+        unit="",
+        data="",
+        free=sys.maxsize,  # the data stay on the disk that they are on
+    )

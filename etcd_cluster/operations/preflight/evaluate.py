@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight import (
@@ -32,7 +33,7 @@ def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
             if finding.check in desired.preflight.skip:
                 continue
             level = "warning" if is_running and finding.level == "error" else finding.level
-            findings.append(finding.model_copy(update={"host": target.name, "level": level}))
+            findings.append(copy_with(finding, host=target.name, level=level))
     return tuple(findings)
 
 

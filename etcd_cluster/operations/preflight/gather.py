@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Iterator, Mapping
 from itertools import chain
 from typing import NamedTuple, TypeVar
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.preflight.facts import (
     Facts,
@@ -219,10 +220,7 @@ async def _connect_from(
     losses = {
         (loss.target, desired.peer_port): loss for loss in parse_losses(source, peers, printed)
     }
-    return [
-        reach.model_copy(update={"loss": losses.get((reach.target, reach.port))})
-        for reach in reaches
-    ]
+    return [copy_with(reach, loss=losses.get((reach.target, reach.port))) for reach in reaches]
 
 
 def _parse_reaches(

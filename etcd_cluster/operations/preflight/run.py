@@ -6,6 +6,7 @@ import json
 import time
 from contextlib import suppress
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import (
     all_findings,
     blocking_errors,
@@ -139,7 +140,7 @@ def _shared_visit(desired: Desired, gathered_by: str, answered_at: dict[str, flo
 
 def _note_topic(desired: Desired) -> str:
     """The same for all commands whose desired state leads to the same facts."""
-    relevant = desired.model_copy(update={"limits": DesiredLimits(), "known_cluster": ""})
+    relevant = copy_with(desired, limits=DesiredLimits(), known_cluster="")
     digest = hashlib.sha256(relevant.model_dump_json().encode()).hexdigest()[:16]
     return f"{lock_name(desired)} preflight {digest}"
 
@@ -155,4 +156,4 @@ async def _make_visit(desired: Desired, gathered_by: str) -> HostVisit:
         visit = await visit_hosts(desired, hosts, gathered_by)
         if desired.preflight.url:
             return visit
-        return visit.model_copy(update={"failed_uploads": await hosts.failed(visit.hosts)})
+        return copy_with(visit, failed_uploads=await hosts.failed(visit.hosts))

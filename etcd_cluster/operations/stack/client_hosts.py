@@ -2,6 +2,7 @@
 
 from typing import TYPE_CHECKING
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.logins import host_access
@@ -18,8 +19,13 @@ if TYPE_CHECKING:  # slow to import
 
 def with_client_hosts_of(newest: Desired, desired: Desired) -> Desired:
     """The desired state with the hosts of clients that the newest one has."""
-    keys = ("declared", "client_authorities", "revokes_clients", "delivered")
-    return desired.model_copy(update={key: getattr(newest, key) for key in keys})
+    return copy_with(
+        desired,
+        declared=newest.declared,
+        client_authorities=newest.client_authorities,
+        revokes_clients=newest.revokes_clients,
+        delivered=newest.delivered,
+    )
 
 
 def with_former_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desired:
@@ -35,11 +41,9 @@ def with_former_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desi
     for client in (client for record in records for client in record.declared):
         former_hosts = clients[client.name].hosts if client.name in clients else ()
         hosts = {host.name: host for host in (*former_hosts, *client.hosts)}
-        clients[client.name] = client.model_copy(update={"hosts": tuple(hosts.values())})
+        clients[client.name] = copy_with(client, hosts=tuple(hosts.values()))
     authorities = tuple(digests for record in records for digests in record.client_authorities)
-    return desired.model_copy(
-        update={"declared": tuple(clients.values()), "client_authorities": authorities}
-    )
+    return copy_with(desired, declared=tuple(clients.values()), client_authorities=authorities)
 
 
 def with_configured_clients(desired: Desired, spec: "ClusterSpec", *, drops_hosts: bool) -> Desired:
@@ -58,8 +62,8 @@ def with_configured_clients(desired: Desired, spec: "ClusterSpec", *, drops_host
         )
         values = configured.on_hosts if configured else {}
         commands = {key: values[key] for key in values.keys() & {"reload", "check", "timeout"}}
-        clients.append(client.model_copy(update={**commands, "hosts": hosts}))
-    return desired.model_copy(update={"declared": tuple(clients)})
+        clients.append(copy_with(client, hosts=hosts, **commands))
+    return copy_with(desired, declared=tuple(clients))
 
 
 def _with_login(
@@ -73,6 +77,6 @@ def _with_login(
     if declared.address is None:
         is_member = host.name in desired.names
         login = desired.target(host.name).host if is_member else host.login
-        return host.model_copy(update={"login": login})
+        return copy_with(host, login=login)
     login = host_access(spec.ssh, host.name, declared, str(declared.address))
-    return host.model_copy(update={"login": login})
+    return copy_with(host, login=login)

@@ -9,6 +9,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import clusters, version
 from etcd_cluster.operations.stack.clusters import RecordedCluster, Resource
@@ -132,15 +133,14 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     # After a run that was interrupted or failed, only some of them have the newest desired state.
     desired = recorded_desired(max(commands, key=modified_at))
     certificates = [resource for resource in resources if CLIENT_CERTIFICATE in resource["urn"]]
-    return desired.model_copy(
-        update={
-            "known_cluster": _cluster_id(resources),
-            "departed": departed_members(desired, cluster),
-            "delivered": parse_delivered(_command_output(resources, ROLLOUT).get(DELIVERED)),
-            "clients": _client_expiries(desired.cluster, certificates),
-            "client_copies": _copy_expiries(cluster.memory),
-            "renew_clients": _renewal_window(certificates),
-        }
+    return copy_with(
+        desired,
+        known_cluster=_cluster_id(resources),
+        departed=departed_members(desired, cluster),
+        delivered=parse_delivered(_command_output(resources, ROLLOUT).get(DELIVERED)),
+        clients=_client_expiries(desired.cluster, certificates),
+        client_copies=_copy_expiries(cluster.memory),
+        renew_clients=_renewal_window(certificates),
     )
 
 
@@ -173,7 +173,7 @@ def with_stack_of(desired: Desired, urn: str) -> Desired:
     if not is_full_name or not names:
         return desired
     stack = f"{organization}/{names['project']}/{names['stack']}"
-    return desired.model_copy(update={"stack": stack})
+    return copy_with(desired, stack=stack)
 
 
 def _is_command(resource: Resource, *endings: str) -> bool:

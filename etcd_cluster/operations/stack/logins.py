@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAccess
 from etcd_cluster.operations.state.subject import is_in_program
 
@@ -45,15 +46,15 @@ def with_recorded_login(member: DesiredMember, records: Sequence[DesiredMember])
     login = _with_keys(login, keys)
     for record in records:
         if (record.host.user, record.host.password_name) == (login.user, login.password_name):
-            login = login.model_copy(update={"sudo_password": record.host.sudo_password})
-    return member.model_copy(update={"host": login})
+            login = copy_with(login, sudo_password=record.host.sudo_password)
+    return copy_with(member, host=login)
 
 
 def _with_keys(login: SshAccess, keys: Mapping[str | None, SecretStr | None]) -> SshAccess:
     """The login with these private keys, by their names. Other keys stay."""
     jump = login.jump and _with_keys(login.jump, keys)
     key = keys.get(login.key_name, login.private_key)
-    return login.model_copy(update={"private_key": key, "jump": jump})
+    return copy_with(login, private_key=key, jump=jump)
 
 
 def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
@@ -66,8 +67,8 @@ def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> Desi
         return member
     if str(declared.address) != str(member.address):
         return member
-    login = member.host.model_copy(update={"host_key": declared.host_key})
-    return member.model_copy(update={"host": login})
+    login = copy_with(member.host, host_key=declared.host_key)
+    return copy_with(member, host=login)
 
 
 def with_configured_logins(
@@ -77,7 +78,7 @@ def with_configured_logins(
     current = []
     for recorded in members:
         member = recorded if recorded.name in replaced else with_configured_host_key(recorded, spec)
-        current.append(member.model_copy(update={"host": configured_login(member, spec)}))
+        current.append(copy_with(member, host=configured_login(member, spec)))
     return current
 
 
@@ -98,17 +99,16 @@ def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
 
 def former_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess:
     """The login to a host that has left the configuration, with what `ssh` has for all hosts."""
-    current: dict[str, object] = {
-        "agent": ssh.agent,
-        "identity_file": recorded.identity_file or ssh.identity_file,
-    }
+    identity_file = recorded.identity_file or ssh.identity_file
+    access = copy_with(recorded, agent=ssh.agent, identity_file=identity_file)
     # Its own password may have left together with the host.
     if name in ssh.sudo_passwords or (ssh.sudo_password and not recorded.password_name):
-        current["sudo_password"] = ssh.password_of(name, recorded.user)
+        access = copy_with(access, sudo_password=ssh.password_of(name, recorded.user))
     if (ssh.jump or ssh.proxy_command) and not recorded.has_own_proxy:
-        current |= {"jump": _jump_access(ssh, ssh.jump), "proxy_command": ssh.proxy_command}
+        jump = _jump_access(ssh, ssh.jump)
+        access = copy_with(access, jump=jump, proxy_command=ssh.proxy_command)
     keys = {None: ssh.private_key} | ssh.private_keys
-    return _with_keys(recorded.model_copy(update=current), keys)
+    return _with_keys(access, keys)
 
 
 def host_access(
@@ -116,13 +116,13 @@ def host_access(
 ) -> SshAccess:
     """The login to a configured host, as components/hosts/logins.py records it."""
     route = ssh.route_of(host)
-    of_host = {
-        "proxy_command": route.proxy_command,
-        "has_own_proxy": bool(host.proxy_command),
-        "sudo_password": ssh.password_of(name, host.user),
-        "password_name": name if name in ssh.sudo_passwords else None,
-    }
-    return _hop_access(ssh, host, address, _jump_access(ssh, route.jump)).model_copy(update=of_host)
+    return copy_with(
+        _hop_access(ssh, host, address, _jump_access(ssh, route.jump)),
+        proxy_command=route.proxy_command,
+        has_own_proxy=bool(host.proxy_command),
+        sudo_password=ssh.password_of(name, host.user),
+        password_name=name if name in ssh.sudo_passwords else None,
+    )
 
 
 def _jump_access(ssh: "Ssh", jump: "Jump | None") -> SshAccess | None:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.client_hosts import (
@@ -38,7 +39,7 @@ def read_roster(desired: Desired, own: str = "") -> Desired:
         desired = with_newest_state(desired, own, export.export_stack(desired.stack))
     except OperationError as error:
         # For example, the passphrase was typed and is not in the environment.
-        desired = desired.model_copy(update={"export_error": str(error)})
+        desired = copy_with(desired, export_error=str(error))
     spec = read_current_spec(desired)
     return desired if spec is None else with_configuration(desired, own, spec)
 
@@ -48,14 +49,14 @@ def with_newest_state(desired: Desired, own: str, exported: dict[str, Any]) -> D
     cluster = export.own_cluster(desired, exported)
     if own:
         vm_deleted = _is_vm_deleted(desired.target(own), exported)
-        desired = desired.model_copy(update={"vm_deleted": vm_deleted})
+        desired = copy_with(desired, vm_deleted=vm_deleted)
         if newest := export.newest_desired(cluster):
             desired = _with_members_of(newest, with_client_hosts_of(newest, desired), own)
     else:
         desired = with_former_client_hosts(desired, cluster)
     members = _with_program_logins(desired, desired.members, cluster)
     departed = _with_program_logins(desired, export.departed_members(desired, cluster), cluster)
-    return desired.model_copy(update={"members": members, "departed": departed})
+    return copy_with(desired, members=members, departed=departed)
 
 
 def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desired:
@@ -65,14 +66,15 @@ def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desir
     """
     everyone = with_configured_logins((*desired.members, *desired.departed), spec, replaced=[own])
     names = {*desired.names, *spec.members}
-    current = {
-        "members": tuple(member for member in everyone if member.name in names),
-        "departed": tuple(member for member in everyone if member.name not in names),
-        "unconfigured": tuple(one.name for one in everyone if one.name not in spec.members),
-        "returning": str(spec.version) if own in spec.members else "",
-        "store_login": SecretStr(spec.backup.login_file if spec.backup else ""),
-    }
-    return with_configured_clients(desired.model_copy(update=current), spec, drops_hosts=bool(own))
+    current = copy_with(
+        desired,
+        members=tuple(member for member in everyone if member.name in names),
+        departed=tuple(member for member in everyone if member.name not in names),
+        unconfigured=tuple(one.name for one in everyone if one.name not in spec.members),
+        returning=str(spec.version) if own in spec.members else "",
+        store_login=SecretStr(spec.backup.login_file if spec.backup else ""),
+    )
+    return with_configured_clients(current, spec, drops_hosts=bool(own))
 
 
 def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
@@ -82,19 +84,18 @@ def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
         recorded.address,
         recorded.host.host_key,
     )
-    members[own] = recorded.model_copy(update={"host": newer.host}) if is_same_host else recorded
+    members[own] = copy_with(recorded, host=newer.host) if is_same_host else recorded
     # After a refused rename, a host has two names. A run would wait for its own lock on it.
     names = {member.address: member.name for member in (*members.values(), recorded)}
     members = {name: member for name, member in members.items() if name in names.values()}
     # `guard` and `shutdown` get no preflight.
     preflight = desired.preflight if desired.preflight.quota else newest.preflight
-    return desired.model_copy(
-        update={
-            "members": tuple(members.values()),
-            "newcomers": tuple(name for name in members if name not in desired.names),
-            "known_cluster": newest.known_cluster,
-            "preflight": preflight,
-        }
+    return copy_with(
+        desired,
+        members=tuple(members.values()),
+        newcomers=tuple(name for name in members if name not in desired.names),
+        known_cluster=newest.known_cluster,
+        preflight=preflight,
     )
 
 

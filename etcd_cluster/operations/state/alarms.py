@@ -3,6 +3,7 @@
 Every member reports all alarms of the cluster.
 """
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import EndpointStatus, Observation, ObservedHost
@@ -60,5 +61,5 @@ def without_quota(desired: Desired) -> Desired:
 
     Such a member still reads, votes and leads.
     """
-    preflight = desired.preflight.model_copy(update={"quota": ENDLESS_QUOTA})
-    return desired.model_copy(update={"preflight": preflight})
+    preflight = copy_with(desired.preflight, quota=ENDLESS_QUOTA)
+    return copy_with(desired, preflight=preflight)

@@ -11,6 +11,7 @@ from pydantic import AliasChoices, BaseModel, ConfigDict, Field, SecretStr
 
 from etcd_cluster.config import limits as configured
 from etcd_cluster.config.preflight import Check
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.operations.state.authorities import Rotation
 
@@ -25,7 +26,7 @@ class Record(BaseModel):
     model_config = ConfigDict(defer_build=True, frozen=True, extra="forbid")
 
     def __copy__(self) -> Self:
-        """Copies without cached properties, which `model_copy(update=...)` would make stale."""
+        """Copies without cached properties, which `copy_with` would make stale."""
         copied = super().__copy__()
         for derived in copied.__dict__.keys() - type(self).model_fields.keys():
             del copied.__dict__[derived]
@@ -289,7 +290,7 @@ class Desired(Record):
 
     def with_members(self, more: Iterable[DesiredMember]) -> Self:
         """The same with these members too."""
-        return self.model_copy(update={"members": (*self.members, *more)})
+        return copy_with(self, members=(*self.members, *more))
 
     @cached_property
     def voters(self) -> tuple[Member, ...]:

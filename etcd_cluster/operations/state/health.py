@@ -6,6 +6,7 @@ Every member must be a healthy voter of one cluster, and have the desired member
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import lasting_errors
 from etcd_cluster.operations.state.causes import (
@@ -55,7 +56,7 @@ class HealthIssue(Record):
 
     def without_journal(self) -> "HealthIssue":
         """The same issue, for a text that needs only its cause and its fix."""
-        return self.model_copy(update={"journal": ""})
+        return copy_with(self, journal="")
 
     def __str__(self) -> str:
         """The headline with the fix, and below it the last lines of the journal."""
@@ -228,7 +229,7 @@ def _silence_cause(host: ObservedHost, seen: Observation, desired: Desired) -> C
         return cause
     cause = unknown_cause(host, seen)
     if not cause.fix and _has_failed_first_start(host, seen, desired):
-        return cause.model_copy(update={"fix": AFTER_FAILED_CHANGE})
+        return copy_with(cause, fix=AFTER_FAILED_CHANGE)
     return cause
 
 

@@ -1,5 +1,6 @@
 """Compares the member list of a running cluster with the hosts and the configuration. Pure."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Entry, InitialSettings, Observation, ObservedHost
 
@@ -68,7 +69,7 @@ def without_members(seen: Observation, desired: Desired, away: frozenset[str]) -
     tolerated = _listed_urls(seen) - staying_urls
     # Without quorum, the member list that shows them cannot be read.
     tolerated |= {member.peer_url for member in desired.voters if member.name in away}
-    return desired.model_copy(update={"members": members, "leaving_urls": tuple(sorted(tolerated))})
+    return copy_with(desired, members=members, leaving_urls=tuple(sorted(tolerated)))
 
 
 def _has_joined(seen: Observation, desired: Desired, name: str) -> bool:

@@ -6,6 +6,7 @@ from statistics import median_low
 
 from pydantic import Field, computed_field
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED, FormerEtcd, Takeover
 from etcd_cluster.operations.state.backups.reports import (
@@ -307,7 +308,7 @@ class Observation(Record):
         """The same observation, with a newer state of these hosts."""
         newer_by_name = {host.name: host for host in newer}
         hosts = tuple(newer_by_name.get(host.name, host) for host in self.hosts)
-        return self.model_copy(update={"hosts": hosts})
+        return copy_with(self, hosts=hosts)
 
     @cached_property
     def reached(self) -> dict[str, ObservedHost]:

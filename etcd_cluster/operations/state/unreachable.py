@@ -3,6 +3,7 @@
 import re
 from collections.abc import Collection
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
@@ -103,7 +104,7 @@ def fix_before_new_cluster(seen: Observation, desired: Desired) -> Fix:
         "When every host answers, the refusal has the steps that keep the data. "
         "Do not stop etcd before that."
     )
-    bring_back = bring_back_way(seen, desired, away).model_copy(update={"note": note})
+    bring_back = copy_with(bring_back_way(seen, desired, away), note=note)
     return (bring_back, *replace_lost_fix(desired, away))
 
 

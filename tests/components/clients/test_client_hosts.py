@@ -10,6 +10,7 @@ from etcd_cluster.components.clients.hosts import expiries_behind
 from etcd_cluster.components.pki.copies import in_use_after_run
 from etcd_cluster.components.pki.rotation import must_check_again
 from etcd_cluster.config.parse import parse
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack.export import LOCAL_COMMAND
 from etcd_cluster.operations.state.authorities import Rotation
 from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, memory, own_program, virtual
@@ -70,7 +71,7 @@ def test_a_host_that_is_new_since_the_phase_check_repeats_it() -> None:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("pulumi.runtime.is_dry_run", lambda: True)
         assert must_check_again(spec, passed, memory())
-        both = passed.model_copy(update={"accepted": ("apiserver on cp1", "apiserver on m1")})
+        both = copy_with(passed, accepted=("apiserver on cp1", "apiserver on m1"))
         assert not must_check_again(spec, both, memory())
 
 

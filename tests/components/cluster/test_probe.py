@@ -9,6 +9,7 @@ from etcd_cluster.components.cluster import probe
 from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.operation_input import DesiredInput, LimitsInput, MemberInput
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.observe import roster
 from etcd_cluster.operations.ssh.connections import Connections
@@ -118,7 +119,7 @@ def test_up_runs_the_rollout_if_the_cluster_differs_from_the_configuration() -> 
 
 def test_members_that_wait_for_pause_after_do_not_start_the_rollout() -> None:
     seen, wanted = confirmed()
-    paused = with_settings(wanted, "other").model_copy(update={"pause_after": 1})
+    paused = copy_with(with_settings(wanted, "other"), pause_after=1)
     assert differs(seen, paused)
     first = paused.target("m2").revision
     tried = {"current": first.id, "running": first.id, "restart": first.restart, "last_good": first.id}
@@ -188,9 +189,7 @@ def test_a_high_limit_does_not_make_a_member_without_quorum_too_slow_for_the_pre
         raise ScriptError(name, script.name, 1, "")
 
     monkeypatch.setattr(Connections, "run", run)
-    asyncio.run(
-        probe.observe_now(wanted.model_copy(update={"limits": wanted.limits.model_copy(update={"observe": 90})}))
-    )
+    asyncio.run(probe.observe_now(copy_with(wanted, limits=copy_with(wanted.limits, observe=90))))
     assert waits == [3] * len(seen.hosts)
 
 

@@ -9,6 +9,7 @@ import pytest
 from etcd_cluster.components.hosts import installed
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.parse import parse
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack.export import LOCAL_COMMAND
 from etcd_cluster.operations.state.inventory import Inventory
 from etcd_cluster.remote.host import SshTarget
@@ -47,7 +48,7 @@ def recorded(trigger: str = SAME, *, stdin: str = STDIN, probe: bool = True) -> 
 def host_has(monkeypatch: pytest.MonkeyPatch):
     def change(**fields: object) -> None:
         async def inventory(*_: object) -> Inventory:
-            return COMPLETE.model_copy(update=fields)
+            return copy_with(COMPLETE, **fields)
 
         monkeypatch.setattr(installed, "read_inventory", inventory)
 
@@ -124,7 +125,7 @@ def test_the_check_of_ownership_uses_the_look_for_lost_files_but_starts_none(hos
 
 def test_lost_stores_are_found_in_the_first_line_of_the_script() -> None:
     script = f"set -- '' {RELEASE} {SETTINGS}\nls /opt/etcd/releases/other\n{DATA}"
-    lost = COMPLETE.model_copy(update={"stores": frozenset({RELEASE, CREDENTIALS})})
+    lost = copy_with(COMPLETE, stores=frozenset({RELEASE, CREDENTIALS}))
     assert lost.missing("bash -s", script) == (SETTINGS,)
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from etcd_cluster.components.pki import copies
 from etcd_cluster.config.parse import parse
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT, expiry_warnings
 from etcd_cluster.operations.state.fixes import UP
@@ -74,9 +75,9 @@ def test_hosts_report_the_date_of_the_copies_and_the_confirmation_changes_only_t
 def test_status_warns_before_the_renewal_and_after_it() -> None:
     first, second = map(datetime.fromisoformat, (FIRST, SECOND))
     known = {"clients": {"a": first}, "client_copies": {"a": first}, "renew_clients": timedelta(days=60)}
-    before = desired(3).model_copy(update=known)
+    before = copy_with(desired(3), **known)
     due = (first - timedelta(days=60)).timestamp()
     assert expiry_warnings(before, due - 1) == ()
     assert [one.fix[0].actions for one in expiry_warnings(before, due)] == [(UP,)]
-    [former] = expiry_warnings(before.model_copy(update={"clients": {"a": second}}), due)
+    [former] = expiry_warnings(copy_with(before, clients={"a": second}), due)
     assert "copies of the former one are valid only until 2026-01-01" in former.words

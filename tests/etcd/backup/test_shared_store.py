@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.backups.store import BACKUP_LIST
 from etcd_cluster.operations.commands.restore import sources
 from etcd_cluster.operations.state.backups.reports import parse_host_backups
@@ -63,7 +64,7 @@ class Cluster:
             "backups": parse_host_backups(self.run("state").stdout),
             "clock": time.time(),
         }
-        return Observation(hosts=(confirmed()[0].hosts[0].model_copy(update=facts),))
+        return Observation(hosts=(copy_with(confirmed()[0].hosts[0], **facts),))
 
     def latest(self) -> str:
         listed = BACKUP_LIST.validate_json(self.run("list").stdout)

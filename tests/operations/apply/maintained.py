@@ -3,6 +3,7 @@
 import asyncio
 from dataclasses import dataclass, field
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.errors import UnreachableError
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredPreflight
@@ -95,9 +96,7 @@ class Maintained(World):
 def maintained(size=3, **state):
     """A healthy cluster whose leader is m1."""
     made = world(size)
-    wanted = made.wanted.model_copy(
-        update={"preflight": DesiredPreflight(quota=QUOTA), "limits": DesiredLimits(step=6, whole=200)}
-    )
+    wanted = copy_with(made.wanted, preflight=DesiredPreflight(quota=QUOTA), limits=DesiredLimits(step=6, whole=200))
     place = Maintained(wanted=wanted, machines=made.machines)
     asyncio.run(converge(wanted, place))
     vars(place).update(state, done=[])

@@ -9,6 +9,7 @@ from itertools import count
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
 from etcd_cluster.operations.errors import OperationError
@@ -71,10 +72,8 @@ def rollout(place: Trusting, now: Rotation, cut: int | None = None) -> None:
     trust, place.held = now.trust("peer"), set()
     place.cut = None if cut is None else 2 * place.changes + cut
     bundle = "+".join(map(str, trust.trusted))
-    wanted = revision(credentials=f"{trust.signs}-{bundle}").model_copy(update={"restart": bundle})
-    place.wanted = desired(len(place.machines), wanted).model_copy(
-        update={"renewal": now.model_copy(update={"quiet": 1})}
-    )
+    wanted = copy_with(revision(credentials=f"{trust.signs}-{bundle}"), restart=bundle)
+    place.wanted = copy_with(desired(len(place.machines), wanted), renewal=copy_with(now, quiet=1))
 
     async def run() -> str:
         return await with_former_clients(await converge(place.wanted, place), place.wanted, place)
@@ -93,7 +92,7 @@ def cluster() -> Trusting:
 def phases(last: Rotation = FIRST) -> list[Rotation]:
     found = [last]
     while len(found) == 1 or found[-1].phase != "done":
-        passed = found[-1].model_copy(update={"accepted": ()})
+        passed = copy_with(found[-1], accepted=())
         found.append(next_phase(passed, 2, revoked=False))  # type: ignore[arg-type]
     return found[1:]
 

@@ -9,6 +9,7 @@ import textwrap
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.errors import NotHealthyError, StoppedError
 from etcd_cluster.operations.ssh.script import Script
@@ -140,8 +141,8 @@ def test_an_interrupted_command_forwards_the_signal_and_returns_the_exit_code_of
 
 def test_no_step_starts_after_limits_whole() -> None:
     place = rolling()
-    limits = place.wanted.limits.model_copy(update={"whole": 1.0})
-    place.wanted = place.wanted.model_copy(update={"limits": limits})
+    limits = copy_with(place.wanted.limits, whole=1.0)
+    place.wanted = copy_with(place.wanted, limits=limits)
     before = len(place.done)
     with pytest.raises(NotHealthyError, match=r"limits\.whole, 1 s"):
         asyncio.run(converge(place.wanted, place))

@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.commands.members.shutdown import stop_member
 from etcd_cluster.operations.errors import RefusalError
@@ -96,7 +97,7 @@ def test_a_health_check_tries_no_link():
 
 def shrink(place, size):
     members = place.wanted.members
-    place.wanted = place.wanted.model_copy(update={"members": members[:size], "departed": members[size:]})
+    place.wanted = copy_with(place.wanted, members=members[:size], departed=members[size:])
     run(place)
 
 

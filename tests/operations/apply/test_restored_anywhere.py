@@ -8,6 +8,7 @@ from contextlib import suppress
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge, follow_plan
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.plan.restore.abort import plan_abort
@@ -24,7 +25,7 @@ def cluster(size: int = 3) -> Restorable:
     """A cluster that the stack knows."""
     place = restorable(size)
     known = json.loads(converged(place))["cluster_id"]
-    place.wanted = place.wanted.model_copy(update={"known_cluster": known})
+    place.wanted = copy_with(place.wanted, known_cluster=known)
     return place
 
 

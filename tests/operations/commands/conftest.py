@@ -3,6 +3,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.ssh import script
 from etcd_cluster.operations.state.backups.reports import HostBackups
 from etcd_cluster.operations.state.observed import Observation
@@ -18,7 +19,7 @@ def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str, 
     (tmp_path / "ROOT/backup/bin").mkdir(parents=True)
     state = HostBackups.model_validate({"every": 21600, "drill": DRILL})
     seen = confirmed()[0]
-    hosts = tuple(one.model_copy(update={"backups": state, "clock": 43200}) for one in seen.hosts)
+    hosts = tuple(copy_with(one, backups=state, clock=43200) for one in seen.hosts)
     observed(monkeypatch, Observation(hosts=hosts))
 
     def write(name: str, text: str) -> Path:

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from functools import cache
 from itertools import count
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.restore import steps as planned
 from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
 from etcd_cluster.operations.plan.restore.participants import participants
@@ -58,7 +59,7 @@ def aborting(one: Cluster) -> Plan | Refusal:
 
 def _only(seen: Observation, members: Desired) -> Observation:
     names = {target.name for target in members.members}
-    return seen.model_copy(update={"hosts": tuple(host for host in seen.hosts if host.name in names)})
+    return copy_with(seen, hosts=tuple(host for host in seen.hosts if host.name in names))
 
 
 def _with_revisions(one: Cluster, seen: Observation, members: Desired) -> Desired:
@@ -77,7 +78,7 @@ def _revision(one: Cluster, number: int) -> str:
     if one.hosts[number - 1].last_good in {None, one.target.revision}:
         return one.target.revision
     everybody = wanted(one.target)
-    alone = everybody.model_copy(update={"members": (everybody.target(f"m{number}"),)})
+    alone = copy_with(everybody, members=(everybody.target(f"m{number}"),))
     [target] = _with_revisions(one, observation(look(one)), alone).members
     return next(name for name, revision in REVISIONS.items() if revision == target.revision)
 

@@ -3,6 +3,7 @@
 from functools import cache
 from typing import NamedTuple
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.firewall import Networks, cluster_files
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state import observed
@@ -29,13 +30,12 @@ def wanted(target: real.DesiredMember) -> Desired:
     everybody = desired(max(target.members), revised(target.revision))
     members = tuple(everybody.target(f"m{number}") for number in target.members)
     asked = f"3.{MINOR[target.revision]}" if target.downgrade else ""
-    return everybody.model_copy(
-        update={
-            "pause_after": target.pause,
-            "downgrade": asked,
-            "members": members,
-            "known_cluster": f"c{target.known_cluster}" if target.known_cluster else "",
-        }
+    return copy_with(
+        everybody,
+        pause_after=target.pause,
+        downgrade=asked,
+        members=members,
+        known_cluster=f"c{target.known_cluster}" if target.known_cluster else "",
     )
 
 

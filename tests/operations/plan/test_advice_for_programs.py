@@ -6,6 +6,7 @@ import pytest
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.late import parse_arguments
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.restore.participants import refuse_unreachable_hosts
 from etcd_cluster.operations.ssh.auth import OTHER_HOST_KEY
 from etcd_cluster.operations.stack.folders import Folders
@@ -34,7 +35,7 @@ def test_a_restore_shows_how_to_record_another_login() -> None:
 
 def test_copies_are_replaced_from_the_folder_of_their_cluster() -> None:
     former, renewed = datetime(2030, 1, 1, tzinfo=UTC), datetime(2031, 1, 1, tzinfo=UTC)
-    state = wanted("events").model_copy(update={"clients": {"api": renewed}, "client_copies": {"api": former}})
+    state = copy_with(wanted("events"), clients={"api": renewed}, client_copies={"api": former})
     [warning] = expiry_warnings(state, 0)
     assert f"from {Folders('s', 'events').clients / 'api'}," in str(warning)
 

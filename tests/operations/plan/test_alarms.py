@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import DisarmAlarms, Refusal, Roll
 from etcd_cluster.operations.state.desired import DesiredPreflight
@@ -25,20 +26,20 @@ def alarmed(seen: Observation, error: str, **status: object) -> Observation:
 def test_a_larger_quota_is_rolled_out_to_a_full_database_and_ends_the_alarm() -> None:
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     larger = {"preflight": DesiredPreflight(quota=4 * GIB)}
-    assert kinds(plan(full, desired(3, revision("larger")).model_copy(update=larger)))[-1] is Roll
-    assert kinds(plan(full, desired(3).model_copy(update=larger))) == [DisarmAlarms]
+    assert kinds(plan(full, copy_with(desired(3, revision("larger")), **larger)))[-1] is Roll
+    assert kinds(plan(full, copy_with(desired(3), **larger))) == [DisarmAlarms]
 
 
 @pytest.mark.parametrize("quota", [0, 2 * GIB])
 def test_other_changes_are_refused_while_the_database_is_full(quota: int) -> None:
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
-    refused = plan(full, desired(3, revision("other")).model_copy(update={"preflight": DesiredPreflight(quota=quota)}))
+    refused = plan(full, copy_with(desired(3, revision("other")), preflight=DesiredPreflight(quota=quota)))
     assert isinstance(refused, Refusal)
     assert "Raise `settings.quota`" in refused.words
 
 
 def test_a_corrupt_alarm_is_refused_with_any_quota() -> None:
     corrupt = alarmed(confirmed()[0], "memberID:2 alarm:CORRUPT ")
-    refused = plan(corrupt, desired(3).model_copy(update={"preflight": DesiredPreflight(quota=4 * GIB)}))
+    refused = plan(corrupt, copy_with(desired(3), preflight=DesiredPreflight(quota=4 * GIB)))
     assert isinstance(refused, Refusal)
     assert "'etcdctl alarm disarm', raise `rebuild`" in refused.words

@@ -1,5 +1,6 @@
 """Preview refuses changes that `pulumi up` makes before the plan."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
@@ -23,8 +24,8 @@ def test_members_and_minor_version_do_not_change_together() -> None:
 
 
 def edited(wanted: Desired, name: str, /, **changes: str) -> Desired:
-    members = [target.model_copy(update=changes) if target.name == name else target for target in wanted.members]
-    return wanted.model_copy(update={"members": tuple(members)})
+    members = [copy_with(target, **changes) if target.name == name else target for target in wanted.members]
+    return copy_with(wanted, members=tuple(members))
 
 
 def test_a_recreated_machine_with_its_data_keeps_its_address() -> None:
@@ -37,7 +38,7 @@ def test_a_recreated_machine_with_its_data_keeps_its_address() -> None:
 
 def test_a_new_machine_does_not_get_the_address_of_a_renamed_member() -> None:
     seen, wanted = confirmed()
-    seen = seen.model_copy(update={"hosts": (seen["m1"], seen["m3"])})
+    seen = copy_with(seen, hosts=(seen["m1"], seen["m3"]))
     told = preview(seen, edited(wanted, "m2", name="n2"), recreated={"n2"}, joining={"n2"})
     assert "m2 is n2 in the configuration. Restore the former `members` in the configuration" in told.refusal
 
@@ -55,19 +56,19 @@ def test_a_machine_is_not_replaced_while_the_cluster_needs_its_member() -> None:
 
 
 def test_a_machine_is_replaced_if_a_member_that_an_interrupted_run_removed_joins_before() -> None:
-    members = tuple(target.model_copy(update={"data_volume": True}) for target in desired(3).members)
-    wanted = desired(3).model_copy(update={"members": members})
+    members = tuple(copy_with(target, data_volume=True) for target in desired(3).members)
+    wanted = copy_with(desired(3), members=members)
     for out, refused in (("m1", False), ("m3", True)):
         seen, _ = confirmed(3)
         there = [host for host in seen.hosts if host.name != out]
         listed = tuple(entry for entry in seen.entries or () if entry.name != out)
         left = Observation(
-            hosts=tuple(host.model_copy(update={"entries": listed}) for host in there),
+            hosts=tuple(copy_with(host, entries=listed) for host in there),
             unreachable=(Unreachable(name=out, reason="its machine is gone"),),
         )
         told = preview(left, wanted, recreated={"m1", "m2", "m3"}, joining={out})
         assert bool(told.refusal) is refused, told
-        new = left.model_copy(update={"unreachable": ()})  # `pulumi up` does not wait for it
+        new = copy_with(left, unreachable=())  # `pulumi up` does not wait for it
         assert preview(new, wanted, recreated={"m1", "m2", "m3"}, joining={out}).refusal
 
 
@@ -85,5 +86,5 @@ def test_deleted_machines_are_recreated_for_a_cluster_that_lost_its_quorum_with_
     lost = Observation(
         hosts=alone.hosts[:1], unreachable=tuple(Unreachable(name=name, reason="gone") for name in ("m2", "m3"))
     )
-    told = preview(lost, wanted.model_copy(update={"known_cluster": "c1"}), recreated={"m2", "m3"})
+    told = preview(lost, copy_with(wanted, known_cluster="c1"), recreated={"m2", "m3"})
     assert told.steps.startswith("m2 stops, and starts again when its machine is created, then m3 stops"), told

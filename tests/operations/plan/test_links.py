@@ -1,5 +1,6 @@
 """What is shown and planned while links between members are broken. m1 is the leader."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import UpdateFirewall, WaitHealthy
@@ -14,7 +15,7 @@ LEADERLESS = changed(changed(changed(HEALTHY, "m1", entries=None), "m2", entries
 
 def cut(seen, *routes):
     links = tuple(BrokenLink(source=source, target=target, port=2380) for source, target in map(str.split, routes))
-    return seen.model_copy(update={"broken_links": links})
+    return copy_with(seen, broken_links=links)
 
 
 def test_status_names_the_link_with_its_fix_and_fails():

@@ -1,5 +1,6 @@
 """A cluster without quorum: every command names the one that helps."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.state.desired import Desired
@@ -39,7 +40,7 @@ def test_the_data_come_from_the_member_that_has_applied_the_most() -> None:
     for name, applied in (("m1", 7), ("m2", 9), ("m3", 8)):
         status = seen[name].status
         assert status
-        seen = changed(seen, name, **MUTE, status=status.model_copy(update={"applied": applied}))
+        seen = changed(seen, name, **MUTE, status=copy_with(status, applied=applied))
     assert "restore --from m2 --stack s" in printed(seen, desired)
 
 
@@ -47,7 +48,7 @@ def test_without_any_data_the_command_asks_for_a_snapshot() -> None:
     seen, desired = confirmed()
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, **BARE)
-    known = desired.model_copy(update={"known_cluster": "c1"})
+    known = copy_with(desired, known_cluster="c1")
     assert "restore --from FILE --stack s" in printed(seen, known)
     assert not restore_ways(seen, desired), "there never was a cluster"
 

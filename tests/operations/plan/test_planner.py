@@ -4,6 +4,7 @@ import pytest
 from hypothesis import event, given, settings
 from hypothesis import strategies as st
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import (
@@ -81,7 +82,7 @@ def test_all_firewalls_allow_a_new_member_before_it_is_added() -> None:
     seen, fewer = confirmed()
     four = desired(4)
     bare = {"identity": None, "initial": None, "data": False, "status": None, "entries": None, "unit": UNITS[2]}
-    newcomer = seen["m3"].model_copy(update={"name": "m4", "files": "", **bare})
+    newcomer = copy_with(seen["m3"], **{"name": "m4", "files": "", **bare})
     steps = plan(Observation(hosts=(*seen.hosts, newcomer)), four)
     assert isinstance(steps, tuple)
     assert [(type(step), step.members) for step in steps[:2]] == [
@@ -93,10 +94,10 @@ def test_all_firewalls_allow_a_new_member_before_it_is_added() -> None:
 
 def test_firewalls_allow_a_leaving_member_until_it_is_removed() -> None:
     seen, wanted = confirmed(5)
-    fewer = wanted.model_copy(update={"members": wanted.members[:3]})
+    fewer = copy_with(wanted, members=wanted.members[:3])
     steps = plan(Observation(hosts=seen.hosts[:3]), fewer)
     assert [type(step) for step in steps] == [RemoveMember, RemoveMember]
-    left = tuple(h.model_copy(update={"entries": seen["m1"].entries[:3]}) for h in seen.hosts[:3])  # type: ignore[index]
+    left = tuple(copy_with(h, entries=seen["m1"].entries[:3]) for h in seen.hosts[:3])  # type: ignore[index]
     assert [type(step) for step in plan(Observation(hosts=left), fewer)] == [UpdateFirewall]
 
 
@@ -146,7 +147,7 @@ def test_an_alarm_is_refused_with_its_fix() -> None:
     seen, wanted = confirmed()
     status = seen["m2"].status
     assert status is not None
-    raised = status.model_copy(update={"errors": ("memberID:2 alarm:NOSPACE ",)})
+    raised = copy_with(status, errors=("memberID:2 alarm:NOSPACE ",))
     assert "free-space --stack s" in words(changed(seen, "m2", status=raised), wanted)
 
 
@@ -168,15 +169,15 @@ def test_an_unhealthy_member_is_rolled_before_the_healthy_ones() -> None:
 
 def test_hosts_of_another_stacks_cluster_are_not_changed() -> None:
     seen, wanted = confirmed()
-    assert plan(seen, wanted.model_copy(update={"token_prefix": "t"})) == ()
+    assert plan(seen, copy_with(wanted, token_prefix="t")) == ()
     assert "belong to a cluster that another stack bootstrapped: m1, m2, m3" in words(
-        seen, wanted.model_copy(update={"token_prefix": "other-"})
+        seen, copy_with(wanted, token_prefix="other-")
     )
 
 
 def test_the_token_of_a_cluster_begins_with_the_prefix_of_its_stack() -> None:
     place = world(1)
-    place.wanted = place.wanted.model_copy(update={"token_prefix": "c-stamp"})
+    place.wanted = copy_with(place.wanted, token_prefix="c-stamp")
     asyncio.run(converge(place.wanted, place))
     assert (place.machines["m1"].data or "").startswith("c-stamp-")
 
@@ -186,7 +187,7 @@ def test_leadership_moves_to_the_first_member_that_is_not_far_behind() -> None:
     status = seen["m3"].status
     assert status is not None
     for ahead, new_leader in ((90, "m2"), (5000, "m3")):
-        ahead_m3 = changed(seen, "m3", status=status.model_copy(update={"applied": 9 + ahead, "index": 9 + ahead}))
+        ahead_m3 = changed(seen, "m3", status=copy_with(status, applied=9 + ahead, index=9 + ahead))
         steps = plan(ahead_m3, desired(3, revision("other")))
         assert not isinstance(steps, Refusal)
         assert [step.members for step in steps if isinstance(step, MoveLeader)] == [("m1", new_leader)]

@@ -1,5 +1,6 @@
 """The preview of a cluster before a change."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.preview import preview
 from tests.operations.drawn import confirmed
 from tests.operations.observations import BARE, DOWN, changed, unreachable, with_settings
@@ -24,7 +25,7 @@ def test_a_change_shows_each_member_and_the_effect_on_the_quorum() -> None:
 
 def test_a_change_that_pauses_shows_the_waiting_members() -> None:
     seen, wanted = confirmed()
-    told = preview(seen, with_settings(wanted, "other").model_copy(update={"pause_after": 1}))
+    told = preview(seen, copy_with(with_settings(wanted, "other"), pause_after=1))
     assert told.steps.startswith(
         "restart m2, then pause: m1, m3 wait until pause_after is raised or removed; one member"
     )
@@ -41,9 +42,9 @@ def test_a_change_of_the_minor_shows_its_snapshot_and_the_change_of_the_data() -
     )
     status = seen["m1"].status
     assert status is not None
-    going = changed(seen, "m1", status=status.model_copy(update={"downgrade": "3.5.0", "storage": "3.6.0"}))
+    going = changed(seen, "m1", status=copy_with(status, downgrade="3.5.0", storage="3.6.0"))
     assert preview(going, wanted).steps == "cancel the downgrade to etcd 3.5 (the desired version is 3.6)"
-    down = desired(3, revision(release="3.5.35")).model_copy(update={"downgrade": "3.5"})
+    down = copy_with(desired(3, revision(release="3.5.35")), downgrade="3.5")
     assert preview(seen, down).steps.startswith("save a snapshot and downgrade all data to etcd 3.5, then restart m2")
 
 
@@ -145,8 +146,8 @@ def test_a_cluster_is_not_called_missing_if_a_host_was_not_read() -> None:
 
 def test_a_name_that_goes_to_another_host_leaves_the_former_one_first() -> None:
     seen, wanted = confirmed()
-    elsewhere = wanted.target("m2").model_copy(update={"address": "192.0.2.9"})
-    moved = wanted.model_copy(update={"members": (wanted.target("m1"), elsewhere, wanted.target("m3"))})
+    elsewhere = copy_with(wanted.target("m2"), address="192.0.2.9")
+    moved = copy_with(wanted, members=(wanted.target("m1"), elsewhere, wanted.target("m3")))
     told = preview(changed(seen, "m2", **BARE), moved, joining={"m2"})
     assert told.steps.startswith(
         "m2 leaves its former host, then update the firewall on m1, m2, m3 (its rules or /etc/hosts do not match the "
@@ -173,5 +174,5 @@ def test_reinstalled_hosts_of_a_cluster_that_existed_are_not_called_new() -> Non
     seen, wanted = confirmed()
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, **BARE)
-    told = preview(seen, wanted.model_copy(update={"known_cluster": "c1"}))
+    told = preview(seen, copy_with(wanted, known_cluster="c1"))
     assert told.state == "c: no host has data of the cluster"

@@ -3,6 +3,7 @@ from typing import Any
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.facts import Reach, UnreachableHost
 from etcd_cluster.operations.preflight.finding import findings_table
@@ -66,7 +67,7 @@ def test_each_problem_of_a_host_is_found_and_has_a_fix(case: str) -> None:
 
 def test_lost_large_packets_are_an_error_that_names_the_mtu() -> None:
     reach = Reach(source="m1", target="m2", port=2380, failure="", loss=PacketLoss(source="m1", target="m2", mtu=1500))
-    [found] = bad(look().model_copy(update={"reaches": (reach,)}))
+    [found] = bad(copy_with(look(), reaches=(reach,)))
     assert (found.host, found.check, found.level) == ("m2", "reach", "error")
     assert "large ones are lost from m1 to m2: the network does not carry the MTU of 1500 bytes" in found.found
     assert found.fix.startswith("set the MTU of the network interface on m1, m2 ")
@@ -107,14 +108,14 @@ def test_a_host_that_downloads_the_release_needs_curl_but_no_space_for_an_upload
     seen = look("room upload /root 1048576 /", lacks=("curl",))
     assert [one.found for one in bad(seen)] == ["1 MiB free for /root, on /"]
     asked = wanted()
-    asked = asked.model_copy(update={"preflight": asked.preflight.model_copy(update={"url": URL})})
+    asked = copy_with(asked, preflight=copy_with(asked.preflight, url=URL))
     assert [one.found for one in all_findings(asked, seen) if one.level != "ok"] == ["curl is not installed"]
 
 
 def test_a_failed_download_is_an_error() -> None:
     asked = wanted()
-    asked = asked.model_copy(update={"preflight": asked.preflight.model_copy(update={"url": URL})})
-    seen = look().model_copy(update={"failed_downloads": {"m1": "(6) Could not resolve host: example.org"}})
+    asked = copy_with(asked, preflight=copy_with(asked.preflight, url=URL))
+    seen = copy_with(look(), failed_downloads={"m1": "(6) Could not resolve host: example.org"})
     [found] = [one for one in all_findings(asked, seen) if one.level != "ok"]
     assert (found.host, found.check, found.level) == ("m1", "release", "error")
     assert found.found == f"{URL} cannot be downloaded: (6) Could not resolve host: example.org"
@@ -122,7 +123,7 @@ def test_a_failed_download_is_an_error() -> None:
 
 
 def test_a_login_that_breaks_uploads_is_an_error_with_its_output() -> None:
-    seen = look().model_copy(update={"failed_uploads": {"m1": "Welcome to prod", "m2": ""}})
+    seen = copy_with(look(), failed_uploads={"m1": "Welcome to prod", "m2": ""})
     noisy, without = bad(seen)
     assert [(one.host, one.check, one.level) for one in (noisy, without)] == [
         (m, "release", "error") for m in ("m1", "m2")
@@ -136,7 +137,7 @@ def test_an_unsynchronised_clock_is_no_finding_on_a_new_machine_or_if_time_serve
     assert [one.check for one in bad(seen)] == ["clock"]
     assert not bad(seen, existing=("m2", "m3"))
     asked = wanted()
-    asked = asked.model_copy(update={"preflight": asked.preflight.model_copy(update={"timed": True})})
+    asked = copy_with(asked, preflight=copy_with(asked.preflight, timed=True))
     assert not [one for one in all_findings(asked, seen) if one.level != "ok"]
 
 
@@ -146,25 +147,25 @@ def test_data_of_a_member_are_no_finding() -> None:
 
 def test_the_free_space_below_an_unmounted_data_volume_does_not_matter() -> None:
     target = wanted()
-    first = target.members[0].model_copy(update={"data_volume": True})
-    target = target.model_copy(update={"members": (first, *target.members[1:])})
+    first = copy_with(target.members[0], data_volume=True)
+    target = copy_with(target, members=(first, *target.members[1:]))
     assert not [one for one in all_findings(target, look(free=1)) if one.level != "ok"]
     assert [one.check for one in all_findings(target, look("mounted yes", free=1)) if one.level != "ok"] == ["disk"]
 
 
 def test_a_failed_connection_is_a_finding_of_its_target() -> None:
     tried = Reach(source="m2", target="m1", port=2380, failure="no answer within 10 s")
-    [found] = bad(look(reaches=(tried, tried.model_copy(update={"port": 2379, "failure": ""}))))
+    [found] = bad(look(reaches=(tried, copy_with(tried, port=2379, failure=""))))
     assert (found.host, found.check) == ("m1", "reach")
     assert "m2 cannot connect to port 2380: no answer within 10 s" in found.found
 
 
 def test_packets_that_leave_from_another_address_are_an_error() -> None:
     tried = Reach(source="m1", target="m2", port=2380, failure="", leaves_from="198.51.100.7")
-    [found] = bad(look(reaches=(tried, tried.model_copy(update={"target": "m3"}))))
+    [found] = bad(look(reaches=(tried, copy_with(tried, target="m3"))))
     assert (found.host, found.check, found.level) == ("m1", "reach", "error")
     assert found.found == "its packets to the other members leave from 198.51.100.7, not from 192.0.2.1"
-    assert not bad(look(reaches=(tried.model_copy(update={"leaves_from": "192.0.2.1"}),)))
+    assert not bad(look(reaches=(copy_with(tried, leaves_from="192.0.2.1"),)))
     assert [one.check for one in bad(look(reaches=(tried,), addresses=("192.0.2.77",)))] == ["address"]
 
 
@@ -183,9 +184,9 @@ def test_the_table_has_a_row_for_each_finding() -> None:
 
 def test_a_missing_program_of_a_vm_belongs_into_its_image() -> None:
     asked, seen = wanted(), look(lacks=("ss",))
-    virtual = asked.members[0].model_copy(update={"data_volume": True})
+    virtual = copy_with(asked.members[0], data_volume=True)
     for first in (asked.members[0], virtual):
-        told = all_findings(asked.model_copy(update={"members": (first, *asked.members[1:])}), seen)
+        told = all_findings(copy_with(asked, members=(first, *asked.members[1:])), seen)
         assert ["use an image with" in one.fix for one in told if one.check == "programs"] == [first is virtual]
 
 
@@ -200,8 +201,8 @@ def test_one_command_installs_all_missing_programs(command: str) -> None:
 
 
 def test_downloads_and_backups_need_further_programs() -> None:
-    needs = wanted().preflight.model_copy(update={"url": "https://example.org/etcd.deb?a=b", "programs": ("ssh",)})
-    told = all_findings(wanted().model_copy(update={"preflight": needs}), look(lacks=("ssh", "bzip2", "dpkg-deb")))
+    needs = copy_with(wanted().preflight, url="https://example.org/etcd.deb?a=b", programs=("ssh",))
+    told = all_findings(copy_with(wanted(), preflight=needs), look(lacks=("ssh", "bzip2", "dpkg-deb")))
     [found] = [one for one in told if one.check == "programs"]
     assert found.found == "dpkg-deb, ssh are not installed"
     assert found.fix.endswith("With `delivery: push` in `release` and `backup.restic`, hosts need no dpkg-deb")
@@ -210,14 +211,14 @@ def test_downloads_and_backups_need_further_programs() -> None:
 @pytest.mark.parametrize(("marks", "level"), [((), "ok"), (("identity.json",), "error")])
 def test_a_vm_may_lack_nftables_until_it_has_a_member(marks: tuple[str, ...], level: str) -> None:
     asked = wanted()
-    virtual = asked.members[0].model_copy(update={"data_volume": True})
-    on_a_vm = asked.model_copy(update={"members": (virtual, *asked.members[1:])})
+    virtual = copy_with(asked.members[0], data_volume=True)
+    on_a_vm = copy_with(asked, members=(virtual, *asked.members[1:]))
     findings = all_findings(on_a_vm, look(lacks=("nft",), marks=marks))
     assert [one.level for one in findings if one.check == "programs"] == [level]
 
 
 def test_a_host_without_a_route_gets_advice_about_its_address_and_not_about_the_login() -> None:
     no_route = UnreachableHost(why="the host is unreachable: Network is unreachable", refuses=False)
-    [found, *_] = all_findings(wanted(), look().model_copy(update={"hosts": {}, "unreachable": {"m1": no_route}}))
+    [found, *_] = all_findings(wanted(), copy_with(look(), hosts={}, unreachable={"m1": no_route}))
     assert "`ssh_address`" in found.fix
     assert "log in" not in found.fix

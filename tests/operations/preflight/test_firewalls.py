@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.facts import HostVisit, Reach
 from etcd_cluster.operations.preflight.finding import Finding
@@ -27,7 +28,7 @@ def ufw(*rules: str) -> tuple[str, ...]:
 
 
 def found(visit: HostVisit, **keys: object) -> list[Finding]:
-    return [one for one in all_findings(wanted().model_copy(update=keys), visit) if one.level != "ok"]
+    return [one for one in all_findings(copy_with(wanted(), **keys), visit) if one.level != "ok"]
 
 
 @pytest.mark.parametrize(

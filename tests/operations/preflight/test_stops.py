@@ -1,5 +1,6 @@
 """Which findings stop a run, for which members, and the error text."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings, blocking_errors, preflight_refusal
 from etcd_cluster.operations.preflight.facts import HostVisit
 from tests.operations.looks import bad, facts, look, unreachable, wanted
@@ -16,7 +17,7 @@ def test_before_a_bootstrap_an_error_on_one_host_stops_all_members() -> None:
 
 def test_with_a_running_cluster_an_error_stops_only_its_own_member() -> None:
     seen = look(lacks=("nft",))
-    seen = seen.model_copy(update={"hosts": {**seen.hosts, "m3": facts("m3", "ours 42")}})
+    seen = copy_with(seen, hosts={**seen.hosts, "m3": facts("m3", "ours 42")})
     assert stops(seen, "m1")
     assert not stops(seen, "m2")
 
@@ -34,7 +35,7 @@ def test_after_a_passed_preflight_only_a_rejected_login_stops_a_member() -> None
     assert not again(unreachable(), "m1")
     assert again(unreachable(refuses=True), "m1")
     live = unreachable(refuses=True)
-    live = live.model_copy(update={"hosts": {**live.hosts, "m3": facts("m3", "ours 42")}})
+    live = copy_with(live, hosts={**live.hosts, "m3": facts("m3", "ours 42")})
     assert again(live, "m1")
     assert not again(live, "m2")
 
@@ -51,12 +52,12 @@ def test_only_the_member_that_gathered_the_facts_prints_the_table() -> None:
     )
     # With a running cluster m1 passes, so m1 does not print the errors of m3.
     live = {"m1": facts("m1", "ours 42"), "m2": facts("m2"), "m3": facts("m3", "foreign 7 /usr/bin/etcd")}
-    assert "┃ host" in printed(new.model_copy(update={"hosts": live}), "m3")
+    assert "┃ host" in printed(copy_with(new, hosts=live), "m3")
 
 
 def test_a_new_machine_that_still_boots_stops_only_its_own_member() -> None:
     seen = unreachable()
-    seen = seen.model_copy(update={"hosts": {"m2": seen.hosts["m2"]}})
+    seen = copy_with(seen, hosts={"m2": seen.hosts["m2"]})
     assert stops(seen, "m2")
     assert not stops(seen, "m2", existing=())
     assert stops(seen, "m1", existing=())

@@ -6,6 +6,7 @@ from pathlib import Path
 import asyncssh
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.preflight.run import is_visit_outdated, run_preflight
 from etcd_cluster.operations.state.desired import DesiredLimits, SshAccess
@@ -22,8 +23,8 @@ def test_facts_are_gathered_only_once_if_hosts_stay_unreachable(
         key = asyncssh.generate_private_key("ssh-ed25519").export_public_key().decode().strip()
         host = SshAccess(address="127.0.0.1", port=closed.getsockname()[1], user="root", host_key=key)
         plain = desired(2)
-        members = tuple(one.model_copy(update={"host": host}) for one in plain.members)
-        wanted = plain.model_copy(update={"members": members, "limits": DesiredLimits(connect=0)})
+        members = tuple(copy_with(one, host=host) for one in plain.members)
+        wanted = copy_with(plain, members=members, limits=DesiredLimits(connect=0))
         looks = set()
         for name in ("m1", "m2"):
             with pytest.raises(RefusalError):
@@ -34,7 +35,7 @@ def test_facts_are_gathered_only_once_if_hosts_stay_unreachable(
 
 
 def test_facts_are_outdated_if_an_unreachable_host_has_answered_since() -> None:
-    seen = unreachable().model_copy(update={"began": 10.0, "ended": 12.0})  # m1 was unreachable
+    seen = copy_with(unreachable(), began=10.0, ended=12.0)  # m1 was unreachable
     assert not is_visit_outdated(seen, 9.0, {})
     assert not is_visit_outdated(seen, 9.0, {"m1": 9.5})
     assert not is_visit_outdated(seen, 9.0, {"m2": 11.0})
@@ -42,4 +43,4 @@ def test_facts_are_outdated_if_an_unreachable_host_has_answered_since() -> None:
 
 
 def test_facts_from_before_the_start_of_a_command_are_outdated() -> None:
-    assert is_visit_outdated(unreachable().model_copy(update={"began": 10.0, "ended": 12.0}), 13.0, {})
+    assert is_visit_outdated(copy_with(unreachable(), began=10.0, ended=12.0), 13.0, {})

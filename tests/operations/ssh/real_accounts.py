@@ -10,6 +10,7 @@ from unittest.mock import patch
 
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.operations.apply import reconcile
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
@@ -67,8 +68,8 @@ class RealCluster:
 
     def desired(self, *users: DesiredUser) -> Desired:
         keys = {"authentication": True, "users": users, "unused_password": SecretStr("unused")}
-        limits = self.base.limits.model_copy(update={"observe": 60})
-        return self.base.model_copy(update=keys | {"limits": limits} | self.keys)
+        limits = copy_with(self.base.limits, observe=60)
+        return copy_with(self.base, **keys | {"limits": limits} | self.keys)
 
     def observe(self, *users: DesiredUser) -> tuple[Observation, Desired]:
         desired = self.desired(*users)

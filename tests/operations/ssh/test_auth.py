@@ -11,6 +11,7 @@ from threading import Thread
 import asyncssh
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh import auth
 from etcd_cluster.operations.ssh.connections import Connections
@@ -114,7 +115,7 @@ def test_the_error_for_a_user_without_sudo_has_a_fix(tmp_path: Path, monkeypatch
 
     async def run() -> None:
         async with server(HOST) as port:
-            way = access(port, HOST, private(USER)).model_copy(update={"user": "plain"})
+            way = copy_with(access(port, HOST, private(USER)), user="plain")
             with pytest.raises(
                 UnreachableError, match=r"plain cannot use sudo without a password: allow this in sudoers"
             ):

@@ -9,6 +9,7 @@ from typing import Any
 import asyncssh
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
@@ -35,7 +36,7 @@ def put(place: Path, text: str) -> None:
 def with_host(use: Callable[[Connections], Coroutine[Any, Any, None]], user: str = "root") -> None:
     async def run() -> None:
         async with server(HOST) as port:
-            way = access(port, HOST, private(USER)).model_copy(update={"user": user})
+            way = copy_with(access(port, HOST, private(USER)), user=user)
             target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
             async with Connections((target,), DesiredLimits(), patience=0) as hosts:
                 await use(hosts)
@@ -103,7 +104,7 @@ def test_a_sudo_that_fails_before_the_script_is_sent_is_not_reported_as_an_unrea
     async def run() -> None:
         keys = {"server_host_keys": [HOST], "authorized_client_keys": asyncssh.import_authorized_keys(public(USER))}
         async with asyncssh.listen(LOOPBACK, 0, server_factory=EndsAtOnce, **keys) as listener:
-            way = access(listener.get_port(), HOST, private(USER)).model_copy(update={"user": "admin"})
+            way = copy_with(access(listener.get_port(), HOST, private(USER)), user="admin")
             target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
             async with Connections((target,), DesiredLimits(), patience=0) as hosts:
                 await start(hosts, "m1", Script("clock"))

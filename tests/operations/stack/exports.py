@@ -2,6 +2,7 @@
 
 import json
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.desired import Desired
 
 
@@ -19,9 +20,9 @@ def exported(newest: Desired | None, *identities: str) -> dict[str, object]:
 
 def through(wanted: Desired, user: str) -> Desired:
     """The same with another SSH user for all hosts."""
-    members = [w.model_copy(update={"host": w.host.model_copy(update={"user": user})}) for w in wanted.members]
-    return wanted.model_copy(update={"members": tuple(members)})
+    members = [copy_with(w, host=copy_with(w.host, user=user)) for w in wanted.members]
+    return copy_with(wanted, members=tuple(members))
 
 
 def only(wanted: Desired, *names: str) -> Desired:
-    return wanted.model_copy(update={"members": tuple(wanted.target(name) for name in names)})
+    return copy_with(wanted, members=tuple(wanted.target(name) for name in names))

@@ -7,6 +7,7 @@ from typing import Any
 import asyncssh
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.backups import last_backup
 from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.errors import RefusalError
@@ -77,7 +78,7 @@ def test_a_removed_member_gets_the_configured_key_and_keeps_its_recorded_user() 
 def test_the_key_of_a_vm_is_not_in_the_configuration() -> None:
     spec = parse_spec(printed(), "c")
     assert spec
-    vm = recorded(private_key="made by Pulumi").model_copy(update={"data_volume": True})
+    vm = copy_with(recorded(private_key="made by Pulumi"), data_volume=True)
     assert configured_login(vm, spec) == vm.host
 
 
@@ -100,7 +101,7 @@ def test_a_member_does_not_leave_if_it_cannot_join_again_with_the_new_release() 
     with pytest.raises(RefusalError, match=r"m2 cannot join with etcd 3\.7\.3, because the other members run 3\.6"):
         asyncio.run(leave_cluster("m2", with_configuration(place.wanted, "m2", spec), place))
     assert "m2" in place.listed
-    gone = with_configuration(place.wanted, "m2", spec).model_copy(update={"returning": ""})
+    gone = copy_with(with_configuration(place.wanted, "m2", spec), returning="")
     asyncio.run(leave_cluster("m2", gone, place))
     assert "m2" not in place.listed
 

@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.clusters import COMPONENT
 from etcd_cluster.operations.stack.roster import read_roster
@@ -17,8 +18,8 @@ EVENTS = wanted("events")
 
 def vacate(state: Desired, name: str, modified: str, **login: object) -> dict[str, Any]:
     member = state.target(name)
-    member = member.model_copy(update={"host": member.host.model_copy(update=login)})
-    stdin = state.model_copy(update={"members": (member,)}).model_dump_json()
+    member = copy_with(member, host=copy_with(member.host, **login))
+    stdin = copy_with(state, members=(member,)).model_dump_json()
     return {
         "urn": f"{URN}{COMPONENT}${export.EXISTING_HOST}{state.cluster}-{name}-vacate",
         "parent": f"{URN}{COMPONENT}::{state.cluster}",

@@ -1,5 +1,6 @@
 """Commands for one member get the current values from the stack."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack.roster import with_newest_state
 from tests.operations.stack.exports import exported, only, through
 from tests.operations.targets import desired
@@ -25,16 +26,16 @@ def test_commands_with_only_their_own_member_get_the_other_members() -> None:
 
 def test_a_deleted_machine_does_not_get_the_login_of_a_new_machine_at_its_address() -> None:
     newest = through(desired(3), "new")
-    reinstalled = newest.members[1].host.model_copy(update={"host_key": "ssh-ed25519 BBBB"})
-    members = (newest.members[0], newest.members[1].model_copy(update={"host": reinstalled}), newest.members[2])
-    told = exported(newest.model_copy(update={"members": members}))
+    reinstalled = copy_with(newest.members[1].host, host_key="ssh-ed25519 BBBB")
+    members = (newest.members[0], copy_with(newest.members[1], host=reinstalled), newest.members[2])
+    told = exported(copy_with(newest, members=members))
     assert with_newest_state(desired(3), "m2", told).target("m2") == desired(3).target("m2")
     assert with_newest_state(desired(3), "m1", told).target("m2").host == reinstalled
 
 
 def test_a_vm_that_is_not_in_the_state_any_more_is_gone() -> None:
-    own = desired(1).members[0].model_copy(update={"host_identity": "uuid", "data_volume": True})
-    alone = desired(1).model_copy(update={"members": (own,)})
+    own = copy_with(desired(1).members[0], host_identity="uuid", data_volume=True)
+    alone = copy_with(desired(1), members=(own,))
     assert not with_newest_state(alone, "m1", exported(None, "uuid")).vm_deleted
     assert with_newest_state(alone, "m1", exported(None, "another")).vm_deleted
     assert not with_newest_state(alone, "m1", exported(None)).vm_deleted, "the state has no resources with IDs"
@@ -44,6 +45,6 @@ def test_a_vm_that_is_not_in_the_state_any_more_is_gone() -> None:
 
 
 def test_a_host_is_in_the_roster_once_although_a_refused_run_has_recorded_another_name_for_it() -> None:
-    renamed = only(desired(3), "m1", "m3").with_members([desired(3).target("m2").model_copy(update={"name": "x2"})])
+    renamed = only(desired(3), "m1", "m3").with_members([copy_with(desired(3).target("m2"), name="x2")])
     assert with_newest_state(renamed, "x2", exported(desired(3))).names == ("m1", "m3", "x2")
     assert with_newest_state(renamed, "m1", exported(desired(3))).names == ("m1", "m3", "m2")

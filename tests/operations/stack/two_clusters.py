@@ -3,6 +3,7 @@
 import json
 from typing import Any
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack.clusters import COMMAND, COMPONENT, STASH, Resource
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.targets import desired
@@ -14,8 +15,8 @@ STACK = f"{URN}pulumi:pulumi:Stack::p-s"
 def wanted(cluster: str, size: int = 3, *, by_name: bool = True) -> Desired:
     """The user of each login is the name of the cluster."""
     plain = desired(size)
-    members = [w.model_copy(update={"host": w.host.model_copy(update={"user": cluster})}) for w in plain.members]
-    return plain.model_copy(update={"cluster": cluster, "by_name": by_name, "members": tuple(members)})
+    members = [copy_with(w, host=copy_with(w.host, user=cluster)) for w in plain.members]
+    return copy_with(plain, cluster=cluster, by_name=by_name, members=tuple(members))
 
 
 def _parts(state: Desired, parent: str, types: str, sentinel: str, modified: str) -> list[Resource]:

@@ -1,9 +1,10 @@
+from etcd_cluster.etcd.copies import copy_with
 from tests.operations.targets import desired
 
 
 def test_a_copy_with_other_members_has_no_cached_values_of_the_former_members() -> None:
     three = desired(3)
     assert len(three.voters) == 3
-    two = three.model_copy(update={"members": three.members[:2]})
+    two = copy_with(three, members=three.members[:2])
     assert [member.name for member in two.voters] == ["m1", "m2"]
     assert three == desired(3)

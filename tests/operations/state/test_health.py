@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.observe import wait
 from etcd_cluster.operations.state.health import disagreements, health_issues
@@ -14,7 +15,7 @@ from tests.operations.world import world
 
 
 def with_served(seen: Observation, name: str, *served: ServedCertificate) -> Observation:
-    fresh = seen[name].model_copy(update={"served": served})
+    fresh = copy_with(seen[name], served=served)
     return Observation(hosts=tuple(fresh if host.name == name else host for host in seen.hosts))
 
 
@@ -84,7 +85,7 @@ def test_a_wrong_certificate_of_a_healthy_member_is_a_health_issue(
 def test_a_member_that_does_not_answer_has_no_issue_with_its_certificate() -> None:
     seen, wanted = confirmed()
     seen = with_served(seen, "m2", ServedCertificate(port="client", serial="", wanted="0B"))
-    mute = seen["m2"].model_copy(update={"status": None, "complaint": "context deadline exceeded"})
+    mute = copy_with(seen["m2"], status=None, complaint="context deadline exceeded")
     hosts = tuple(mute if host.name == "m2" else host for host in seen.hosts)
     [issue] = health_issues(Observation(hosts=hosts), wanted)
     assert "does not answer clients" in issue.headline

@@ -1,5 +1,6 @@
 """The member list compared with the hosts."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.members.join import plan_join
 from etcd_cluster.operations.plan.steps import AddLearner, PromoteLearner, RecordNewMember, RemoveMember
 from etcd_cluster.operations.state.observed import InitialSettings
@@ -20,6 +21,6 @@ def test_a_learner_is_not_lost_if_its_host_was_observed_before_its_data_and_the_
         "initial": InitialSettings(state="existing", token=token, cluster=cluster),
     }
     assert kinds(plan_join(changed(seen, "m2", **started), wanted, "m2")) == [PromoteLearner, RecordNewMember]
-    again = UNITS[1].model_copy(update={"restarts": 1})
+    again = copy_with(UNITS[1], restarts=1)
     steps = plan_join(changed(seen, "m2", **started | {"unit": again}), wanted, "m2")
     assert kinds(steps)[:2] == [RemoveMember, AddLearner], "etcd has restarted and still has no data"

@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table
 from etcd_cluster.operations.state.desired import DesiredPreflight
@@ -13,7 +14,7 @@ from tests.operations.symptoms import with_status
 @pytest.mark.parametrize(("size", "warned"), [((80 << 20) - 1, False), (80 << 20, True)])
 def test_a_database_gets_a_warning_from_80_percent_of_its_quota_on(size, warned):
     seen, desired = confirmed()
-    desired = desired.model_copy(update={"preflight": DesiredPreflight(quota=100 << 20)})
+    desired = copy_with(desired, preflight=DesiredPreflight(quota=100 << 20))
     status = build_status(with_status(seen, "m2", db_size=size), {}, desired)
     assert ("warning: the database of m2 has 80 MiB, which is 80 % of settings.quota" in status_table(status)) == warned
     assert ("free-space --stack s" in status_table(status)) == warned
@@ -31,6 +32,6 @@ def test_a_member_that_defragments_is_not_taken_for_a_broken_one():
 @pytest.mark.parametrize(("disk", "free", "warned"), [(1000, 99, True), (1000, 100, False), (100_000, 200, False)])
 def test_a_nearly_full_disk_gets_a_warning_unless_it_still_has_room_for_twice_the_quota(disk, free, warned):
     seen, desired = confirmed()
-    desired = desired.model_copy(update={"preflight": DesiredPreflight(quota=100 << 20)})
+    desired = copy_with(desired, preflight=DesiredPreflight(quota=100 << 20))
     text = status_table(build_status(changed(seen, "m2", disk_size=disk << 20, disk_free=free << 20), {}, desired))
     assert (f"warning: m2: only {free} MiB of {disk} MiB are free" in text) == warned

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state.fixes import Fix, Repair, Way
 from tests.operations.walk import client_hosts
@@ -98,7 +99,7 @@ def _advised(world: World, outcome: Outcome) -> list[Work]:
 def _first_possible(world: World, outcome: Outcome, fix: Fix) -> list[Work] | None:
     for way in fix:
         if _applies(world, way) and (works := _works(world, outcome, way)) is not None:
-            world.history.append(f"> {way.model_copy(update={'when': '', 'note': ''})}".strip())
+            world.history.append(f"> {copy_with(way, when='', note='')}".strip())
             return works
     return None
 

@@ -16,6 +16,7 @@ import pulumi
 
 from etcd_cluster.components.cluster import probe
 from etcd_cluster.components.pki.rotation import RolloutResult, phase_after_run
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.departures import check_departures
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer
@@ -75,7 +76,7 @@ class Up:
             self.phase = {}
         delivered = json.loads(self.stack.rollout.stdout).get(DELIVERED, {}) if self.stack.rollout else {}
         self.desired = Desired.model_validate(self.wanted | self.phase | {"delivered": delivered})
-        self.known = self.desired.model_copy(update={"known_cluster": self.stack.cluster_id})
+        self.known = copy_with(self.desired, known_cluster=self.stack.cluster_id)
         self.leaving: frozenset[str] = frozenset()
         self.is_checked = self.is_takeover  # whose hosts these are
         self.warning: Fix = ()  # the advice of the preview, if `status` cannot read the stack yet

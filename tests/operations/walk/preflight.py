@@ -1,5 +1,6 @@
 """The preflight of a walk. Simulated hosts pass every check, so it finds only unreachable hosts."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings, blocking_errors, preflight_refusal
 from etcd_cluster.operations.preflight.facts import HostVisit
 from etcd_cluster.operations.preflight.gather import _unreachable_host
@@ -14,9 +15,9 @@ def run_preflight(run: Run, desired: Desired, member: str) -> None:
     if not visit.unreachable:
         return
     existing = tuple(one.name for one in desired.members if not one.data_volume)
-    all_existing = desired.preflight.model_copy(update={"existing": existing})
-    desired = desired.model_copy(update={"preflight": all_existing})
-    findings = all_findings(desired, visit.model_copy(update={"hosts": {}}))
+    all_existing = copy_with(desired.preflight, existing=existing)
+    desired = copy_with(desired, preflight=all_existing)
+    findings = all_findings(desired, copy_with(visit, hosts={}))
     if blocking_errors(findings, desired, visit, {member}):
         raise preflight_refusal(findings, desired, visit, member)
 
@@ -30,4 +31,4 @@ def _visit(run: Run, desired: Desired) -> HostVisit:
             unreachable[name] = _unreachable_host(error)
         else:
             hosts[name] = facts(name, "mark identity.json" * bool(machine.identity), "ours 1" * bool(machine.running))
-    return look().model_copy(update={"gathered_by": "", "hosts": hosts, "unreachable": unreachable})
+    return copy_with(look(), gathered_by="", hosts=hosts, unreachable=unreachable)

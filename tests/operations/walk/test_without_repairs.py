@@ -54,7 +54,7 @@ CASES = {
     "the plan waits for damaged data": Case(
         events.data_are_damaged,
         0,
-        {"plan.rollout.damage_cause": lambda *_: None, "plan.preview._issues_for_a_person": lambda *_: []},
+        {"plan.rollout.rollout.damage_cause": lambda *_: None, "plan.preview._issues_for_a_person": lambda *_: []},
         "law 4: the plan is to wait",
     ),
     "hosts of another stack are not recognised": Case(
@@ -66,7 +66,7 @@ CASES = {
     "a stopped member counts as healthy": Case(
         events.etcd_is_stopped,
         0,
-        {"state.health._cause": lambda *_: None, "plan.rollout.can_start": lambda *_: False},
+        {"state.health._cause": lambda *_: None, "plan.rollout.rollout.can_start": lambda *_: False},
         "law 2",
     ),
 }

@@ -15,6 +15,7 @@ from typing import Any
 from unittest.mock import patch
 
 from etcd_cluster.components.cluster import probe
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members import guard
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.operations.observe.wait import wait_until
@@ -56,7 +57,7 @@ class UpOnVms(Up):
     def look(self) -> probe.ProbeResult:
         """A new member has no login before the run has created its host key."""
         existing = tuple(member for member in self.desired.members if member.name in self.stack.vms)
-        seen = asyncio.run(probe.observe_now(self.desired.model_copy(update={"members": existing})))
+        seen = asyncio.run(probe.observe_now(copy_with(self.desired, members=existing)))
         recreated = frozenset(one.name for one in self.configuration.members if self._gets_domain(one))
         return probe.ProbeResult(desired=self.desired, recreated=recreated, observation=seen)
 
@@ -92,7 +93,7 @@ class UpOnVms(Up):
         # Only the rollout gets the identities of all machines.
         self.wanted = self.wanted | {"members": list(map(self._with_identity, self.wanted["members"]))}
         members = Desired.model_validate(self.wanted).members
-        self.desired = self.desired.model_copy(update={"members": members})
+        self.desired = copy_with(self.desired, members=members)
 
     def _with_identity(self, member: dict[str, Any]) -> dict[str, Any]:
         return member | {"host_identity": self.stack.vms[member["name"]].domain}

@@ -4,6 +4,7 @@ import json
 from functools import partial
 from typing import NoReturn
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.operations.apply.adoption.checks import (
     ask_former,
@@ -122,7 +123,7 @@ async def _finish(
 async def _give_back(name: str, former: FormerEtcd, desired: Desired, hosts: Hosts) -> None:
     await hosts.run(name, Script("adoption_give_back", _former_variables(former, desired)))
     # The stack that gives a member back has not lost it to another one.
-    await wait_healthy(desired.model_copy(update={"known_cluster": ""}), hosts, "step")
+    await wait_healthy(copy_with(desired, known_cluster=""), hosts, "step")
 
 
 async def _fail_after_giving_back(

@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.accounts import apply_account_step, can_log_in
 from etcd_cluster.operations.apply.client_hosts.update import update_client
 from etcd_cluster.operations.errors import OperationError
@@ -59,9 +60,9 @@ def _with_password(desired: Desired, name: str, password: SecretStr) -> Desired:
     """The desired state with only this client."""
     [user] = [user for user in desired.users if user.name == name]
     [client] = [client for client in desired.declared if client.name == name]
-    user = user.model_copy(update={"password": password})
-    client = client.model_copy(update={"files": {**client.files, PASSWORD: password}})
-    return desired.model_copy(update={"users": (user,), "declared": (client,)})
+    user = copy_with(user, password=password)
+    client = copy_with(client, files={**client.files, PASSWORD: password})
+    return copy_with(desired, users=(user,), declared=(client,))
 
 
 @dataclass
@@ -85,7 +86,7 @@ class _PasswordRollback:
             return
         seen = await with_client_hosts(self.seen, self.former, self.hosts)
         for update in self.updated:
-            back = update.model_copy(update={"files": (PASSWORD,), "reason": "the former password"})
+            back = copy_with(update, files=(PASSWORD,), reason="the former password")
             print_progress(str(back))
             try:
                 await update_client(back, seen, self.former, self.hosts)

@@ -3,6 +3,7 @@
 import json
 from typing import NamedTuple
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.operations.errors import ChangedError
@@ -69,8 +70,8 @@ def _prepare_recording(
     }
     members = initial_cluster(desired.voters)
     initial = InitialSettings(state="existing", token=token, cluster=members)
-    changes = {"identity": identity, "initial": initial, "last_good": last_good}
-    return _Recording(Script("record_member", variables), host.model_copy(update=changes))
+    recorded = copy_with(host, identity=identity, initial=initial, last_good=last_good)
+    return _Recording(Script("record_member", variables), recorded)
 
 
 def _last_good_revision(host: ObservedHost, desired: Desired) -> str | None:

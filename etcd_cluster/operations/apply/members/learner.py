@@ -1,5 +1,6 @@
 """Promotes a learner to a voter when it has received the data of the cluster."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import NotHealthyError, ScriptError
 from etcd_cluster.operations.observe.cluster import observe, received_mebibytes
 from etcd_cluster.operations.observe.wait import wait_until
@@ -80,6 +81,6 @@ async def _not_promoted_error(
     if issue is None:
         return NotHealthyError(heading, way(AGAIN))
     if not issue.fix:
-        issue = issue.model_copy(update={"fix": (way(repair_action([issue])),)})
+        issue = copy_with(issue, fix=(way(repair_action([issue])),))
     fix = way(repair_action([issue]), AGAIN)
     return NotHealthyError(f"{heading}{issue}\n", fix, issues=[issue])

@@ -3,6 +3,7 @@
 from functools import partial
 from typing import NoReturn
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.rollout.upgrade import check_before_upgrade
 from etcd_cluster.operations.apply.scripts import switch_script
 from etcd_cluster.operations.errors import NotHealthyError
@@ -60,7 +61,7 @@ async def roll_member(
     await hosts.run(name, Script("mark_last_good", {"REVISION": target.revision.id}))
     if checked != desired:  # the observation does not have all members
         return None
-    return healthy.with_hosts(healthy[name].model_copy(update={"last_good": target.revision.id}))
+    return healthy.with_hosts(copy_with(healthy[name], last_good=target.revision.id))
 
 
 async def _record_running_revision(host: ObservedHost, hosts: Hosts) -> ObservedHost:
@@ -68,7 +69,7 @@ async def _record_running_revision(host: ObservedHost, hosts: Hosts) -> Observed
     if host.current is None or host.running != host.current or host.last_good == host.current:
         return host
     await hosts.run(host.name, Script("mark_last_good", {"REVISION": host.current}))
-    return host.model_copy(update={"last_good": host.current, "last_good_release": host.release})
+    return copy_with(host, last_good=host.current, last_good_release=host.release)
 
 
 def _issues_after_switch(

@@ -5,6 +5,7 @@ import json
 from argparse import SUPPRESS, ArgumentParser
 from dataclasses import dataclass
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge, follow_plan
 from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
 from etcd_cluster.operations.commands.shared.declaration import (
@@ -63,7 +64,7 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
 async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
     await hosts.lock(desired.names)
     recorded = await asyncio.to_thread(export.read_desired, stack, desired.cluster)
-    if recorded.model_copy(update={"departed": desired.departed}) != desired:
+    if copy_with(recorded, departed=desired.departed) != desired:
         raise RefusalError(
             f"another run changed the desired state of {stack} after this command had read it.",
             way(Command(arguments=("status",), stack=stack), AGAIN),
@@ -82,7 +83,7 @@ def with_departed(desired: Desired) -> Desired:
     roster = read_roster(desired)
     everyone = (*roster.members, *roster.departed)
     departed = tuple(member for member in everyone if member.name not in desired.names)
-    return desired.model_copy(update={"departed": departed})
+    return copy_with(desired, departed=departed)
 
 
 COMMAND = Subcommand(

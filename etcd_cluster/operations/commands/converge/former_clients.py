@@ -10,6 +10,7 @@ import json
 from collections.abc import AsyncIterator
 from contextlib import suppress
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.apply.step import apply_step
@@ -251,6 +252,7 @@ async def _read_journal(name: str, desired: Desired, hosts: Hosts) -> set[Reject
 
 def _trial_script(name: str, revision: Revision) -> Script:
     """A script for the copy of this revision that only this phase uses."""
-    names = {"credentials": f"{revision.credentials}-new", "restart": f"{revision.restart}-new"}
-    values = revision.model_copy(update=names).variables
-    return Script(name, {"FORMER": revision.credentials, **values})
+    trial = copy_with(
+        revision, credentials=f"{revision.credentials}-new", restart=f"{revision.restart}-new"
+    )
+    return Script(name, {"FORMER": revision.credentials, **trial.variables})

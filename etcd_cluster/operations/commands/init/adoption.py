@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION, Version
 from etcd_cluster.operations.observe.cluster import observe
@@ -28,7 +29,7 @@ class FoundCluster:
 async def find_cluster(desired: Desired) -> FoundCluster | None:
     """None unless exactly one cluster answers. Then `pulumi preview` has the reason."""
     # With any ID to adopt, the members of other stacks are read too.
-    looking = desired.model_copy(update={"adopt": "any", "token_prefix": NO_PREFIX})
+    looking = copy_with(desired, adopt="any", token_prefix=NO_PREFIX)
     async with Connections(desired.members, desired.limits, patience=0) as hosts:
         formers = adoption_look.former_etcds(await observe(looking, hosts))
     answering = [former for former in formers.values() if former.cluster_id and former.members]

@@ -6,6 +6,7 @@ from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.evaluate import all_findings
@@ -40,7 +41,7 @@ async def preflight_findings(spec: ClusterSpec) -> list[Finding]:
     async with Uploads(desired.members, desired.limits, patience=0) as hosts:
         visit = await visit_hosts(desired, hosts)
         if spec.release.pushed:
-            visit = visit.model_copy(update={"failed_uploads": await hosts.failed(visit.hosts)})
+            visit = copy_with(visit, failed_uploads=await hosts.failed(visit.hosts))
     findings = list(all_findings(desired, visit))
     occupied = error(
         "leftovers",
@@ -49,7 +50,7 @@ async def preflight_findings(spec: ClusterSpec) -> list[Finding]:
     )
     for name, facts in visit.hosts.items():
         if (facts.is_running or facts.marks) and not spec.adopt:
-            findings.append(occupied.model_copy(update={"host": name}))
+            findings.append(copy_with(occupied, host=name))
     return findings
 
 

@@ -8,6 +8,7 @@ from typing import TypeVar
 
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.init import host_keys, identities
 from etcd_cluster.operations.commands.init.contact import (
     FirstConnections,
@@ -109,15 +110,15 @@ class Survey:
 
     def _login(self, host: Destination) -> SshAccess:
         password = self.passwords.get(host, self.sudo_password)
-        found = {
-            "host_key": self.trusted[host],
-            "private_key": self.keys[host].private_key,
-            "identity_file": self.keys[host].identity_file,
-            "agent": identities.common_agent(self.candidates),
-            "sudo_password": None if host.user == "root" else password,
-            "jump": self._login(host.jump) if host.jump else None,
-        }
-        return bare_access(host).model_copy(update=found)
+        return copy_with(
+            bare_access(host),
+            host_key=self.trusted[host],
+            private_key=self.keys[host].private_key,
+            identity_file=self.keys[host].identity_file,
+            agent=identities.common_agent(self.candidates),
+            sudo_password=None if host.user == "root" else password,
+            jump=self._login(host.jump) if host.jump else None,
+        )
 
     def _trust(self, presented: Mapping[Destination, PresentedKey]) -> None:
         host_keys.refuse_contradictions(presented)

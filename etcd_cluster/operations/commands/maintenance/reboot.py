@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.maintenance.options import ChosenMembersOptions
 from etcd_cluster.operations.commands.plan import show_steps
@@ -88,7 +89,7 @@ def _with_other_command(advice: Way, command: Command) -> Way:
     for place, action in enumerate(actions):
         if action == AGAIN:
             actions[place] = command
-    return advice.model_copy(update={"actions": tuple(actions)})
+    return copy_with(advice, actions=tuple(actions))
 
 
 COMMAND = Subcommand(

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Collection, Sequence
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.roster import observe_roster
 from etcd_cluster.operations.plan.members.departures import refuse_departed, refuse_replaced
@@ -37,11 +38,9 @@ async def check_departures(
 async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
     name = successor.name
     former = roster.target(name)
-    alone = roster.model_copy(update={"members": (successor,), "departed": ()})
+    alone = copy_with(roster, members=(successor,), departed=())
     seen = await _observe_now(alone)
-    is_same_place = (
-        successor.host.model_copy(update={"host_key": former.host.host_key}) == former.host
-    )
+    is_same_place = copy_with(successor.host, host_key=former.host.host_key) == former.host
     if is_same_place and seen.has_other_host_key(name):
         raise RefusalError(
             f"members.{name}.host_key is not a key of this host, "

@@ -3,6 +3,7 @@
 import json
 from collections.abc import Collection, Sequence
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.machine import (
     read_healthy_urls,
     require_all_members,
@@ -135,7 +136,7 @@ async def _with_data_size(
     def with_size(issue: HealthIssue) -> HealthIssue:
         if issue.member != name:
             return issue
-        return issue.model_copy(update={"words": issue.words + size})
+        return copy_with(issue, words=issue.words + size)
 
     return tuple(map(with_size, issues))
 
@@ -160,7 +161,7 @@ def _refresh(options: MemberOptions, desired: Desired) -> Desired:
     """Its own login is of this run, and so newer than the one in the state."""
     roster = read_roster(desired, options.member)
     others = [member for member in roster.members if member.name != options.member]
-    return roster.model_copy(update={"members": (desired.target(options.member), *others)})
+    return copy_with(roster, members=(desired.target(options.member), *others))
 
 
 COMMAND = Subcommand(

@@ -3,6 +3,7 @@
 They observe the member's own host first, and the other hosts only if that is not enough.
 """
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -13,7 +14,7 @@ from etcd_cluster.operations.state.unreachable import host_problem
 
 def with_only_members(desired: Desired, *names: str) -> Desired:
     """The desired state without all other members."""
-    return desired.model_copy(update={"members": tuple(map(desired.target, names))})
+    return copy_with(desired, members=tuple(map(desired.target, names)))
 
 
 def require_all_members(desired: Desired) -> None:

@@ -2,6 +2,7 @@
 
 from itertools import count
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import MAX_SURPRISES, SURPRISE_PAUSE
 from etcd_cluster.operations.commands.members.machine import (
     not_stopped_text,
@@ -87,7 +88,7 @@ async def _with_links_of(
     healthy = [member.name for member in desired.voters if member.client_url in healthy_urls]
     others = with_only_members(desired, *(name for name in healthy if not is_checked(seen, name)))
     more = await observe(others, hosts, desired.limits.observe)
-    wider = seen.model_copy(update={"hosts": (*seen.hosts, *more.hosts)})
+    wider = copy_with(seen, hosts=(*seen.hosts, *more.hosts))
     return await with_links(wider, desired, hosts)
 
 

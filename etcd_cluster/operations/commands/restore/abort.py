@@ -3,6 +3,7 @@
 import json
 from contextlib import suppress
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.restore.client_hosts import finish_clients
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
@@ -71,7 +72,7 @@ async def _wait_for_members(names: set[str], desired: Desired, hosts: Hosts) -> 
         return tuple(issue for issue in health_issues(seen, desired) if issue.member in awaited)
 
     print_progress("waiting for the former members")
-    limits = desired.limits.model_copy(update={"step": min(desired.limits.step, PATIENCE)})
-    impatient = desired.model_copy(update={"limits": limits})
+    limits = copy_with(desired.limits, step=min(desired.limits.step, PATIENCE))
+    impatient = copy_with(desired, limits=limits)
     with suppress(NotHealthyError):
         await wait_healthy(impatient, hosts, "step", issues_without_quorum)

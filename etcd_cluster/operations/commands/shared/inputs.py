@@ -2,6 +2,7 @@
 
 from functools import partial
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import Options
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import SUBJECT
@@ -33,12 +34,12 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
 
 def _parse_stdin(stdin: str) -> Desired:
     desired = export.parse_desired(stdin)
-    previous_output = {
-        "known_cluster": previous_text("cluster_id") or desired.known_cluster,
-        "delivered": export.parse_delivered(previous_value(DELIVERED)),
-        "last_machine": previous_text("host_identity"),
-    }
-    return desired.model_copy(update=previous_output)
+    return copy_with(
+        desired,
+        known_cluster=previous_text("cluster_id") or desired.known_cluster,
+        delivered=export.parse_delivered(previous_value(DELIVERED)),
+        last_machine=previous_text("host_identity"),
+    )
 
 
 def _check_cluster(desired: Desired, typed: str) -> None:

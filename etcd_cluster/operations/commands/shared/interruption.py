@@ -3,6 +3,7 @@
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions
 from etcd_cluster.operations.plan.unreachable import ALLOW_INTERRUPTION
 from etcd_cluster.operations.state.desired import Desired
@@ -23,4 +24,4 @@ class InterruptionOptions(CommandOptions):
 
     def with_consent(self, desired: Desired) -> Desired:
         """The desired state for the planner."""
-        return desired.model_copy(update={"may_interrupt": self.allow_interruption})
+        return copy_with(desired, may_interrupt=self.allow_interruption)

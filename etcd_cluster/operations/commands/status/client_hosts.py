@@ -2,6 +2,7 @@
 
 from datetime import datetime
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.client_hosts.order import client_problems
 from etcd_cluster.operations.plan.client_hosts.problems import ClientProblem
 from etcd_cluster.operations.plan.client_hosts.updates import observed_pairs
@@ -76,15 +77,14 @@ def _host_status(
     if host.unreachable:
         return status
     outdated = outdated_files(host, target)
-    return status.model_copy(
-        update={
-            "files_current": not outdated and not host.is_unchecked,
-            "outdated_files": outdated,
-            "endpoints_current": _has_current_endpoints(target, host, desired),
-            "endpoints": host.endpoints,
-            "expires": host.expires,
-            "api_server": _api_server_state(host) if target.is_kubeadm else "",
-        }
+    return copy_with(
+        status,
+        files_current=not outdated and not host.is_unchecked,
+        outdated_files=outdated,
+        endpoints_current=_has_current_endpoints(target, host, desired),
+        endpoints=host.endpoints,
+        expires=host.expires,
+        api_server=_api_server_state(host) if target.is_kubeadm else "",
     )
 
 

@@ -4,6 +4,7 @@ import asyncio
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -49,7 +50,7 @@ async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) ->
     status, edits = await asyncio.gather(
         read_status(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
     )
-    status = status.model_copy(update={"edits": edits})
+    status = copy_with(status, edits=edits)
     if options.html:
         write_page(options.html, status)
     code = 0 if status.as_desired else NOT_AS_DESIRED

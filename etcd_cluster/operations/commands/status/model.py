@@ -7,6 +7,7 @@ from operator import not_
 
 from pydantic import Field
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.rejections import rejected_clients
 from etcd_cluster.operations.commands.status.accounts import (
     AuthenticationStatus,
@@ -133,8 +134,8 @@ async def read_status_and_accounts(
         rejected_clients(desired, hosts),
     )
     authentication = await read_authentication(seen, inspections, desired, hosts)
-    seen = seen.model_copy(update={"authentication": authentication})
-    status = build_status(seen, inspections, desired).model_copy(update={"rejected": rejected})
+    seen = copy_with(seen, authentication=authentication)
+    status = copy_with(build_status(seen, inspections, desired), rejected=rejected)
     accounts = authentication.accounts if authentication else None
     return status, accounts or Accounts()
 
@@ -158,7 +159,7 @@ def build_status(
     return ClusterStatus(
         cluster=desired.cluster,
         state=_first_line(seen, desired),
-        preview=planned.model_copy(update={"fix": fix}),
+        preview=copy_with(planned, fix=fix),
         members=members,
         clients=desired.clients,
         client_hosts=client_hosts,
@@ -204,7 +205,7 @@ def _with_findings(
     """The preview with a fix for what only `status` finds, if the plan has nothing to do."""
     # `pulumi up` alone would get 'permission denied' too.
     if is_locked_out and planned.fix in {(), (way(UP),)}:
-        return planned.model_copy(update={"fix": UNLOCK})
+        return copy_with(planned, fix=UNLOCK)
     if planned.fix:
         return planned
     for member in members:
@@ -212,7 +213,7 @@ def _with_findings(
         if member.changed and member.fix:
             repair = way(Repair(members=(member.name,)))
             advice = f"{member.name}: {member.fix[0]}"
-            return planned.model_copy(update={"fix": (repair,), "advice": advice})
+            return copy_with(planned, fix=(repair,), advice=advice)
     return planned
 
 
@@ -244,38 +245,40 @@ def _member_status(
     host = seen.reached.get(target.name)
     if host is None:
         return member
-    member = member.model_copy(update=_host_values(host, target, inspection))
-    return member.model_copy(update=_etcd_values(host, seen))
+    member = _with_host_values(member, host, target, inspection)
+    return _with_etcd_values(member, host, seen)
 
 
-def _host_values(
-    host: ObservedHost, target: DesiredMember, inspection: Inspection
-) -> dict[str, object]:
-    """The fields of MemberStatus that every reachable host has."""
-    return {
-        "unit": f"{host.unit.active}/{host.unit.sub}",
-        "revision": host.current or "",
-        "running": host.running or "",
-        "outdated": is_outdated(host, target),
-        "quota": inspection.quota,
-        "uptime": host.clock - inspection.since if inspection.since else None,
-        "certificates": inspection.certificates,
-        "changed": inspection.changed,
-        "held": inspection.held,
-    }
+def _with_host_values(
+    member: MemberStatus, host: ObservedHost, target: DesiredMember, inspection: Inspection
+) -> MemberStatus:
+    """With the fields that every reachable host has."""
+    return copy_with(
+        member,
+        unit=f"{host.unit.active}/{host.unit.sub}",
+        revision=host.current or "",
+        running=host.running or "",
+        outdated=is_outdated(host, target),
+        quota=inspection.quota,
+        uptime=host.clock - inspection.since if inspection.since else None,
+        certificates=inspection.certificates,
+        changed=inspection.changed,
+        held=inspection.held,
+    )
 
 
-def _etcd_values(host: ObservedHost, seen: Observation) -> dict[str, object]:
-    """The fields of MemberStatus that etcd reports; none if it does not answer."""
+def _with_etcd_values(member: MemberStatus, host: ObservedHost, seen: Observation) -> MemberStatus:
+    """With the fields that etcd reports; none if it does not answer."""
     if not host.status:
-        return {}
+        return member
     most_applied = max(status.applied for status in seen.statuses.values())
-    return {
-        "leader": host.is_leader,
-        "learner": host.status.learner,
-        "version": host.status.version,
-        "term": host.status.term,
-        "lag": most_applied - host.status.applied,
-        "db_size": host.status.db_size,
-        "alarms": reported_alarms(host.status),
-    }
+    return copy_with(
+        member,
+        leader=host.is_leader,
+        learner=host.status.learner,
+        version=host.status.version,
+        term=host.status.term,
+        lag=most_applied - host.status.applied,
+        db_size=host.status.db_size,
+        alarms=reported_alarms(host.status),
+    )

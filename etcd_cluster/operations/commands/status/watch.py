@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from datetime import datetime
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
 from etcd_cluster.operations.commands.shared.rejections import rejected_clients
 from etcd_cluster.operations.commands.status.accounts import read_authentication
@@ -90,10 +91,10 @@ class StatusView:
             self._authentication = await read_authentication(
                 seen, self._inspections, self.desired, hosts
             )
-        seen = seen.model_copy(update={"authentication": self._authentication})
+        seen = copy_with(seen, authentication=self._authentication)
         status = build_status(seen, self._inspections, self.desired)
         columns, lines = shutil.get_terminal_size()
-        status = status.model_copy(update={"rejected": self._rejected, "edits": self._edits})
+        status = copy_with(status, rejected=self._rejected, edits=self._edits)
         self.table = wide_table(status) if self._wide else status_table(status, min(columns, WIDTH))
         _write_now(frame(self.table, columns, lines))
 

@@ -7,6 +7,7 @@ from collections import defaultdict
 import yaml
 
 from etcd_cluster.etcd import paths
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.observe import parse
 from etcd_cluster.operations.observe.adoption.certificates import parse_certificate
 from etcd_cluster.operations.observe.adoption.process import parse_process
@@ -37,7 +38,7 @@ async def with_former_etcd(
         return host
     former = await _read_files(host.name, process, desired, hosts)
     if not (former.server and former.tools and process.etcdctl):
-        return host.model_copy(update={"former": former})
+        return copy_with(host, former=former)
 
     variables = {**request_variables(former, desired, host.name, seconds), "TEST_KEY": TEST_KEY}
     answers = await read_values(host.name, Script("adoption_ask", variables), desired, hosts)
@@ -45,20 +46,20 @@ async def with_former_etcd(
     entries = parse.parse_member_list(answers["members"]) if answers["read"] else None
     errors = [answers[f"{name}_error"] for name in ("status", "members", "read")]
     complaint = parse.parse_etcdctl_error(next(filter(None, errors), ""))
-    answered = {
-        "cluster_id": status.cluster_id if status else "",
-        "member_id": status.member_id if status else "",
-        "version": status.version if status else "",
-        "revision": host.running or "",
-        "members": _listed_members(answers["members"]),
-        "has_authentication": bool(answers["authentication"]) or is_denial("".join(errors)),
-        "is_denied": is_denial("".join(errors)),
-        "complaint": "" if entries else complaint,
-    }
-    changes: dict[str, object] = {"former": former.model_copy(update=answered)}
+    former = copy_with(
+        former,
+        cluster_id=status.cluster_id if status else "",
+        member_id=status.member_id if status else "",
+        version=status.version if status else "",
+        revision=host.running or "",
+        members=_listed_members(answers["members"]),
+        has_authentication=bool(answers["authentication"]) or is_denial("".join(errors)),
+        is_denied=is_denial("".join(errors)),
+        complaint="" if entries else complaint,
+    )
     if status and status.cluster_id == desired.adopt:
-        changes.update(status=status, entries=entries, complaint=answered["complaint"])
-    return host.model_copy(update=changes)
+        host = copy_with(host, status=status, entries=entries, complaint=former.complaint)
+    return copy_with(host, former=former)
 
 
 def request_variables(

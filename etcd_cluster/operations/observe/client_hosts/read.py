@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Sequence
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.observe.roster import observe_roster
@@ -30,7 +31,7 @@ async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -
     is_restoring = any(host.has_begun_restore for host in seen.hosts)
     readyz = DURING_RESTORE if is_restoring else READYZ_SECONDS
     observed = await _observe_all(desired, hosts, desired.limits.observe, readyz)
-    return seen.model_copy(update={"client_hosts": observed})
+    return copy_with(seen, client_hosts=observed)
 
 
 async def observe_with_clients(
@@ -44,7 +45,7 @@ async def observe_with_clients(
         observe_roster(desired, hosts, member_seconds),
         _observe_all(desired, hosts, seconds or desired.limits.observe),
     )
-    return await with_links(seen.model_copy(update={"client_hosts": observed}), desired, hosts)
+    return await with_links(copy_with(seen, client_hosts=observed), desired, hosts)
 
 
 async def _observe_all(
@@ -69,7 +70,7 @@ async def _observe_in_turns(
         turn = await asyncio.gather(*reads)
         observed += turn
         if all(host.unreachable and not host.is_unreadable for host in turn):
-            observed += [turn[0].model_copy(update={"name": one.name}) for one in waiting[AT_ONCE:]]
+            observed += [copy_with(turn[0], name=one.name) for one in waiting[AT_ONCE:]]
     return observed
 
 

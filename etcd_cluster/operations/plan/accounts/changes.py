@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.accounts.steps import (
     ChangePassword,
     DropPassword,
@@ -127,7 +128,7 @@ def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None
             lost.append(permission)
         elif kept.kind == READ and permission.kind == READ_AND_WRITE:
             requests.append(_grant_permission(role, kept))  # it replaces the former permission
-            lost.append(permission.model_copy(update={"kind": WRITE}))
+            lost.append(copy_with(permission, kind=WRITE))
     texts = [_rights_text(lost)] if lost else []
     for other in accounts.users.get(user.name, ()):
         if other not in _desired_roles(user):
@@ -153,7 +154,7 @@ def plan_deletion(accounts: Accounts, name: str) -> TakeRights:
 
 
 def _with_write(permission: Permission) -> Permission:
-    return permission.model_copy(update={"kind": READ_AND_WRITE})
+    return copy_with(permission, kind=READ_AND_WRITE)
 
 
 def _grant_permission(role: str, permission: Permission) -> str:

@@ -7,6 +7,7 @@ and without the header Accept the rights of that common name.
 import shlex
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.accounts.changes import plan_deletion
 from etcd_cluster.operations.plan.accounts.steps import TakeRights
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
@@ -31,7 +32,7 @@ def plan_served_deletions(observed: ObservedAccounts, desired: Desired) -> list[
     if observed.accounts is None or not (observed.has_gateway or desired.gateway_users):
         return []
     return [
-        plan_deletion(observed.accounts, name).model_copy(update={"reason": REASON})
+        copy_with(plan_deletion(observed.accounts, name), reason=REASON)
         for name in _served_users(observed, desired)
         if not _may_be_needed(name, observed, desired)
     ]

@@ -1,5 +1,6 @@
 """Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.adoption.accounts import refuse_former_accounts
 from etcd_cluster.operations.plan.adoption.look import former_etcds
 from etcd_cluster.operations.plan.adoption.refusals import refuse_release, refuse_takeover
@@ -52,7 +53,7 @@ def refuse_before_installation(seen: Observation, desired: Desired) -> Refusal |
     """The refusal that the plan will have when Pulumi has installed the release."""
     if not members_to_take_over(seen, desired):
         return None
-    seen = seen.with_hosts(*(host.model_copy(update={"missing": ()}) for host in seen.hosts))
+    seen = seen.with_hosts(*(copy_with(host, missing=()) for host in seen.hosts))
     planned = plan_adoption(seen, desired)
     return planned if isinstance(planned, Refusal) else None
 

@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from itertools import takewhile
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.accounts.order import refuse_unread
 from etcd_cluster.operations.plan.accounts.steps import (
     AccountStep,
@@ -129,7 +130,7 @@ def _with_updates(step: ChangePassword, steps: Plan, seen: Observation, desired:
     if not behind and any(PASSWORD in host.files for _, host in pairs):
         place = min(place, first_place(steps, is_change))  # the client is locked out now
     later = [one for one in steps[place:] if one != step and one not in updates]
-    return (*steps[:place], step.model_copy(update={"updates": tuple(updates)}), *later)
+    return (*steps[:place], copy_with(step, updates=tuple(updates)), *later)
 
 
 def password_notes(seen: Observation, desired: Desired) -> list[str]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.client_hosts.order import (
     is_serving,
     with_client_steps,
@@ -38,8 +39,8 @@ def with_steps_after_leaving(
     hosts = []
     for host in seen.client_hosts:
         endpoints = tuple(url for url in host.endpoints if url not in gone)
-        hosts.append(host.model_copy(update={"endpoints": endpoints}))
-    expected = seen.model_copy(update={"client_hosts": tuple(hosts)})
+        hosts.append(copy_with(host, endpoints=endpoints))
+    expected = copy_with(seen, client_hosts=tuple(hosts))
     return with_client_steps(planned, expected, desired)
 
 

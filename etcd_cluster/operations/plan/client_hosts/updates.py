@@ -4,6 +4,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.client_hosts import problems
 from etcd_cluster.operations.plan.client_hosts.problems import ClientProblem
 from etcd_cluster.operations.plan.client_hosts.steps import Reload, UpdateClient
@@ -61,7 +62,7 @@ def plan_updates(seen: Observation, desired: Desired, urls: Sequence[str]) -> Cl
             updates.problems.append(planned)
         elif planned:
             reason = _reason(planned, host, seen, desired)
-            updates.steps.append(planned.model_copy(update={"reason": reason}))
+            updates.steps.append(copy_with(planned, reason=reason))
     return updates
 
 

@@ -6,6 +6,7 @@ so each plan also gets the steps that this run has done.
 
 from collections.abc import Collection, Sequence
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.alarms import refuse_alarms
 from etcd_cluster.operations.plan.links import unless_links_block
@@ -46,7 +47,7 @@ def plan_defrag(
         if not (names and may_pause and can_leave_out(seen, without_quota(desired))):
             return refuse_any_change(seen, desired) or unreachable
         desired = without_unreachable(seen, desired)
-        seen = seen.model_copy(update={"unreachable": ()})
+        seen = copy_with(seen, unreachable=())
     if refusal := _refuse_unhealthy(seen, without_quota(desired)):
         return refusal
     return _one_at_a_time(Defragment, remaining_members(Defragment, names, done), seen)

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable, Mapping
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.plan.questions import quorum_of
 from etcd_cluster.operations.plan.refusals import (
@@ -208,7 +209,7 @@ def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: 
         f"{name} cannot be stopped: "
         f"no reachable host reports a cluster, but a cluster may need {name}.",
         issues,
-        REPAIR_FIRST.model_copy(update={"when": "the configuration has changed"}),
+        copy_with(REPAIR_FIRST, when="the configuration has changed"),
         way(Pulumi(arguments=("refresh",)), AGAIN, when="VMs were deleted"),
         _status_way(stack),
     )

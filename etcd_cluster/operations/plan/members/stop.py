@@ -5,6 +5,7 @@
 
 from collections.abc import Collection, Iterable
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.links import refuse_interruption
 from etcd_cluster.operations.plan.members import membership_refusals
 from etcd_cluster.operations.plan.questions import is_checked, names_of, quorum_of, voting_entries
@@ -42,7 +43,7 @@ def refuse_stop(
         return refuse_interruption(name, seen) if own_url in healthy_urls else None
     issues = _issues_of_others(name, seen, desired)
     refusal = membership_refusals.stopping_needed_member(name, size, healthy_others, issues)
-    return refusal.model_copy(update={"retryable": _is_join_expected(desired, voter_urls)})
+    return copy_with(refusal, retryable=_is_join_expected(desired, voter_urls))
 
 
 def can_stop(entry: Entry, entries: Collection[Entry], healthy_urls: Collection[str]) -> bool:

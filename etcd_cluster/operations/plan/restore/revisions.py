@@ -8,6 +8,7 @@ authorities and between two minor versions.
 
 from collections.abc import Mapping
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan.questions import names_of
 from etcd_cluster.operations.state.accounts import tools_user
@@ -30,10 +31,10 @@ def with_healthy_revisions(
             and _can_work(former, host, desired.member(target.name), snapshot_minor)
             and not _is_serving_desired(host, target)
         ):
-            members.append(target.model_copy(update={"revision": former.revision}))
+            members.append(copy_with(target, revision=former.revision))
         else:
             members.append(target)
-    restored = desired.model_copy(update={"members": tuple(members)})
+    restored = copy_with(desired, members=tuple(members))
     return _with_former_tools(restored, last_good)
 
 
@@ -46,7 +47,7 @@ def _with_former_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> 
         former = last_good.get(member.name)
         if former and former.revision == member.revision and not former.has_root_tools:
             tools.append(DesiredUser(name=tools_user(member.name), has_all=True))
-    return restored.model_copy(update={"users": (*restored.users, *tools)})
+    return copy_with(restored, users=(*restored.users, *tools))
 
 
 def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.alarms import plan_disarm, refuse_alarms
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
@@ -128,7 +129,7 @@ def _plan_without_unreachable(
     is_recorded = all(map(_is_recorded, seen.hosts)) and not _plan_new_ids(seen, desired)
     if not is_recorded or not can_leave_out(seen, desired) or plan_rebuilds(seen, desired):
         return refusal
-    others = without_unreachable(seen, desired).model_copy(update={"pause_after": 0})
+    others = copy_with(without_unreachable(seen, desired), pause_after=0)
     # Members are recorded only when all of them are healthy.
     steps = tuple(
         one for one in _plan_revisions(seen, others) if not isinstance(one, RecordMembers)
@@ -138,7 +139,7 @@ def _plan_without_unreachable(
     if all(_can_go_on(step, may_restart=may_restart) for step in steps):
         return steps or disarm
     problem = f"the change waits, because it restarts members and {refusal.problem}"
-    return refusal.model_copy(update={"problem": problem})
+    return copy_with(refusal, problem=problem)
 
 
 def _can_go_on(step: Step, *, may_restart: bool) -> bool:

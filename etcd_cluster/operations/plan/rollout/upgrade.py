@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from functools import lru_cache
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.upgrades import Obstacle, upgrade_obstacle
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.plan import refusals
@@ -31,7 +32,7 @@ def refuse_release(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if the cluster cannot change from the running release to the desired one."""
     running = _running_versions(seen)
     # Members that leave may be unhealthy: they are removed first.
-    tolerant = desired.model_copy(update={"leaving_urls": leaving_urls(seen, desired)})
+    tolerant = copy_with(desired, leaving_urls=leaving_urls(seen, desired))
     unhealthy = unhealthy_members(seen, tolerant)
     enabled_downgrade = downgrade_target(seen)
     for wanted in set(filter(None, map(_desired_version, desired.members))):

@@ -6,6 +6,7 @@ A client gets the name in its place only while the certificate of the member has
 
 from collections.abc import Collection, Iterable
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import url
 from etcd_cluster.operations.state.desired import WITH_FORMER, Desired, DesiredMember
 from etcd_cluster.operations.state.observed import Entry, Observation
@@ -77,12 +78,12 @@ def with_next_names(seen: Observation, desired: Desired, members: Collection[str
     if not named:
         return seen
     hosts = [
-        host.model_copy(update={"names": _next_names(desired.target(host.name), seen)})
+        copy_with(host, names=_next_names(desired.target(host.name), seen))
         if host.name in named
         else host
         for host in seen.hosts
     ]
-    return seen.model_copy(update={"hosts": tuple(hosts)})
+    return copy_with(seen, hosts=tuple(hosts))
 
 
 def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:

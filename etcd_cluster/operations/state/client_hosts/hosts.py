@@ -9,6 +9,7 @@ from functools import cached_property
 from pydantic import ConfigDict, Field
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
 from etcd_cluster.operations.state.desired import (
     Delivered,
@@ -119,13 +120,13 @@ def all_logins(desired: Desired) -> tuple[DesiredMember, ...]:
 
 def without_client_hosts(desired: Desired) -> Desired:
     """The desired state for a command that neither reads nor changes the hosts of clients."""
-    return desired.model_copy(update={"declared": ()}) if desired.declared else desired
+    return copy_with(desired, declared=()) if desired.declared else desired
 
 
 def with_only_endpoints(desired: Desired) -> Desired:
     """The desired state for a command that changes no certificates: members may not accept them."""
-    clients = tuple(client.model_copy(update={"files": {}}) for client in desired.declared)
-    return desired.model_copy(update={"declared": clients})
+    clients = tuple(copy_with(client, files={}) for client in desired.declared)
+    return copy_with(desired, declared=clients)
 
 
 def file_mode(name: str) -> str:
@@ -259,7 +260,7 @@ def delivered_hosts(hosts: Iterable[ObservedClientHost], desired: Desired) -> di
         last = target.last_delivered(desired) if host.unreachable else _delivered(host, target)
         if last and not uses_other_etcd(host, desired):
             is_behind = last.certificate != text_digest(target.texts.get(CERTIFICATE, ""))
-            delivered[host.name] = last.model_copy(update={"is_behind": is_behind})
+            delivered[host.name] = copy_with(last, is_behind=is_behind)
     return delivered
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.backups import store
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError, UnreachableError
@@ -139,19 +140,19 @@ def test_without_backups_the_key_of_the_configuration_is_named(monkeypatch: pyte
 
 @pytest.mark.usefixtures("programs")
 def test_without_quorum_no_member_makes_a_backup_and_the_fix_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    lonely = [one.model_copy(update={"entries": None, "backups": HostBackups(every=1)}) for one in confirmed()[0].hosts]
+    lonely = [copy_with(one, entries=None, backups=HostBackups(every=1)) for one in confirmed()[0].hosts]
     observed(monkeypatch, Observation(hosts=tuple(lonely)))
     with pytest.raises(RefusalError, match=r"(?s)no member has quorum.*journalctl -u etcd.* restore --from m1"):
         answered("backup")
 
 
 def test_a_member_that_the_alarm_corrupt_names_is_asked_last() -> None:
-    hosts = [one.model_copy(update={"backups": HostBackups()}) for one in confirmed()[0].hosts]
+    hosts = [copy_with(one, backups=HostBackups()) for one in confirmed()[0].hosts]
     assert store.members_with_backups(Observation(hosts=tuple(hosts))) == ["m2", "m3", "m1"]
     status = hosts[1].status
     assert status
     alarm = f"memberID:{int(status.member_id, 16)}  alarm:CORRUPT "
-    hosts[1] = hosts[1].model_copy(update={"status": status.model_copy(update={"errors": (alarm,)})})
+    hosts[1] = copy_with(hosts[1], status=copy_with(status, errors=(alarm,)))
     assert store.members_with_backups(Observation(hosts=tuple(hosts))) == ["m3", "m1", "m2"]
 
 

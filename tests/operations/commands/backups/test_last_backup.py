@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.backups import last_backup
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import recovery_files
@@ -23,7 +24,7 @@ from tests.snapshots import DAMAGES, Damage, snapshot_file
 PAGES = bytes(range(256)) * (9 << 12)  # more than two parts
 SNAPSHOT = PAGES + hashlib.sha256(PAGES).digest()
 STATE = HostBackups(every=60)
-WANTED = confirmed()[1].model_copy(update={"recovery_page": SecretStr("the password")})
+WANTED = copy_with(confirmed()[1], recovery_page=SecretStr("the password"))
 STORED = f"[[ $1 == now ]] && echo '{json.dumps(NEW)}'"
 
 
@@ -64,9 +65,9 @@ def end(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[Path]]:
 
 def hosts(backups: HostBackups | None = STATE, applied: int = 9, **facts: Any) -> Observation:
     """All hosts. m3 has applied so many entries, and the others 9."""
-    seen = [one.model_copy(update={"backups": backups, **facts}) for one in confirmed()[0].hosts]
+    seen = [copy_with(one, **{"backups": backups, **facts}) for one in confirmed()[0].hosts]
     if status := seen[2].status:
-        seen[2] = seen[2].model_copy(update={"status": status.model_copy(update={"applied": applied})})
+        seen[2] = copy_with(seen[2], status=copy_with(status, applied=applied))
     return Observation(hosts=tuple(seen))
 
 

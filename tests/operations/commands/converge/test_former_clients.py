@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from cryptography import x509
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
 from etcd_cluster.operations.errors import NotHealthyError, RefusalError, StoppedError, UnreachableError
@@ -96,7 +97,7 @@ class Trusting(World):
 def checked(place: Trusting) -> dict[str, Any]:
     """The result of a rollout in the phase `check`."""
     place.held.clear()
-    place.wanted = place.wanted.model_copy(update={"renewal": Rotation(generation=2, phase="check", quiet=60)})
+    place.wanted = copy_with(place.wanted, renewal=Rotation(generation=2, phase="check", quiet=60))
 
     async def rollout() -> str:
         return await with_former_clients(await converge(place.wanted, place), place.wanted, place)
@@ -192,7 +193,7 @@ def test_a_journal_that_does_not_show_a_refused_handshake_before_and_after_fails
 @pytest.mark.parametrize("size", [1, 3])
 def test_pause_after_leaves_no_member_without_the_former_authority(size: int) -> None:
     place = cluster(size=size)
-    place.wanted = place.wanted.model_copy(update={"pause_after": 1})
+    place.wanted = copy_with(place.wanted, pause_after=1)
     assert checked(place)["refused"] == []
     assert as_before(place)
 

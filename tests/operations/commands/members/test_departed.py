@@ -4,13 +4,14 @@ import json
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.converge.command import with_departed
 from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
 from tests.operations.stack.exports import exported, only, through
 from tests.operations.targets import desired
 
-NOW = only(desired(4), "m1", "m2", "m3").model_copy(update={"known_cluster": "c1"})
+NOW = copy_with(only(desired(4), "m1", "m2", "m3"), known_cluster="c1")
 
 
 def test_a_member_that_left_the_configuration_is_read_from_the_stack(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -27,4 +28,4 @@ def test_the_stack_is_not_read_if_no_member_has_left(monkeypatch: pytest.MonkeyP
     monkeypatch.setenv(PREVIOUS, json.dumps({"members": {"m1": "1", "m2": "2"}}))
     assert with_departed(NOW).departed == ()
     monkeypatch.delenv(PREVIOUS)
-    assert with_departed(NOW.model_copy(update={"known_cluster": ""})).departed == (), "there is no cluster yet"
+    assert with_departed(copy_with(NOW, known_cluster="")).departed == (), "there is no cluster yet"

@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.guard import wait_for_member
 from etcd_cluster.operations.commands.members.joining import join_cluster
 from etcd_cluster.operations.commands.members.leave import leave_cluster
@@ -24,8 +25,8 @@ def running(size: int) -> World:
 
 
 def virtual(place: World) -> None:
-    members = tuple(target.model_copy(update={"data_volume": True}) for target in place.wanted.members)
-    place.wanted = place.wanted.model_copy(update={"members": members})
+    members = tuple(copy_with(target, data_volume=True) for target in place.wanted.members)
+    place.wanted = copy_with(place.wanted, members=members)
 
 
 def down(place: World, *names: str) -> None:
@@ -61,7 +62,7 @@ def test_an_unreachable_existing_host_does_not_stop_a_run_because_it_is_not_dele
     place = running(4)
     place.machines["m4"].reachable = False
     asyncio.run(leave_cluster("m4", place.wanted, place))
-    stop(place, "m4", place.wanted.model_copy(update={"known_cluster": "c1", "export_error": "no passphrase"}))
+    stop(place, "m4", copy_with(place.wanted, known_cluster="c1", export_error="no passphrase"))
 
 
 def test_an_unreachable_vm_is_not_deleted_if_the_cluster_is_unreachable_too() -> None:
@@ -69,12 +70,12 @@ def test_an_unreachable_vm_is_not_deleted_if_the_cluster_is_unreachable_too() ->
     virtual(place)
     for machine in place.machines.values():
         machine.reachable = False
-    bootstrapped = place.wanted.model_copy(update={"known_cluster": "c1"})
+    bootstrapped = copy_with(place.wanted, known_cluster="c1")
     with pytest.raises(RefusalError, match=r"m1 cannot be stopped: .*\nm2: the host is unreachable: switched off"):
         stop(place, "m1", bootstrapped)
-    stop(place, "m1", bootstrapped.model_copy(update={"vm_deleted": True}))
+    stop(place, "m1", copy_with(bootstrapped, vm_deleted=True))
     with pytest.raises(OperationError, match="no passphrase"):
-        stop(place, "m1", bootstrapped.model_copy(update={"export_error": "no passphrase"}))
+        stop(place, "m1", copy_with(bootstrapped, export_error="no passphrase"))
     stop(place, "m1")  # there is no cluster yet
 
 
@@ -103,14 +104,14 @@ def test_one_of_two_members_can_be_stopped_because_a_restart_would_interrupt_the
 def test_the_former_name_of_a_member_does_not_stop_the_renamed_member(capsys: pytest.CaptureFixture[str]) -> None:
     place = running(3)
     place.machines["a"] = place.machines["m1"]
-    former = place.wanted.target("m1").model_copy(update={"name": "a"})
-    stop(place, "a", place.wanted.model_copy(update={"members": (former, *place.wanted.members[1:])}))
+    former = copy_with(place.wanted.target("m1"), name="a")
+    stop(place, "a", copy_with(place.wanted, members=(former, *place.wanted.members[1:])))
     assert place.machines["m1"].wanted
     assert "a: the member at https://192.0.2.1:2380 is m1 now, so it was not stopped" in capsys.readouterr().err
 
 
 def waited(place: World, name: str) -> str:
-    wanted = place.wanted.model_copy(update={"known_cluster": "c1", "last_machine": "another"})
+    wanted = copy_with(place.wanted, known_cluster="c1", last_machine="another")
     return asyncio.run(wait_for_member(name, wanted, place))
 
 
@@ -123,7 +124,7 @@ def test_guard_does_not_wait_for_members_that_were_down_before() -> None:
 def test_guard_of_the_same_machine_does_not_block_the_run_that_removes_a_failed_member() -> None:
     place = running(3)
     down(place, "m3")
-    wanted = place.wanted.model_copy(update={"known_cluster": "c1", "last_machine": "one"})
+    wanted = copy_with(place.wanted, known_cluster="c1", last_machine="one")
     assert asyncio.run(wait_for_member("m2", wanted, place)) == '{"host_identity": "one"}'
 
 
@@ -172,7 +173,7 @@ def test_recreated_machines_restore_the_quorum_one_at_a_time() -> None:
 
 def test_two_lost_machines_of_five_are_replaced_one_at_a_time() -> None:
     place = running(5)
-    place.wanted = place.wanted.model_copy(update={"known_cluster": "c1", "last_machine": "another"})
+    place.wanted = copy_with(place.wanted, known_cluster="c1", last_machine="another")
     for name in ("m2", "m3"):
         place.machines[name].rebuild()
         place.machines[name].reachable = False

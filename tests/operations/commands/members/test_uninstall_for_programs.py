@@ -6,6 +6,7 @@ import asyncssh
 import pytest
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.vacate import uninstall_etcd
 from etcd_cluster.operations.errors import UnreachableError
 from tests.operations.targets import desired
@@ -20,8 +21,8 @@ class RefusingHosts:
 def test_a_refused_login_names_the_key_that_the_host_has_to_allow(kind: str) -> None:
     key = asyncssh.generate_private_key("ssh-ed25519")
     [member] = desired(1).members
-    login = member.host.model_copy(update={"private_key": SecretStr(key.export_private_key().decode())})
-    state = desired(1).model_copy(update={kind: True, "members": (member.model_copy(update={"host": login}),)})
+    login = copy_with(member.host, private_key=SecretStr(key.export_private_key().decode()))
+    state = copy_with(desired(1), **{kind: True, "members": (copy_with(member, host=login),)})
     with pytest.raises(UnreachableError) as error:
         asyncio.run(uninstall_etcd("m1", state, RefusingHosts()))
     assert key.export_public_key().decode() in str(error.value)

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.report.anonymous import anonymize_text
 from etcd_cluster.operations.commands.report.command import report_text
 from etcd_cluster.operations.ssh.script import Script
@@ -100,7 +101,7 @@ def report(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., str
         (tmp_path / "printed").write_text(json.dumps(entries))
         before = world(3)
         place = Talking(wanted=before.wanted, machines=before.machines)
-        return asyncio.run(report_text("production", 10, confirmed()[1].model_copy(update=recorded), place))
+        return asyncio.run(report_text("production", 10, copy_with(confirmed()[1], **recorded), place))
 
     return report
 

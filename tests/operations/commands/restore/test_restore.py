@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.restore import command, finish, prepare, sources
 from etcd_cluster.operations.commands.restore.proposal import Proposal
 from etcd_cluster.operations.commands.restore.sources import SnapshotSource
@@ -39,7 +40,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
     monkeypatch.setattr("etcd_cluster.operations.commands.shared.transfer.RESTORED", str(tmp_path / FILE))
     monkeypatch.setattr("etcd_cluster.operations.commands.restore.sources.RESTORED", str(tmp_path / FILE))
     known = {"backups": HostBackups(every=1), "clock": 43200}
-    hosts = tuple(one.model_copy(update=known) for one in confirmed()[0].hosts[:1])
+    hosts = tuple(copy_with(one, **known) for one in confirmed()[0].hosts[:1])
     origin = Origin(former=(), sha256="aa")
     record = RestoreRecord(
         token="t", members="", origin=origin, source="", bump=9, revision=7, cluster_id="", member_id=""
@@ -50,7 +51,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
     async def follow(*_: object, **__: object) -> Observation:
         assert (tmp_path / FILE).exists()
-        return Observation(hosts=tuple(one.model_copy(update={"restore": record}) for one in hosts))
+        return Observation(hosts=tuple(copy_with(one, restore=record) for one in hosts))
 
     async def clients(*_: object) -> tuple[str, ...]:
         return ()
@@ -91,7 +92,7 @@ def answered(*argv: str, typed: str | None = None, **changes: object) -> None:
     with open(os.devnull if typed is None else reader) as answers, pytest.MonkeyPatch.context() as patch:
         patch.setattr("sys.stdin", answers)
         desired = confirmed()[1]
-        alone = desired.model_copy(update={"members": desired.members[:1]} | changes)  # all hosts are one directory
+        alone = copy_with(desired, **{"members": desired.members[:1]} | changes)  # all hosts are one directory
         command.restore_cluster(options_of("restore", "--stack", "prod", *argv), alone)
 
 
@@ -147,8 +148,8 @@ def test_names_of_lost_members_are_checked() -> None:
 
 def test_a_member_with_capital_letters_can_be_lost_and_can_be_the_source(monkeypatch: pytest.MonkeyPatch) -> None:
     seen, desired = confirmed()
-    desired = desired.model_copy(update={"members": (desired.members[0].model_copy(update={"name": "DB1"}),)})
-    seen = Observation(hosts=(seen.hosts[0].model_copy(update={"name": "DB1"}),))
+    desired = copy_with(desired, members=(copy_with(desired.members[0], name="DB1"),))
+    seen = Observation(hosts=(copy_with(seen.hosts[0], name="DB1"),))
     monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
     with pytest.raises(RefusalError, match="the hosts of DB1 answer, so they are not lost"):
         command.restore_cluster(options_of("restore", "--stack", "prod", "--lost", "DB1"), desired)
@@ -170,11 +171,10 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
     for number in range(1, 41):
         former = tuple(f"c{one}" for one in range(number))
         hosts = tuple(
-            one.model_copy(
-                update={
-                    "status": one.status.model_copy(update={"revision": revision}),
-                    "identity": one.identity.model_copy(update={"origin": Origin(former=former, sha256="aa")}),
-                }
+            copy_with(
+                one,
+                status=copy_with(one.status, revision=revision),
+                identity=copy_with(one.identity, origin=Origin(former=former, sha256="aa")),
             )
             for one in seen.hosts
         )
@@ -331,7 +331,7 @@ def test_a_host_that_lacks_a_part_of_the_installation_gets_it_first(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, missing: str
 ) -> None:
     known = {"backups": HostBackups(every=1), "clock": 43200, "missing": (missing,)}
-    seen = Observation(hosts=(confirmed()[0].hosts[0].model_copy(update=known),))
+    seen = Observation(hosts=(copy_with(confirmed()[0].hosts[0], **known),))
     monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
     with pytest.raises(RefusalError, match=f"the host of m1 lacks {missing}. Only 'pulumi up' installs this"):
         answered("--yes")

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.restore import sources
 from etcd_cluster.operations.commands.restore.sources import SnapshotSource
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
@@ -38,8 +39,8 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[Backup]:
 def chosen(asked: str, **facts: object) -> SnapshotSource:
     seen, desired = confirmed()
     known = {"backups": HostBackups(every=1), "clock": NOW.timestamp(), **facts}
-    hosts = tuple(one.model_copy(update=known) for one in seen.hosts)
-    desired = desired.model_copy(update={"known_cluster": "a"})
+    hosts = tuple(copy_with(one, **known) for one in seen.hosts)
+    desired = copy_with(desired, known_cluster="a")
     source = asyncio.run(sources.choose_source(asked, desired, Observation(hosts=hosts), None))
     source.close()
     return source
@@ -115,7 +116,7 @@ def test_an_empty_store_is_refused_with_the_other_sources(store: list[Backup]) -
 
 
 def test_the_newest_backup_is_not_taken_for_sure_if_its_time_is_in_the_future(store: list[Backup]) -> None:
-    store[0] = store[0].model_copy(update={"time": NOW + timedelta(hours=1)})
+    store[0] = copy_with(store[0], time=NOW + timedelta(hours=1))
     with pytest.raises(RefusalError, match=r"(?s)has a time in the future: 2026-12-23 07:00 UTC.*--from 4f0c21ab\.$"):
         chosen("latest")
     assert chosen("4f0c21ab").backup == "4f0c21ab"

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared import rejections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.rejections import OWN_TEST
@@ -84,6 +85,6 @@ def test_a_run_warns_of_these_clients_before_it_changes_a_cluster(capsys: pytest
     place = Rejecting(wanted=before.wanted, machines=before.machines)
     asyncio.run(rejections.warn_of_rejections(place.wanted, place))
     assert capsys.readouterr().err == "", "a new cluster has no clients"
-    asyncio.run(rejections.warn_of_rejections(place.wanted.model_copy(update={"known_cluster": "c1"}), place))
+    asyncio.run(rejections.warn_of_rejections(copy_with(place.wanted, known_cluster="c1"), place))
     told = capsys.readouterr().err
     assert all(told.count(client) == 1 for client in FOUND)

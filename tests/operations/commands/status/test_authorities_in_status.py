@@ -3,6 +3,7 @@
 import base64
 import json
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.inspection import parse_inspection
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table, wide_table
@@ -16,7 +17,7 @@ def test_status_shows_the_phase_and_when_each_authority_expires() -> None:
     bundle = base64.b64encode((stranger().certificate + of_company().certificate).encode()).decode()
     inspected = parse_inspection(f"certificate peer-ca {bundle}\ncertificate server {bundle}\n")
     assert list(inspected.certificates) == ["peer-ca", "peer-ca-company", "server"]
-    wanted = wanted.model_copy(update={"renewal": Rotation(generation=2, phase="sign")})
+    wanted = copy_with(wanted, renewal=Rotation(generation=2, phase="sign"))
     [line] = [
         one for one in wide_table(build_status(seen, {"m1": inspected}, wanted)).splitlines() if "authorities" in one
     ]

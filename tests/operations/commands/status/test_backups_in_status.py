@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.observe.parse import parse_host
@@ -49,7 +50,7 @@ def test_hosts_report_their_backups_and_a_broken_report_is_no_error(tmp_path: Pa
 def test_status_shows_the_newest_backup_and_every_warning() -> None:
     seen, wanted = confirmed()
     seen = changed(seen, "m1", backups=HostBackups.model_validate(STATE))
-    seen = seen.model_copy(update={"hosts": tuple(one.model_copy(update={"clock": 39600}) for one in seen.hosts)})
+    seen = copy_with(seen, hosts=tuple(copy_with(one, clock=39600) for one in seen.hosts))
     status = build_status(seen, {}, wanted)
     notes = wide_table(status).splitlines()[-4:-1]
     assert notes == [

@@ -12,6 +12,7 @@ import pytest
 from etcd_cluster.components.stack.stack_state import SECRET, SIGNATURE
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status import watch
 from etcd_cluster.operations.commands.status.edits import edited_keys
 from etcd_cluster.operations.environments.edits import APPLIED, configuration_record
@@ -38,8 +39,8 @@ def spec(change: dict[str, Any]) -> ClusterSpec:
 
 
 def recorded() -> Desired:
-    member = desired(1).members[0].model_copy(update={"address": CONFIG["members"]["m1"]["address"]})
-    return desired(1).model_copy(update={"members": (member,)})
+    member = copy_with(desired(1).members[0], address=CONFIG["members"]["m1"]["address"])
+    return copy_with(desired(1), members=(member,))
 
 
 @pytest.mark.parametrize(

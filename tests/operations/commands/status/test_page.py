@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
 from etcd_cluster.operations.commands.status.page import BAD, GOOD, status_page, write_page
 from etcd_cluster.operations.errors import OperationError
@@ -18,7 +19,7 @@ NOW = datetime(2026, 12, 24, 12, tzinfo=UTC)
 
 def current(**changes: object) -> ClusterStatus:
     seen, wanted = confirmed()
-    return build_status(seen, dict.fromkeys(("m1", "m2", "m3"), INSPECTED), wanted).model_copy(update=changes)
+    return copy_with(build_status(seen, dict.fromkeys(("m1", "m2", "m3"), INSPECTED), wanted), **changes)
 
 
 class Words(HTMLParser):
@@ -51,7 +52,7 @@ def test_the_page_has_the_table_and_the_plan() -> None:
 
 def test_the_page_says_if_something_is_wrong() -> None:
     members = current().members
-    ill = members[0].model_copy(update={"health": "etcd does not answer clients"})
+    ill = copy_with(members[0], health="etcd does not answer clients")
     shown = Words(status_page(current(members=(ill, *members[1:])), NOW)).words
     assert {BAD, "UNHEALTHY", "m1: etcd does not answer clients"} <= {*shown}
 

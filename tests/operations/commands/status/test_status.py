@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.wrapping import wrap_text
 from etcd_cluster.operations.commands.status.inspection import Inspection
 from etcd_cluster.operations.commands.status.model import build_status
@@ -42,9 +43,9 @@ def test_any_difference_from_the_configuration_is_not_as_desired(what: str) -> N
         case "outdated":
             wanted = desired(3, revision(settings="other"))
         case "changed":
-            inspections["m2"] = INSPECTED.model_copy(update={"changed": ("/opt/etcd/cfg/etcd.yml",)})
+            inspections["m2"] = copy_with(INSPECTED, changed=("/opt/etcd/cfg/etcd.yml",))
         case _:
-            seen = without(seen, "m2").model_copy(update={"unreachable": (Unreachable(name="m2", reason="no route"),)})
+            seen = copy_with(without(seen, "m2"), unreachable=(Unreachable(name="m2", reason="no route"),))
     assert not build_status(seen, inspections, wanted).as_desired
 
 
@@ -54,13 +55,13 @@ def with_a_fourth_member(seen: Observation, *, learner: bool) -> Observation:
     assert status is not None
     assert entries is not None
     entry = Entry(id="4", name="m4", peer_url=etcd("m4").peer_url, client_url=etcd("m4").client_url, learner=learner)
-    known = [host.model_copy(update={"entries": (*entries, entry)}) for host in seen.hosts]
+    known = [copy_with(host, entries=(*entries, entry)) for host in seen.hosts]
     joined = {
         "name": "m4",
         "identity": None,
-        "status": status.model_copy(update={"learner": learner, "member_id": "4"}),
+        "status": copy_with(status, learner=learner, member_id="4"),
     }
-    return Observation(hosts=(*known, known[-1].model_copy(update=joined)))
+    return Observation(hosts=(*known, copy_with(known[-1], **joined)))
 
 
 def test_voters_are_healthy_while_another_member_is_a_learner() -> None:
@@ -74,7 +75,7 @@ def test_voters_are_healthy_while_another_member_is_a_learner() -> None:
 
 def test_voters_are_healthy_before_another_member_joins_and_before_one_leaves() -> None:
     seen, three = confirmed()
-    bare = seen["m3"].model_copy(update={"name": "m4", **BARE})
+    bare = copy_with(seen["m3"], **{"name": "m4", **BARE})
     before = build_status(Observation(hosts=(*seen.hosts, bare)), {}, desired(4))
     assert before.state.startswith("3 of 3 members healthy")
     assert [one.health == "healthy" for one in before.members] == [True, True, True, False]
@@ -89,11 +90,11 @@ def test_the_table_has_a_row_for_each_member_and_issues_below() -> None:
     seen, wanted = confirmed()
     seen = changed(seen, "m2", status=None, entries=None, unit=UNITS[2])
     seen = changed(seen, "m1", clock=900.0 + 86400 * 2)
-    seen = without(seen, "m3").model_copy(update={"unreachable": (Unreachable(name="m3", reason="no route to host"),)})
-    drift = INSPECTED.model_copy(update={"changed": ("/etc/systemd/system/etcd.service",)})
-    wanted = wanted.model_copy(update={"clients": {"admin": datetime(2027, 5, 1, tzinfo=UTC)}})
+    seen = copy_with(without(seen, "m3"), unreachable=(Unreachable(name="m3", reason="no route to host"),))
+    drift = copy_with(INSPECTED, changed=("/etc/systemd/system/etcd.service",))
+    wanted = copy_with(wanted, clients={"admin": datetime(2027, 5, 1, tzinfo=UTC)})
     status = build_status(seen, {"m1": drift, "m2": Inspection()}, wanted)
-    status = status.model_copy(update={"rejected": ("192.0.2.9: certificate has expired",)})
+    status = copy_with(status, rejected=("192.0.2.9: certificate has expired",))
     for file, told in {"status.txt": status_table(status), "status-wide.txt": wide_table(status)}.items():
         drawn = "".join(f"{line.rstrip()}\n" for line in told.splitlines())
         assert agrees_with(HERE / "golden" / file, drawn)
@@ -104,8 +105,8 @@ def test_the_table_fits_100_columns_with_long_names_and_problems(length: int) ->
     seen, wanted = confirmed()
     status = build_status(changed(seen, "m2", **DOWN), dict.fromkeys(wanted.names, INSPECTED), wanted)
     long = {"host": "2001:db8:1234:5678:9abc:def0:1234:5678", "health": "it has a long problem; " * 12}
-    members = tuple(one.model_copy(update={"name": one.name.ljust(length, "x"), **long}) for one in status.members)
-    told = status_table(status.model_copy(update={"members": members, "cluster": "c" * 63}))
+    members = tuple(copy_with(one, **{"name": one.name.ljust(length, "x"), **long}) for one in status.members)
+    told = status_table(copy_with(status, members=members, cluster="c" * 63))
     assert max(map(len, told.splitlines())) <= 100
     assert told.count("UNHEALTHY") == 3
     assert " ".join(told.split()).count("it has a long problem;") == 12
@@ -125,7 +126,7 @@ def test_a_command_is_never_broken_into_lines(command: str) -> None:
 
 def test_changed_files_have_a_way_out_for_one_member_at_a_time() -> None:
     seen, wanted = confirmed()
-    drift = INSPECTED.model_copy(update={"changed": ("/etc/systemd/system/etcd.service.d/mine.conf",)})
+    drift = copy_with(INSPECTED, changed=("/etc/systemd/system/etcd.service.d/mine.conf",))
     status = build_status(seen, {"m1": INSPECTED, "m2": drift, "m3": drift}, wanted)
     assert [str(one) for one in status.preview.fix] == ["Repair m2."]
     assert [action.action for action in status.members[1].fix[0].actions] == ["move_away", "on_host", "pulumi"]
@@ -247,5 +248,5 @@ def test_the_only_member_is_not_removed_but_restored_from_its_process() -> None:
 
 def test_the_first_line_names_a_row_that_it_does_not_count() -> None:
     seen, _ = confirmed()
-    bare = seen["m3"].model_copy(update={"name": "m4", **BARE})
+    bare = copy_with(seen["m3"], **{"name": "m4", **BARE})
     assert build_status(Observation(hosts=(*seen.hosts, bare)), {}, desired(4)).state.endswith("not in the cluster: m4")

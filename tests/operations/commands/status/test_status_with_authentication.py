@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status import inspection
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import wide_table
@@ -32,8 +33,8 @@ def test_without_the_key_a_client_that_is_denied_is_reported_with_the_way_out(ro
 
 def test_denied_tools_come_before_a_change_that_would_fail_without_them() -> None:
     seen, desired = situation(None, authentication=None, complaint="etcdserver: permission denied")
-    members = tuple(member.model_copy(update={"revision": revision("other")}) for member in desired.members)
-    status = status_of(seen, desired.model_copy(update={"members": members}), "authentication denied\n")
+    members = tuple(copy_with(member, revision=revision("other")) for member in desired.members)
+    status = status_of(seen, copy_with(desired, members=members), "authentication denied\n")
     assert (status.denied, status.preview.fix, status.authentication.enabled) == (("m1-tools",), UNLOCK, True)
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.summary import warnings
@@ -9,7 +10,7 @@ from etcd_cluster.operations.state.accounts import Accounts
 from tests.operations.targets import revision
 from tests.operations.users import ADMIN, CALICO, ROLES, USERS, situation
 
-OF_GATEWAY = CALICO.model_copy(update={"gateway": True})
+OF_GATEWAY = copy_with(CALICO, gateway=True)
 SHARED = ("etcd",) * 3
 
 
@@ -17,7 +18,7 @@ def adopted(served: tuple[str, ...], *roles: str, client=OF_GATEWAY, **observed:
     """The first of the served names has all rights."""
     accounts = Accounts(users={served[0]: ("root",)} | USERS, roles=ROLES | dict.fromkeys(roles, ()))
     seen, desired = situation(accounts, ADMIN, client, served=served, **observed)
-    return seen, desired.model_copy(update={"adopt": "c1", "known_cluster": "c1"})
+    return seen, copy_with(desired, adopt="c1", known_cluster="c1")
 
 
 def steps(seen, desired) -> list[str]:
@@ -27,8 +28,8 @@ def steps(seen, desired) -> list[str]:
 @pytest.mark.parametrize("served", [("m1", "m2", "m3"), ("node-1", "node-2", "node-3")])
 def test_the_user_of_one_member_is_deleted_before_the_restarts_that_turn_the_gateway_on(served) -> None:
     seen, desired = adopted(served)
-    members = tuple(one.model_copy(update={"revision": revision("gateway")}) for one in desired.members)
-    first, *others = steps(seen, desired.model_copy(update={"members": members}))
+    members = tuple(copy_with(one, revision=revision("gateway")) for one in desired.members)
+    first, *others = steps(seen, copy_with(desired, members=members))
     assert (first, bool(others)) == (f"delete the user {served[0]}, with all rights", True)
     assert steps(*adopted(served, client=CALICO)) == []
 
@@ -50,5 +51,5 @@ def test_with_the_gateway_on_a_user_that_clients_may_need_stays_and_is_reported(
 def test_the_phase_sign_ends_what_former_clients_may_have_needed() -> None:
     seen, desired = adopted(SHARED, has_gateway=True, stray_passwords=("root",))
     assert steps(seen, desired) == []
-    signed = desired.model_copy(update={"adopt": ""})
+    signed = copy_with(desired, adopt="")
     assert steps(seen, signed) == ["delete the user etcd, with all rights", "take from root its password"]

@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview import preview
 from etcd_cluster.operations.plan.steps import Refusal
@@ -16,8 +17,8 @@ def steps(seen, desired) -> list[str]:
 
 
 def with_new_certificates(desired: Desired) -> Desired:
-    members = tuple(one.model_copy(update={"revision": revision(credentials="new")}) for one in desired.members)
-    return desired.model_copy(update={"members": members})
+    members = tuple(copy_with(one, revision=revision(credentials="new")) for one in desired.members)
+    return copy_with(desired, members=members)
 
 
 def test_rights_are_given_first_and_authentication_is_turned_on_when_all_hosts_have_their_certificates() -> None:
@@ -72,6 +73,6 @@ def test_users_that_cannot_be_read_stop_no_repair_but_are_no_success() -> None:
 
 def test_authentication_is_not_turned_on_while_clients_can_have_certificates_of_an_adopted_cluster() -> None:
     seen, desired = situation(Accounts(), is_enabled=False)
-    refused = plan(seen, desired.model_copy(update={"adopt": "c1", "known_cluster": "c1"}))
+    refused = plan(seen, copy_with(desired, adopt="c1", known_cluster="c1"))
     assert isinstance(refused, Refusal)
     assert 'Set authentication to "false"' in refused.words

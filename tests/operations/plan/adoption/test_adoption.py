@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.members.membership import plan_joins
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.planner import plan
@@ -60,7 +61,7 @@ def test_a_preview_says_what_runs_and_what_happens_on_each_host() -> None:
 def test_without_the_line_nothing_is_planned_and_the_refusal_has_the_configuration() -> None:
     seen, wanted = foreign()
     seen = with_process(seen, "m1", options=TLS | {"quota-backend-bytes": str(8 << 30), "max-wals": "5"})
-    printed = words(seen, wanted.model_copy(update={"adopt": ""}))
+    printed = words(seen, copy_with(wanted, adopt=""))
     assert '\n  etcd-cluster:adopt: "c1"\n  etcd-cluster:members:\n    "m1": {kind: "ssh", address: ' in printed
     assert '\n  etcd-cluster:settings:\n    quota: "8GiB"\n  # ' in printed
 
@@ -70,7 +71,7 @@ def option(name: str, value: str) -> Callable[[Observation], Observation]:
 
 
 def status(**fields: object) -> Callable[[Observation], Observation]:
-    return lambda seen: changed(seen, "m3", status=seen["m3"].status.model_copy(update=fields))
+    return lambda seen: changed(seen, "m3", status=copy_with(seen["m3"].status, **fields))
 
 
 def listing(name: str, peer: str) -> Callable[[Observation], Observation]:
@@ -176,12 +177,12 @@ def test_no_command_stops_or_removes_an_etcd_that_no_stack_has_started() -> None
 
 
 def test_no_member_joins_on_a_host_without_former_certificates() -> None:
-    wanted = confirmed()[1].model_copy(update={"adopt": "c1", "known_cluster": "c1"})
+    wanted = copy_with(confirmed()[1], adopt="c1", known_cluster="c1")
     assert "m2 cannot join: members still use the certificates of the adopted cluster" in words(newcomer(), wanted)
 
 
 @pytest.mark.parametrize("keys", [{}, {"adopt": "c1"}, {"restored_cluster": "c1"}])
 def test_the_former_stack_cannot_take_its_cluster_back(keys: dict[str, str]) -> None:
     seen, wanted = foreign()
-    former_stack = wanted.model_copy(update={"token_prefix": "old", "known_cluster": "c1", "adopt": "", **keys})
+    former_stack = copy_with(wanted, **{"token_prefix": "old", "known_cluster": "c1", "adopt": "", **keys})
     assert "another stack has adopted the cluster c1" in words(taken(seen, *wanted.names), former_stack)

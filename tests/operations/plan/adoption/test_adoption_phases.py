@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.operations.observe.adoption.process import options_in_arguments, options_in_file, options_in_variables
 from etcd_cluster.operations.plan.adoption.phases import next_adoption_phase
@@ -10,7 +11,7 @@ from etcd_cluster.operations.state.authorities import Rotation
 
 TRUST = Rotation(phase="trust", adopted=True)
 PASSED = Rotation(phase="check", adopted=True, attempt=1, accepted=())
-FAILED = PASSED.model_copy(update={"refused": ("10.0.0.9",)})
+FAILED = copy_with(PASSED, refused=("10.0.0.9",))
 SIGN = Rotation(phase="sign", adopted=True)
 
 

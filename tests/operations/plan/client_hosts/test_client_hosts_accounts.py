@@ -3,6 +3,7 @@
 import pytest
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.client_hosts.passwords import password_notes
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Refusal
@@ -34,7 +35,7 @@ CLIENT = DesiredClient(
 def with_client(accounts: Accounts, unreachable: str = ""):
     seen, desired = situation(accounts, is_enabled=False)
     hosts = (ObservedClientHost(name=NAME, unreachable=unreachable),)
-    return seen.model_copy(update={"client_hosts": hosts}), desired.model_copy(update={"declared": (CLIENT,)})
+    return copy_with(seen, client_hosts=hosts), copy_with(desired, declared=(CLIENT,))
 
 
 def test_the_password_reaches_the_host_before_authentication_is_on() -> None:
@@ -51,18 +52,16 @@ def test_authentication_stays_off_while_an_unreachable_host_lacks_these_files() 
     assert f"authentication is not turned on: {NAME} would be locked out" in refusal.words
     machine = client_targets(desired)[NAME].machine
     had_them = Delivered(machine=machine, endpoints=(), certificate=text_digest("client.crt"), expires=None)
-    assert [*map(str, plan(seen, desired.model_copy(update={"delivered": {NAME: had_them}})))] == [
-        "turn authentication on"
-    ]
-    with_another = {NAME: had_them.model_copy(update={"login": "of another password"})}
-    assert plan(seen, desired.model_copy(update={"delivered": with_another})) == refusal
+    assert [*map(str, plan(seen, copy_with(desired, delivered={NAME: had_them})))] == ["turn authentication on"]
+    with_another = {NAME: copy_with(had_them, login="of another password")}
+    assert plan(seen, copy_with(desired, delivered=with_another)) == refusal
 
 
 def with_password(on_host: str, **observed: object):
     """The desired password is "password", and the members must restart."""
     role = "etcd-cluster:patroni"
     accounts = Accounts(users=USERS | {"patroni": (role,)}, roles=ROLES | {role: desired_permissions(PATRONI)})
-    user = PATRONI.model_copy(update={"password": SecretStr("password")})
+    user = copy_with(PATRONI, password=SecretStr("password"))
     seen, desired = situation(accounts, ADMIN, CALICO, user, has_gateway=True, **observed)
     digests = {name: text_digest(on_host if name == "password" else name) for name in CLIENT.files}
     host = ObservedClientHost(
@@ -73,9 +72,9 @@ def with_password(on_host: str, **observed: object):
         endpoints=[member.client_url for member in desired.voters],
         record=ClientRecord(files=digests, check=text_digest("")),
     )
-    members = tuple(one.model_copy(update={"revision": revision("other")}) for one in desired.members)
-    desired = desired.model_copy(update={"declared": (CLIENT,), "members": members})
-    return seen.model_copy(update={"client_hosts": (host,)}), desired
+    members = tuple(copy_with(one, revision=revision("other")) for one in desired.members)
+    desired = copy_with(desired, declared=(CLIENT,), members=members)
+    return copy_with(seen, client_hosts=(host,)), desired
 
 
 @pytest.mark.parametrize(

@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.members.join import plan_join
 from etcd_cluster.operations.plan.members.membership import plan_membership
 from etcd_cluster.operations.plan.planner import plan
@@ -81,9 +82,7 @@ def test_data_that_this_stack_did_not_create_are_not_changed() -> None:
 
 def test_data_on_a_data_volume_are_from_the_former_machine_and_are_archived() -> None:
     _, wanted = confirmed()
-    own = wanted.model_copy(
-        update={"members": tuple(w.model_copy(update={"data_volume": True}) for w in wanted.members)}
-    )
+    own = copy_with(wanted, members=tuple(copy_with(w, data_volume=True) for w in wanted.members))
     steps = plan_join(changed(newcomer(), "m2", data=True), own, "m2")
     assert kinds(steps) == [ArchiveData, *JOIN]
 
@@ -121,7 +120,7 @@ def test_a_new_member_on_an_unreachable_host_is_refused() -> None:
 def test_a_failed_member_that_leaves_is_removed_before_another_one_joins() -> None:
     _, wanted = confirmed()
     gone = Entry(id="99", name="m9", peer_url="https://192.0.2.9:2380", client_url="", learner=False)
-    seen = listed(newcomer(), gone).model_copy(update={"failed": (gone.peer_url,)})
+    seen = copy_with(listed(newcomer(), gone), failed=(gone.peer_url,))
     steps = plan_join(seen, wanted, "m2")
     assert kinds(steps) == [RemoveMember, *JOIN]
     assert isinstance(steps, tuple)
@@ -139,7 +138,7 @@ def test_a_healthy_member_that_leaves_is_removed_after_another_one_joined() -> N
 
 def test_no_member_is_removed_while_a_member_that_stays_is_down() -> None:
     seen, wanted = confirmed(5)
-    fewer = wanted.model_copy(update={"members": wanted.members[:3]})
+    fewer = copy_with(wanted, members=wanted.members[:3])
     seen = Observation(hosts=seen.hosts[:3])
     assert kinds(plan(seen, fewer)) == [RemoveMember, RemoveMember]
     preview = plan(changed(seen, "m3", status=None, entries=None), fewer)
@@ -158,14 +157,14 @@ def test_a_stack_that_had_a_cluster_never_bootstraps_another_one() -> None:
     seen, wanted = confirmed()
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, **BARE)
-    preview = plan(seen, wanted.model_copy(update={"known_cluster": "c1"}))
+    preview = plan(seen, copy_with(wanted, known_cluster="c1"))
     assert isinstance(preview, Refusal)
     assert "No new, empty cluster is bootstrapped instead" in preview.words
 
 
 def test_a_stack_does_not_change_a_cluster_that_it_did_not_bootstrap() -> None:
     seen, wanted = confirmed()
-    preview = plan(seen, wanted.model_copy(update={"known_cluster": "c2"}))
+    preview = plan(seen, copy_with(wanted, known_cluster="c2"))
     assert isinstance(preview, Refusal)
     assert "the cluster of this stack is c2, but the hosts belong to another cluster" in preview.words
 

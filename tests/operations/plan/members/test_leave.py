@@ -5,6 +5,7 @@ import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.plan.members.leave import is_left_to_plan, plan_leave, why_nothing_to_leave
 from etcd_cluster.operations.plan.steps import ArchiveData, Refusal, RemoveMember
@@ -27,7 +28,7 @@ def test_no_member_leaves_before_a_bootstrap() -> None:
 
 def test_a_member_of_another_stacks_cluster_is_not_removed() -> None:
     seen, wanted = confirmed()
-    other = wanted.model_copy(update={"token_prefix": "other-"})
+    other = copy_with(wanted, token_prefix="other-")
     assert plan_leave(seen, other, "m1") == ()
     assert why_nothing_to_leave(seen, other, "m1").startswith("m1 ")
 
@@ -38,7 +39,7 @@ def test_no_member_leaves_while_all_other_hosts_are_unreachable() -> None:
         hosts=(), unreachable=tuple(Unreachable(name=target.name, reason="gone") for target in wanted.members)
     )
     own = changed(confirmed()[0], "m1", **DOWN).hosts[:1]
-    alone = nobody.model_copy(update={"hosts": own, "unreachable": nobody.unreachable[1:]})
+    alone = copy_with(nobody, hosts=own, unreachable=nobody.unreachable[1:])
     for blind in (nobody, alone):
         steps = plan_leave(blind, wanted, "m1")
         assert isinstance(steps, Refusal)
@@ -141,7 +142,7 @@ def test_a_member_leaves_although_others_joined_after_its_command_was_recorded()
         RemoveMember,
         ArchiveData,
     ]  # its record has only three members
-    failed = seen.model_copy(update={"failed": (etcd("m5").peer_url,)})
+    failed = copy_with(seen, failed=(etcd("m5").peer_url,))
     refusal = plan_leave(failed, before, "m2")
     assert isinstance(refusal, Refusal)
     assert "m5: etcd does not answer" in refusal.words
@@ -165,8 +166,8 @@ def test_the_data_of_a_removed_member_are_archived_after_a_killed_run() -> None:
 
 def test_a_former_name_does_not_remove_the_member_that_now_has_its_peer_url() -> None:
     seen, wanted = confirmed()
-    renamed = wanted.target("m2").model_copy(update={"name": "n2"})
-    former = wanted.model_copy(update={"members": (wanted.target("m1"), renamed, wanted.target("m3"))})
+    renamed = copy_with(wanted.target("m2"), name="n2")
+    former = copy_with(wanted, members=(wanted.target("m1"), renamed, wanted.target("m3")))
     there = changed(seen, "m2", name="n2")  # the same host, under the former name
     for told in (there, changed(there, "n2", **DOWN), without(there, "n2")):
         assert plan_leave(told, former, "n2") == ()

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.members.join import plan_join
 from etcd_cluster.operations.plan.members.leave import plan_leave
 from etcd_cluster.operations.plan.members.stop import refuse_stop
@@ -60,35 +61,35 @@ def swapped() -> Desired:
     """A configuration in which m1 and m2 have swapped their addresses."""
     wanted = desired(3)
     address = {"m1": "192.0.2.2", "m2": "192.0.2.1", "m3": "192.0.2.3"}
-    members = tuple(target.model_copy(update={"address": address[target.name]}) for target in wanted.members)
-    return wanted.model_copy(update={"members": members})
+    members = tuple(copy_with(target, address=address[target.name]) for target in wanted.members)
+    return copy_with(wanted, members=members)
 
 
 def renamed() -> tuple[Observation, Desired]:
     """m4 is on a new host with the address of m2, which does not exist any more."""
     seen, wanted = confirmed()
-    members = [w.model_copy(update={"name": "m4"}) if w.name == "m2" else w for w in wanted.members]
-    return changed(seen, "m2", **BARE, name="m4"), wanted.model_copy(update={"members": tuple(members)})
+    members = [copy_with(w, name="m4") if w.name == "m2" else w for w in wanted.members]
+    return changed(seen, "m2", **BARE, name="m4"), copy_with(wanted, members=tuple(members))
 
 
 def rehoused() -> tuple[Observation, Desired]:
     """m2 has another address, but is still on the same host."""
     seen, wanted = confirmed()
-    members = [w.model_copy(update={"address": "192.0.2.9"}) if w.name == "m2" else w for w in wanted.members]
-    return seen, wanted.model_copy(update={"members": tuple(members)})
+    members = [copy_with(w, address="192.0.2.9") if w.name == "m2" else w for w in wanted.members]
+    return seen, copy_with(wanted, members=tuple(members))
 
 
 def identified(seen: Observation, name: str, **other: str) -> Observation:
     identity = seen[name].identity
     assert identity is not None
-    return changed(seen, name, identity=identity.model_copy(update=other))
+    return changed(seen, name, identity=copy_with(identity, **other))
 
 
 def shrunk() -> tuple[Observation, Desired]:
     """Two of five members leave, and one that stays is down."""
     seen, wanted = confirmed(5)
-    return changed(Observation(hosts=seen.hosts[:3]), "m3", status=None, entries=None), wanted.model_copy(
-        update={"members": wanted.members[:3]}
+    return changed(Observation(hosts=seen.hosts[:3]), "m3", status=None, entries=None), copy_with(
+        wanted, members=wanted.members[:3]
     )
 
 
@@ -120,15 +121,15 @@ CASES: dict[str, Callable[[], object]] = {
     "stop-beside-an-unhealthy-one": lambda: refuse_stop("m1", confirmed()[0], three, well("m1", "m2")),
     "data-lost-without-quorum": lambda: plan(changed(unreachable(), "m2", **DOWN, data=False), three),
     "all-data-lost": lambda: plan(wiped(), three),
-    "all-under-new-names": lambda: plan(emptied(), three.model_copy(update={"known_cluster": "c1"})),
-    "all-unreachable": lambda: plan(not_answering("m1", "m2", "m3"), three.model_copy(update={"known_cluster": "c1"})),
-    "another-peer-port": lambda: plan(confirmed()[0], three.model_copy(update={"peer_port": 2390})),
+    "all-under-new-names": lambda: plan(emptied(), copy_with(three, known_cluster="c1")),
+    "all-unreachable": lambda: plan(not_answering("m1", "m2", "m3"), copy_with(three, known_cluster="c1")),
+    "another-peer-port": lambda: plan(confirmed()[0], copy_with(three, peer_port=2390)),
     "another-address": lambda: plan_join(*rehoused(), "m2"),
     "names-swapped": lambda: plan(confirmed()[0], swapped()),
     "two-clusters": lambda: plan(identified(confirmed()[0], "m3", cluster_id="c2"), three),
     "two-bootstraps": lambda: plan(identified(confirmed()[0], "m3", token="t2"), three),
-    "bootstrapped-by-another-stack": lambda: plan(confirmed()[0], three.model_copy(update={"token_prefix": "other-"})),
-    "not-the-cluster-of-this-stack": lambda: plan(confirmed()[0], three.model_copy(update={"known_cluster": "c9"})),
+    "bootstrapped-by-another-stack": lambda: plan(confirmed()[0], copy_with(three, token_prefix="other-")),
+    "not-the-cluster-of-this-stack": lambda: plan(confirmed()[0], copy_with(three, known_cluster="c9")),
 }
 
 

@@ -1,3 +1,4 @@
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.guard import HealthBefore, awaited_issues
 from etcd_cluster.operations.plan.members.stop import can_stop, refuse_stop
 from etcd_cluster.operations.state.health import HealthIssue
@@ -27,13 +28,13 @@ def test_two_members_of_a_configured_three_allow_no_stop() -> None:
     assert refusal is not None
     assert "needs 2 for quorum" in refusal.words
     assert refusal.retryable, "m3 joins by the same run"
-    alone = desired(1).model_copy(update={"export_error": "no passphrase"})  # number of members is unknown
+    alone = copy_with(desired(1), export_error="no passphrase")  # number of members is unknown
     assert refuse_stop("m1", seen, alone, well("m1", "m2")) is not None
 
 
 def test_an_unreachable_member_does_not_count_as_dead_if_health_is_unknown() -> None:
     seen, _ = confirmed()
-    unreachable = seen.model_copy(update={"hosts": (seen["m2"], seen["m3"])})
+    unreachable = copy_with(seen, hosts=(seen["m2"], seen["m3"]))
     assert refuse_stop("m1", unreachable, THREE, well("m2")) is None
     assert refuse_stop("m1", unreachable, THREE, ()) is not None
 
@@ -101,5 +102,5 @@ def test_a_leaving_member_stops_only_if_the_other_healthy_members_are_a_quorum()
     assert not can_stop(entries[3], entries, well("m1", "m2", "m3")), "it does not serve clients"
     assert can_stop(entries[0], entries[:3], well("m1", "m2", "m3"))
     assert not can_stop(entries[0], entries[:2], well("m1", "m2"))
-    learner = entries[0].model_copy(update={"learner": True})
+    learner = copy_with(entries[0], learner=True)
     assert not can_stop(learner, (learner, *entries[1:]), well("m1", "m2", "m3", "m4")), "clients do not use a learner"

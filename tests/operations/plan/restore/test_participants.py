@@ -1,5 +1,6 @@
 """The members that take part in a restore."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan.restore.participants import participants
 from etcd_cluster.operations.plan.steps import Refusal
@@ -22,7 +23,7 @@ def test_a_restore_that_began_without_lost_members_continues_without_naming_them
         member_id="1",
         begun=True,
     )
-    host = seen["m1"].model_copy(update={"restore": begun, "peers": ("m1", "m2", "m3", "m4")})
+    host = copy_with(seen["m1"], restore=begun, peers=("m1", "m2", "m3", "m4"))
     left = participants(Observation(hosts=(host,), unreachable=seen.unreachable), whole, ())
     assert not isinstance(left, Refusal), left.words
     assert [target.name for target in left.members] == ["m1"]

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.restore.result import restore_result
 from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.errors import ScriptError
@@ -36,7 +37,7 @@ def without_quorum(**hosts: dict[str, object]) -> tuple[Observation, Desired]:
     seen, desired = confirmed()
     for name in seen.reached:
         seen = changed(seen, name, entries=None, **hosts.get(name, {}))
-    return seen, desired.model_copy(update={"known_cluster": "c1"})
+    return seen, copy_with(desired, known_cluster="c1")
 
 
 def reinstalled(*names: str) -> tuple[Observation, Desired]:
@@ -105,7 +106,7 @@ def test_the_data_of_a_lost_stack_are_saved_where_this_works_and_are_restored(
     stopped: list[str], member: str, path: str, options: tuple[str, ...]
 ) -> None:
     seen, desired = without_quorum(**dict.fromkeys(stopped, STOPPED))
-    refused = refuse_foreign(seen, desired.model_copy(update={"token_prefix": "other", "known_cluster": ""}))
+    refused = refuse_foreign(seen, copy_with(desired, token_prefix="other", known_cluster=""))
     assert refused
     *before, _, moved, up, last = refused.fix[-1].actions
     assert CopyFile(member=member, path=path, to="./etcd.db") in before
@@ -117,7 +118,7 @@ def restored_without(*lost: str) -> tuple[Observation, Desired]:
     identity = seen["m1"].identity
     assert identity
     origin = Origin(former=("c0",), sha256="aa", lost=lost)
-    return changed(seen, "m1", identity=identity.model_copy(update={"origin": origin})), desired
+    return changed(seen, "m1", identity=copy_with(identity, origin=origin)), desired
 
 
 def joined(*names: str) -> Iterable[RecordNewMember]:
@@ -126,7 +127,7 @@ def joined(*names: str) -> Iterable[RecordNewMember]:
 
 def test_a_restore_without_lost_members_says_to_put_their_addresses_back() -> None:
     seen, desired = restored_without("m2", "m3")
-    alone = desired.model_copy(update={"members": desired.members[:1]})
+    alone = copy_with(desired, members=desired.members[:1])
     assert "put their addresses into --etcd-servers" in str(restore_result(Observation(hosts=seen.hosts[:1]), alone))
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.restore.revisions import with_healthy_revisions
 from etcd_cluster.operations.plan.restore.snapshot import refuse_later_data
 from etcd_cluster.operations.state.desired import Revision
@@ -14,7 +15,7 @@ URLS = f"{etcd('m1').peer_url} {etcd('m1').client_url}"
 
 
 def chosen(snapshot_minor: str = "3.6", **changes: object) -> Revision:
-    last_good = LastGood(revision=revision(), configuration=URLS, expires=1e12).model_copy(update=changes)
+    last_good = copy_with(LastGood(revision=revision(), configuration=URLS, expires=1e12), **changes)
     [target] = with_healthy_revisions(confirmed()[0], desired(1, CONFIGURED), {"m1": last_good}, snapshot_minor).members
     return target.revision
 

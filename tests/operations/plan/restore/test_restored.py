@@ -1,5 +1,6 @@
 """A cluster that was restored from a snapshot has another ID. The stack accepts it only with consent for this ID."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.members.join import plan_join
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import AddLearner, RecordMembers, Refusal, RemoveMember
@@ -14,13 +15,13 @@ from tests.operations.observations import BARE, DOWN, changed
 def restored(*names: str) -> tuple[Observation, Desired]:
     """The cluster c1 of the stack, after these members were restored as c2. Their records are still those of c1."""
     seen, wanted = confirmed()
-    entries = tuple(entry.model_copy(update={"id": f"new-{entry.id}"}) for entry in seen.entries or ())
+    entries = tuple(copy_with(entry, id=f"new-{entry.id}") for entry in seen.entries or ())
     for name in names:
         status = seen[name].status
         assert status is not None
         ids = {"cluster_id": "c2", "member_id": f"new-{status.member_id}", "leader": "new-1"}
-        seen = changed(seen, name, status=status.model_copy(update=ids), entries=entries)
-    return seen, wanted.model_copy(update={"known_cluster": "c1"})
+        seen = changed(seen, name, status=copy_with(status, **ids), entries=entries)
+    return seen, copy_with(wanted, known_cluster="c1")
 
 
 def words(seen: Observation, wanted: Desired) -> str:
@@ -30,7 +31,7 @@ def words(seen: Observation, wanted: Desired) -> str:
 
 
 def consent(wanted: Desired, cluster_id: str = "c2") -> Desired:
-    return wanted.model_copy(update={"restored_cluster": cluster_id})
+    return copy_with(wanted, restored_cluster=cluster_id)
 
 
 def test_a_restored_cluster_is_refused_with_the_line_that_accepts_it() -> None:
@@ -38,7 +39,7 @@ def test_a_restored_cluster_is_refused_with_the_line_that_accepts_it() -> None:
     accept = "set restored_cluster to \"c2\", then run 'pulumi up'."
     assert words(seen, wanted).endswith(accept)
     assert words(seen, consent(wanted, "c9")).endswith(accept)
-    assert "c1" in words(seen, wanted.model_copy(update={"known_cluster": ""})), "the records on the hosts are enough"
+    assert "c1" in words(seen, copy_with(wanted, known_cluster="")), "the records on the hosts are enough"
 
 
 def test_with_consent_only_the_new_ids_are_recorded() -> None:
@@ -75,9 +76,9 @@ def test_a_cluster_that_is_not_completely_restored_is_refused_with_consent_too()
 
 def test_the_consent_stays_in_the_configuration_without_any_effect() -> None:
     seen, wanted = confirmed()
-    assert plan(seen, consent(wanted.model_copy(update={"known_cluster": "c1"}))) == ()
-    assert plan(seen, consent(wanted.model_copy(update={"known_cluster": "c1"}), "c1")) == ()
-    assert "another cluster, c1" in words(seen, consent(wanted.model_copy(update={"known_cluster": "c3"})))
+    assert plan(seen, consent(copy_with(wanted, known_cluster="c1"))) == ()
+    assert plan(seen, consent(copy_with(wanted, known_cluster="c1"), "c1")) == ()
+    assert "another cluster, c1" in words(seen, consent(copy_with(wanted, known_cluster="c3")))
 
 
 def test_a_lost_host_that_returns_with_its_former_data_is_named_in_every_refusal() -> None:
@@ -87,7 +88,7 @@ def test_a_lost_host_that_returns_with_its_former_data_is_named_in_every_refusal
     assert identity
     assert status
     known = {"cluster_id": "c2", "member_id": status.member_id, "origin": Origin(former=("c1",), sha256="")}
-    seen = changed(changed(seen, "m1", identity=identity.model_copy(update=known)), "m2", **DOWN)
+    seen = changed(changed(seen, "m1", identity=copy_with(identity, **known)), "m2", **DOWN)
     seen = changed(seen, "m3", **BARE)
     joined = plan_join(seen, wanted, "m3")
     assert isinstance(joined, Refusal)

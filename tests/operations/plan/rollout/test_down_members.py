@@ -1,5 +1,6 @@
 """Several members are down, and block each other. The search over all states found these cases."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan.members.membership import plan_membership
 from etcd_cluster.operations.plan.planner import plan
@@ -66,7 +67,7 @@ def test_of_members_that_leave_the_failed_ones_are_removed_first() -> None:
     seen, _ = confirmed()
     alone = Observation(hosts=seen.hosts[2:], failed=(desired(3).member("m2").peer_url,))
     whole = desired(3)
-    steps = plan_membership(alone, whole.model_copy(update={"members": whole.members[2:]}))
+    steps = plan_membership(alone, copy_with(whole, members=whole.members[2:]))
     assert not isinstance(steps, Refusal)
     assert [step.members for step in steps] == [("m2",), ("m1",)]
 
@@ -82,17 +83,15 @@ def test_a_learner_that_started_with_an_old_member_list_is_started_again() -> No
     now = InitialSettings(state="existing", token="t1", cluster=urls)
     begun = {"unit": UNITS[1], "current": revision().id}
     assert kinds(plan(changed(seen, "m2", initial=now, **begun), desired(3))) == [PromoteLearner, RecordNewMember]
-    before = now.model_copy(update={"cluster": urls + ",m4=https://192.0.2.4:2380"})
+    before = copy_with(now, cluster=urls + ",m4=https://192.0.2.4:2380")
     assert kinds(plan(changed(seen, "m2", initial=before, **begun), desired(3))) == [*COME_IN]
 
 
 def test_an_added_learner_joins_before_another_member_is_replaced() -> None:
     seen, wanted = confirmed(4)
     entries = seen["m1"].entries or ()
-    unstarted: list[Entry] = [
-        e if e.name != "m4" else e.model_copy(update={"name": "", "learner": True}) for e in entries
-    ]
-    hosts = tuple(host.model_copy(update={"entries": tuple(unstarted)}) for host in seen.hosts)
+    unstarted: list[Entry] = [e if e.name != "m4" else copy_with(e, name="", learner=True) for e in entries]
+    hosts = tuple(copy_with(host, entries=tuple(unstarted)) for host in seen.hosts)
     seen = changed(changed(Observation(hosts=hosts), "m2", **BARE), "m4", **BARE)
     assert kinds(plan(seen, wanted)) == [*COME_IN]
 
@@ -106,7 +105,7 @@ def test_files_of_a_removed_member_do_not_count_as_a_running_release() -> None:
     seen, _ = confirmed()
     status = seen["m1"].status
     assert status is not None
-    later = status.model_copy(update={"version": "3.7.3", "storage": "3.7.0"})
+    later = copy_with(status, version="3.7.3", storage="3.7.0")
     ahead = changed(changed(removed(seen, "m2"), "m1", status=later), "m3", status=later)
     assert "3.6.16 cannot read their data" in words(changed(ahead, "m2", release="3.6.16-a"), desired(3))
 
@@ -115,7 +114,7 @@ def test_an_only_configured_member_is_not_changed_while_its_cluster_has_no_quoru
     seen, _ = confirmed(1)
     status = seen["m1"].status
     assert status is not None
-    leaderless = status.model_copy(update={"leader": "0", "errors": ("etcdserver: no leader",)})
+    leaderless = copy_with(status, leader="0", errors=("etcdserver: no leader",))
     assert "less than a quorum" in words(
         changed(seen, "m1", entries=None, status=leaderless), desired(1, revision("faster"))
     )

@@ -2,6 +2,7 @@
 
 import asyncio
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Roll, WaitHealthy
@@ -17,7 +18,7 @@ NEW = revision("faster")
 
 def configured(size: int, pause_after: int, wanted: str = "faster", credentials: str = "leaf") -> Desired:
     made = revision(wanted, credentials=credentials)
-    return desired(size, made).model_copy(update={"pause_after": pause_after})
+    return copy_with(desired(size, made), pause_after=pause_after)
 
 
 def having(size: int, *names: str) -> Observation:
@@ -72,7 +73,7 @@ def test_unhealthy_members_change_first_and_waiting_members_must_be_healthy() ->
 
 def test_a_change_pauses_until_pause_after_is_removed() -> None:
     place = at("3.6.14")
-    paused = desired(3, revision(release="3.6.16")).model_copy(update={"pause_after": 1})
+    paused = copy_with(desired(3, revision(release="3.6.16")), pause_after=1)
 
     def running() -> int:
         return [machine.running for machine in place.machines.values()].count(revision(release="3.6.16").id)
@@ -80,8 +81,8 @@ def test_a_change_pauses_until_pause_after_is_removed() -> None:
     for _ in range(2):
         assert '"waiting": ["m1", "m3"]' in asyncio.run(converge(paused, place))
         assert running() == 1
-    asyncio.run(converge(desired(3, revision(release="3.6.14")).model_copy(update={"pause_after": 1}), place))
+    asyncio.run(converge(copy_with(desired(3, revision(release="3.6.14")), pause_after=1), place))
     assert running() == 0, "a return to the former revision does not pause"
     asyncio.run(converge(paused, place))
-    assert '"waiting": []' in asyncio.run(converge(paused.model_copy(update={"pause_after": 0}), place))
+    assert '"waiting": []' in asyncio.run(converge(copy_with(paused, pause_after=0), place))
     assert running() == 3

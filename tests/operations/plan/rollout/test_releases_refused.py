@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Refusal, RemoveMember
 from etcd_cluster.operations.state.observed import Observation
@@ -24,7 +25,7 @@ def running(*releases: str, down: str = "") -> Observation:
         told = {"version": release, "storage": "" if release < "3.6" else f"{release[:3]}.0"}
         had = revision(release=release)
         ran = {"current": had.id, "last_good": had.id, "running": had.id, "restart": had.restart}
-        seen = changed(seen, name, status=status.model_copy(update=told), release=f"{release}-0123abcd", **ran)
+        seen = changed(seen, name, status=copy_with(status, **told), release=f"{release}-0123abcd", **ran)
     return changed(seen, down, **DOWN) if down else seen
 
 
@@ -32,7 +33,7 @@ def full(seen: Observation) -> Observation:
     """The same cluster, with little space for a snapshot on the host of the leader, m1."""
     status = seen["m1"].status
     assert status is not None
-    return changed(seen, "m1", status=status.model_copy(update={"db_size": 800 << 20}), snapshot_room=850 << 20)
+    return changed(seen, "m1", status=copy_with(status, db_size=800 << 20), snapshot_room=850 << 20)
 
 
 CASES: dict[str, tuple[Observation, str, str]] = {  # running releases, desired release, `release.downgrade`
@@ -53,7 +54,7 @@ CASES: dict[str, tuple[Observation, str, str]] = {  # running releases, desired 
 @pytest.mark.parametrize("case", sorted(CASES))
 def test_a_refused_change_of_the_release_prints_its_golden_file(case: str) -> None:
     seen, wanted, asked = CASES[case]
-    told = plan(seen, desired(3, revision(release=wanted)).model_copy(update={"downgrade": asked}))
+    told = plan(seen, copy_with(desired(3, revision(release=wanted)), downgrade=asked))
     assert isinstance(told, Refusal)
     assert agrees_with(GOLDEN / f"{case}.txt", told.words + "\n")
 

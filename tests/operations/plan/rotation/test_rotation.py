@@ -4,6 +4,7 @@ from itertools import product
 
 import pytest
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.rotation.phases import describe_phase, next_phase
 from etcd_cluster.operations.state.authorities import Plane, Rotation, Trust
 
@@ -24,7 +25,7 @@ def states() -> list[tuple[Rotation, Rotation]]:
             if isinstance(now, str) or now.attempt > 2 or (last, now) in found:
                 continue
             found[last, now] = None
-            waiting += [now.model_copy(update=result) for result in RESULTS] if now.phase == "check" else [now]
+            waiting += [copy_with(now, **result) for result in RESULTS] if now.phase == "check" else [now]
     return list(found)
 
 
@@ -77,7 +78,7 @@ def test_runs_without_another_change_finish_the_renewal(revoked: bool) -> None:
         last = next_phase(last, 2, revoked=revoked)
         assert isinstance(last, Rotation)
         phases.append(last.phase)
-        last = last.model_copy(update=PASSED)
+        last = copy_with(last, **PASSED)
     assert phases == (["trust", "sign", "done"] if revoked else ["trust", "sign", "check", "done"])
     assert last.generations == (2,)
 

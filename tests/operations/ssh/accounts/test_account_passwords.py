@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.state.client_hosts.texts import authority_digests
 from etcd_cluster.operations.state.desired import DesiredClient
@@ -35,7 +36,7 @@ def up(cluster: RealCluster, password: str) -> list[str]:
         timeout=0.1,
     )
     cluster.keys |= {"declared": (client,), "client_authorities": tuple(authority_digests(CA))}
-    return cluster.up(PATRONI.model_copy(update={"password": SecretStr(password), "gateway": bool(password)}))
+    return cluster.up(copy_with(PATRONI, password=SecretStr(password), gateway=bool(password)))
 
 
 def assert_all_use(cluster: RealCluster, password: str, hosts: tuple[str, ...] = HOSTS) -> None:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from pydantic import SecretStr
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.operations.apply.accounts import apply_account_step
 from etcd_cluster.operations.errors import OperationError, ScriptError
@@ -43,7 +44,7 @@ class Host:
         """The steps that were done. As after a restore, they delete all other users."""
         seen, desired = confirmed(1)
         keys = {"client_port": self.member.member.ports.client, "authentication": authentication, "users": users}
-        desired = desired.model_copy(update=keys | {"limits": desired.limits.model_copy(update={"observe": 60})})
+        desired = copy_with(desired, **keys | {"limits": copy_with(desired.limits, observe=60)})
         done = []
         while steps := plan_restored_accounts(now := asyncio.run(with_accounts(seen, desired, self)), desired):
             assert isinstance(steps, tuple), steps
@@ -98,7 +99,7 @@ def test_users_become_the_desired_ones_whatever_was_changed_by_hand(host: Host) 
     assert (host.can("get", "z"), host.can("put", "--", "-read/a", "1"), host.can(*login)) == (False, False, True)
 
     # Now the server certificate is root, so it does not show that authentication is on.
-    changed = (DesiredUser(name=CLIENT.name, has_all=True), PATRONI.model_copy(update={"password": SecretStr("other")}))
+    changed = (DesiredUser(name=CLIENT.name, has_all=True), copy_with(PATRONI, password=SecretStr("other")))
     assert "turn authentication on" not in host.converge(ADMIN, *changed)
     assert not host.can(*login)
     assert host.converge(authentication=False) == ["turn authentication off"]

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.client_hosts.update import apply_client_step
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
 from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
@@ -338,8 +339,8 @@ def test_an_unreachable_host_is_not_awaited_for_each_of_its_clients(node: Node) 
         raise UnreachableError(name, "it is off")
 
     node.run = run
-    clients = [desired.declared[0].model_copy(update={"name": f"c{one}"}) for one in range(12)]
-    seen = node.observe(desired.model_copy(update={"declared": clients}))
+    clients = [copy_with(desired.declared[0], name=f"c{one}") for one in range(12)]
+    seen = node.observe(copy_with(desired, declared=clients))
     assert {host.name: host.unreachable for host in seen.client_hosts} == {
         f"c{one} on h": "it is off" for one in range(12)
     }
