@@ -1,0 +1,3 @@
+module etcd-cluster/lab/kubelet/pause
+
+go 1.26.0
