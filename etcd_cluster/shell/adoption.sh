@@ -5,6 +5,8 @@
 #   FILES     what starts and configures it, and its files in the places of this program
 #   DATA LOG  its data directory, and the directory of its write-ahead log
 #   DISK      the mount point of DATA, if ROOT/data is on another file system
+#   MOVES_DISK  instead of DISK: the disk at DATA gets the mount point ROOT/data
+source "$LIBRARY/adoption_disk.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/revisions.sh"
@@ -13,7 +15,7 @@ source "$LIBRARY/sync.sh"
 source "$LIBRARY/units.sh"
 
 KEPT=$ROOT/former
-FSTAB=${HOSTS%/*}/fstab
+OWN=$KEPT/own # while a member is given back by hand: the files with which it has run
 
 set_stage() { # STAGE
   put_file "$KEPT/stage" <<<"$1 $TOKEN"
@@ -63,75 +65,73 @@ await_closed_database() { # DATA_DIRECTORY
     fault 66 database_in_use path="$1/member/snap/db"
 }
 
-return_member_data() {
-  local home own former member log
-  home=$(new_home)
-  await_closed_database "$home"
-  if [[ -n "$DISK" ]]; then
-    if mountpoint -q "$ROOT/data"; then umount "$ROOT/data"; fi
-    { grep -vF "$home $ROOT/data " "$FSTAB" || true; } | put_file "$FSTAB"
-  fi
-  open_directory former "$DATA"
-  if [[ "$home" != "$DATA" && -d "$home/member" ]]; then
-    open_directory own "$home"
-    rm -f "$former/member"
-    mv -T "$own/member" "$former/member"
-  fi
-  if [[ "$LOG" != "$DATA/member/wal" && -d "$DATA/member/wal" ]]; then
-    move_log "$DATA/member/wal" "$LOG"
-    open_directory log "$LOG"
-    chown -R "$OWNER" "$log/."
-    open_directory member "$DATA/member"
-    rm -rf "$member/wal"
-  fi
-  chown -R "$OWNER" "$former/member"
-  sync -f "$former"
-}
-
-remove_own_unit() {
-  local link
-  if is_ours "$UNIT"; then
-    systemctl disable --now --quiet etcd.service
-    rm "$UNIT"
-  fi
-  rm -rf "$UNIT.d"
-  for link in current proved cfg ssl check; do rm -f "$ROOT/$link"; done
-  [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/current/"* ]] || rm "$WRAPPER"
-  rm -f "$ROOT"/{identity.json,initial.yml}
-}
-
-return_to_starter() {
+stop_former() {
   local path
-  # Without this mark, the former etcd may still run, and nothing has touched its data.
-  if [[ -e "$KEPT/stopped" ]]; then
-    remove_own_unit
-    return_member_data
-    rm "$KEPT/stopped"
-    sync_files "$KEPT"
+  if [[ "$STARTER" == pod ]]; then
+    move_safely "$MANIFESTS/etcd.yaml" "$KEPT/files$MANIFESTS/etcd.yaml"
+  elif is_loaded && [[ -e "$(systemctl show -p FragmentPath --value etcd.service)" ]]; then
+    systemctl disable --now --quiet etcd.service
   fi
-  for path in $FILES; do move_safely "$KEPT/files$path" "$path"; done
-  systemctl daemon-reload
-  [[ "$STARTER" != pod ]] || return 0
-  systemctl reset-failed etcd.service 2>/dev/null || true
-  systemctl enable --quiet etcd.service
-  systemctl start --no-block etcd.service
-}
-
-return_to_stack() {
-  local running
-  put_file "$ROOT/initial.yml" <"$KEPT/initial.yml"
-  put_file "$ROOT/identity.json" <"$KEPT/identity.json"
-  activate_existing "$FORMER_REVISION"
-  put_link "revisions/$FORMER_REVISION" "$ROOT/proved"
-  running=$(readlink "/proc/$(systemctl show -p MainPID --value etcd.service)/cwd" || true)
-  [[ "${running##*/}" == "$FORMER_REVISION" ]] || restart_etcd
-}
-
-# The former etcd gets the data as they are now. A voter with older data would be worse than none.
-give_back() {
-  set_stage returning
-  if [[ "$STARTER" == stack ]]; then return_to_stack; else return_to_starter; fi
-  rm "$KEPT/stage"
+  await_closed_database "$DATA"
+  for path in $FILES; do move_safely "$path" "$KEPT/files$path"; done
+  put_file "$KEPT/stopped" </dev/null
   sync_files "$KEPT"
-  rm -rf "$KEPT"
+}
+
+mount_own_disk() { # HOME OPEN_HOME
+  touch "$FSTAB"
+  if ! grep -qF "$1 $ROOT/data " "$FSTAB"; then
+    { awk 1 "$FSTAB" && echo "$1 $ROOT/data none bind,nofail,x-systemd.requires-mounts-for=$DISK 0 0"; } |
+      put_file "$FSTAB"
+  fi
+  mountpoint -q "$ROOT/data" || mount --no-canonicalize --bind "$2" "$REAL/data"
+}
+
+take_disk() {
+  local former
+  move_mount "$DATA" "$REAL/data"
+  open_directory former "$DATA"
+  # The disk can have hidden older data, from before they were copied to it.
+  [[ ! -d "$DATA/member" ]] || mv -T "$former/member" "$former/hidden-$(date -u +%Y%m%dT%H%M%SZ)"
+}
+
+take_data() {
+  local home own former
+  home=$(new_home)
+  open_directory own "$home" create
+  chown etcd:etcd "$own"
+  chmod 0700 "$own"
+  [[ -d "$DATA" ]] || fault 66 not_mounted path="$DATA"
+  open_directory former "$DATA"
+  if [[ -d "$DATA/member" ]]; then
+    move_log "$LOG" "$DATA/member/wal"
+    [[ "$home" == "$DATA" ]] || mv -T "$former/member" "$own/member"
+  fi
+  [[ -d "$home/member" ]] || fault 66 not_mounted path="$DATA"
+  # On an empty directory, the former etcd would start as an empty cluster with the same IDs.
+  if [[ "$home" != "$DATA" ]]; then
+    put_file "$former/member" <<<"The data are in $ROOT/data. This file keeps the former etcd from starting."
+  fi
+  chown -R etcd:etcd "$own/member"
+  [[ -z "$DISK" ]] || mount_own_disk "$home" "$own"
+  sync -f "$home"
+}
+
+take_from_former() {
+  [[ "$STARTER" != stack ]] || return 0
+  [[ -e "$KEPT/stopped" ]] || stop_former
+  [[ -z "$MOVES_DISK" ]] || take_disk
+  take_data
+}
+
+start_member() {
+  systemctl daemon-reload
+  systemctl enable --quiet etcd.service
+  sync -f "$ROOT"
+  restart_etcd
+}
+
+end_takeover() {
+  set_stage taken
+  rm -rf "$OWN"
 }

@@ -26,9 +26,24 @@ missing_mount() { # prints the mount point that the data need, if nothing is mou
   done
 }
 
+# A bind mount outlives its directory, which `kubeadm reset` can delete. Nothing can be created in
+# it then.
+renew_deleted_mount() {
+  local directory
+  grep -qF "//deleted $REAL/data " /proc/self/mountinfo || return 0
+  directory=$(findmnt --fstab --noheadings --output SOURCE --mountpoint "$ROOT/data") ||
+    fault 66 not_mounted path="$ROOT/data"
+  [[ ! -L "$directory" ]] || fault 66 foreign_link path="$directory"
+  [[ -d "$directory" ]] || mkdir -m 0700 "$directory" || fault 66 not_mounted path="$ROOT/data"
+  chown -h etcd:etcd "$directory"
+  umount --lazy "$REAL/data"
+  mount "$ROOT/data"
+}
+
 # Only then the run reports an error of the mount. Otherwise only the journal shows it.
 mount_data() {
   local place output
+  renew_deleted_mount
   place=$(missing_mount)
   [[ -n "$place" ]] || return 0
   # With `nofail` in /etc/fstab, mount succeeds also without the disk.

@@ -82,6 +82,7 @@ class Host:
             **dict.fromkeys(("TOKEN", "RECORD", "GIVE_BACK", "INITIAL", "IDENTITY", "PID", "STOP_SECONDS"), "1"),
             **dict.fromkeys(("SERVER_CRT", "SERVER_KEY", "PEER_CRT", "PEER_KEY"), f"{home}/key"),
             OWNER="etcd",
+            MOVES_DISK="",
         )
 
 

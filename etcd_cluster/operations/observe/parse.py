@@ -79,6 +79,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         data=bool(values["data"]),
         rebuild=values["rebuild"],
         unmounted=values["unmounted"],
+        reset_directory=values["reset_directory"],
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),
         files=files_digest(values["files"]),

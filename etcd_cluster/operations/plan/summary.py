@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from etcd_cluster.operations.plan.accounts.order import account_warnings
+from etcd_cluster.operations.plan.adoption.kubeadm import reset_warnings
 from etcd_cluster.operations.plan.adoption.steps import TakeOver
 from etcd_cluster.operations.plan.client_hosts.order import client_problems
 from etcd_cluster.operations.plan.questions import names_of, quorum_of
@@ -88,7 +89,7 @@ def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
 
 def warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
     """What needs attention, also if nothing is changed or refused."""
-    texts = [*link_warnings(seen), *account_warnings(seen, desired)]
+    texts = [*link_warnings(seen), *account_warnings(seen, desired), *reset_warnings(seen)]
     backups = seen.backups
     if backups and backups.warnings:
         heading = f"the backups of {desired.cluster} need attention:"

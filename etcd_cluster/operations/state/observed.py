@@ -155,6 +155,7 @@ class ObservedHost(Record):
     data: bool  # the host has a write-ahead log
     rebuild: str = Field(default="", exclude_if=not_)  # the mark of state/rebuilds.py
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
+    reset_directory: str = ""  # it has the data, and `kubeadm reset` empties it
     has_wrong_owner: bool = False  # the user etcd does not own the directory of its data or keys
 
     # Digest of the files in etcd/firewall.py. Empty if one is missing or the rules are not loaded.

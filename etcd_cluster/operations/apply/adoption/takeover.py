@@ -12,6 +12,7 @@ from etcd_cluster.operations.apply.adoption.checks import (
     keep_former_snapshot,
 )
 from etcd_cluster.operations.errors import ChangedError, NotHealthyError, ScriptError
+from etcd_cluster.operations.observe.adoption.former_etcd import request_variables
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver
 from etcd_cluster.operations.plan.steps import Step
@@ -28,6 +29,7 @@ from etcd_cluster.operations.state.observed import Identity, Observation, minor_
 
 LOCKED = 75  # exit code: another run has the host, so the script has changed nothing
 STOP_SECONDS = 90  # a kubelet reads its manifests every 20 s, and gives a pod 30 s to end
+REQUEST_SECONDS = 3
 REMOVE_CAUSE = way(
     ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP
 )
@@ -113,15 +115,23 @@ async def _finish(
         "PACKAGE": package,
         "IS_HEALTHY": "yes" if is_healthy else "",
     }
-    if complaint := (await hosts.run(name, Script("adoption_finish", variables))).strip():
+    output = (await hosts.run(name, Script("adoption_finish", variables))).strip()
+    if output and package:
         print_progress(
             f"{name}: the package {package} was not removed, and its next upgrade restarts the "
-            f"member. Run 'apt-get remove {package}' on the host. dpkg has printed: {complaint}"
+            f"member. Run 'apt-get remove {package}' on the host. dpkg has printed: {output}"
+        )
+    elif output:
+        print_progress(
+            f"{name}: an upgrade of the package {output} can restart the member, and its removal "
+            f"can stop it. Run 'rpm --erase --noscripts {output}' on the host"
         )
 
 
 async def _give_back(name: str, former: FormerEtcd, desired: Desired, hosts: Hosts) -> None:
-    await hosts.run(name, Script("adoption_give_back", _former_variables(former, desired)))
+    script = Script("adoption_give_back", _return_variables(name, former, desired))
+    if "resumed" in await hosts.run(name, script):
+        print_progress(f"{name}: the former etcd did not serve, so the member was started again")
     # The stack that gives a member back has not lost it to another one.
     await wait_healthy(copy_with(desired, known_cluster=""), hosts, "step")
 
@@ -163,12 +173,30 @@ def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:
         "FILES": " ".join(process.files),
         "DATA": process.data,
         "LOG": process.log,
-        "DISK": process.disk,
+        "DISK": "" if process.moves_disk else process.disk,
+        "MOVES_DISK": "yes" if process.moves_disk else "",
+        "PROGRAM": process.program,
         "OWNER": process.owner,
         "FORMER_REVISION": former.revision,
         "MANIFESTS": MANIFESTS,
         "STOP_SECONDS": str(min(STOP_SECONDS, int(desired.limits.step / 2))),
     }
+
+
+def _return_variables(name: str, former: FormerEtcd, desired: Desired) -> dict[str, str]:
+    """The variables of shell/adoption_return.sh."""
+    return {
+        **_former_variables(former, desired),
+        **request_variables(former, desired, name, REQUEST_SECONDS),
+        "START_SECONDS": str(int(desired.limits.step / 2)),
+    }
+
+
+def _needed_paths(former: FormerEtcd) -> list[str]:
+    needed = {former.process.data}
+    for certificate in filter(None, (former.server, former.peer)):
+        needed |= {certificate.path, certificate.key_path, certificate.authorities_path}
+    return sorted(needed)
 
 
 def _take_over_script(name: str, former: FormerEtcd, desired: Desired, *, is_new: bool) -> Script:
@@ -178,7 +206,8 @@ def _take_over_script(name: str, former: FormerEtcd, desired: Desired, *, is_new
     token = shared["TOKEN"]
     identity = Identity(cluster_id=former.cluster_id, member_id=former.member_id, token=token)
     by_hand = {
-        "PROGRAM": former.process.program,
+        **_return_variables(name, former, desired),
+        "NEEDS": "\n".join(_needed_paths(former)),
         "MINOR": minor_version(former.version),
         "METRICS_PORT": str(desired.metrics_port),
     }
@@ -187,7 +216,7 @@ def _take_over_script(name: str, former: FormerEtcd, desired: Desired, *, is_new
         **desired.target(name).revision.variables,
         "PID": str(former.process.pid) if is_new else "",
         "RECORD": former.model_dump_json(),
-        "GIVE_BACK": Script("adoption_by_hand", {**shared, **by_hand}).text,
+        "GIVE_BACK": Script("adoption_by_hand", by_hand).text,
         "INITIAL": render_initial(
             desired.voters, desired.member(name), state="existing", token=token
         ),

@@ -10,6 +10,9 @@ from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, Former
 
 MANIFEST = f"{MANIFESTS}/etcd.yaml"
 PACKAGE = "etcd-server"
+UNITS = tuple(
+    f"{place}/systemd/system/etcd.service" for place in ("/etc", "/usr/local/lib", "/usr/lib", "/lib")
+)
 # The places of this program in which a former etcd can have files of its own.
 OWN_PLACES = tuple(f"{paths.ROOT}/{name}" for name in ("cfg", "check", "ssl"))
 OWN_LINKS = (str(paths.CURRENT), f"{paths.ROOT}/proved")
@@ -48,6 +51,8 @@ def parse_process(values: Mapping[str, str], *, is_of_stack: bool) -> FormerProc
         log=log,
         own_data=own_data,
         disk=disk,
+        moves_disk=disk == data and bool(values["moves_disk"]),
+        manifest_copies=tuple(values["manifest_copies"].splitlines()),
         is_log_on_other_disk=len({data_mount, member_mount, log_mount}) > 1,
         blocking_paths=tuple(blocking),
         dependent_units=tuple(name for name in dependent.split() if name.endswith(".service")),
@@ -86,7 +91,7 @@ def _starter(
         return "stack"
     if values["package"].startswith(f"{PACKAGE}:"):
         return "package"
-    return "unit" if unit["FragmentPath"] == str(paths.UNIT) else "unknown"
+    return "unit" if unit["FragmentPath"] in UNITS else "unknown"
 
 
 def _starter_text(starter: Starter, unit: Mapping[str, str], cgroup: str) -> str:
@@ -112,11 +117,18 @@ def _moved_files(
     files = [path for path in existing if path in {*OWN_PLACES, f"{paths.UNIT}.d"}]
     if configuration and not configuration.startswith(tuple(f"{path}/" for path in files)):
         files.append(configuration)
-    if unit["FragmentPath"] == str(paths.UNIT):
-        files.append(str(paths.UNIT))
+    files += [folder for folder in _drop_in_folders(unit) if folder not in files]
+    if starter == "unit" or unit["FragmentPath"] == str(paths.UNIT):
+        files.append(unit["FragmentPath"])
     if starter == "pod":
         files.append(MANIFEST)
     return tuple(files)
+
+
+def _drop_in_folders(unit: Mapping[str, str]) -> list[str]:
+    """Wherever they are, systemd would apply them to the unit of this program too."""
+    folders = set(map(posixpath.dirname, unit.get("DropInPaths", "").split()))
+    return sorted(folder for folder in folders if folder.endswith("/etcd.service.d"))
 
 
 def _options(values: Mapping[str, str]) -> dict[str, str]:

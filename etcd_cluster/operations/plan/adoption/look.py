@@ -115,7 +115,9 @@ def _effects(former: FormerEtcd) -> Iterator[str]:
     if process.starter == "stack":
         yield "the other stack cannot change it any more"
         return
-    if process.disk:
+    if process.moves_disk:
+        yield f"/etc/fstab mounts the disk of {process.disk} at {paths.DATA} instead"
+    elif process.disk:
         yield f"the data stay on the disk of {process.disk}, and are mounted at {paths.DATA}"
     elif process.data != process.own_data:
         yield f"the data move to {paths.DATA}"

@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK, Member
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.plan.adoption.kubeadm import manifest_obstacles
 from etcd_cluster.operations.state.accounts import tools_user
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd, FormerProcess
 
@@ -148,6 +149,7 @@ def _starter_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:
             f"etcd runs in {process.started_by}, and this program cannot stop it there for good",
             f"start etcd as the main process of {paths.UNIT}, {ONE_AT_A_TIME}",
         )
+    yield from map(AdoptionObstacle._make, manifest_obstacles(process))
     if process.dependent_units:
         yield AdoptionObstacle(
             "loosen_units",

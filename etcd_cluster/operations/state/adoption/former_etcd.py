@@ -37,6 +37,8 @@ class FormerProcess(Record):
     log: str
     own_data: str  # the data directory of this program, without symbolic links
     disk: str = ""  # the mount point of `data`, if `own_data` is on another file system
+    moves_disk: bool = False  # to `own_data`, where `kubeadm reset` does not empty it
+    manifest_copies: tuple[str, ...] = ()  # other files from which the kubelet starts etcd
     is_log_on_other_disk: bool = False
     blocking_paths: tuple[str, ...] = ()  # they are where the data or the log have to go
     dependent_units: tuple[str, ...] = ()  # systemd stops them together with etcd

@@ -1,7 +1,9 @@
 # shellcheck shell=bash
 # This is ROOT/former/give-back, which an administrator runs. So it prints sentences. Needs what
-# adoption.sh needs, the PROGRAM of the former etcd, its MINOR version, and METRICS_PORT.
-source "$LIBRARY/adoption.sh"
+# adoption_return.sh needs, METRICS_PORT, and of the former etcd: its PROGRAM, its MINOR version,
+# and the paths that it NEEDS, one on a line.
+source "$LIBRARY/adoption_return.sh"
+source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/locks.sh"
 
 refuse() { # REASON
@@ -15,17 +17,58 @@ cluster_version() { # prints nothing if the member does not answer
     _ "$METRICS_PORT" 2>/dev/null | sed -n 's/^etcd_cluster_version{cluster_version="\(.*\)"} 1$/\1/p' || true
 }
 
-lock
-if [[ "$(<"$KEPT/stage")" == taken* ]]; then
+require_readable_data() {
+  local version
   [[ "$(readlink "$ROOT/current/ssl")" == *-former ]] ||
     refuse "it does not use its former certificates any more"
   grep -qF "\"$TOKEN\"" "$ROOT/identity.json" || refuse "the cluster was restored after its adoption"
   version=$(cluster_version)
   [[ -n "$version" ]] || refuse "it does not answer, so the version of its data is not known"
   [[ "$version" == "$MINOR" ]] || refuse "the data have the version $version, which etcd $MINOR cannot read"
+}
+
+require_starter() {
   [[ "$STARTER" == pod || -x "$PROGRAM" ]] || refuse "$PROGRAM does not exist any more"
   [[ "$STARTER" != stack || -d "$ROOT/revisions/$FORMER_REVISION" ]] ||
     refuse "its former revision does not exist any more"
+  if [[ "$STARTER" == pod && "$(systemctl show -p LoadState --value kubelet.service)" == loaded ]]; then
+    systemctl is-active --quiet kubelet.service || refuse "the kubelet does not run. Start it first"
+  fi
+}
+
+require_former_files() { # `kubeadm reset` deletes the certificates
+  local path missing=""
+  while IFS= read -r path; do
+    [[ -e "$path" || -e "$KEPT/files$path" ]] || missing+=" $path"
+  done <<<"$NEEDS"
+  [[ -z "$missing" ]] ||
+    refuse "the former etcd needs these paths, which do not exist:$missing. Put them back first. \
+$KEPT/credentials has its certificates and keys"
+}
+
+report_failure() {
+  local log="journalctl -u etcd"
+  [[ "$STARTER" != pod ]] || log="journalctl -u kubelet"
+  echo "The member was not given back: the former etcd did not serve within $START_SECONDS s. Check '$log'."
+  if [[ "$(<"$KEPT/stage")" == taken* ]] && await is_member_serving; then
+    echo "The member runs with this program again, and serves clients."
+  else
+    echo "The member does not serve clients. Run 'pulumi up'."
+  fi
+  exit 1
+}
+
+is_member_serving() { here get health --keys-only &>/dev/null; }
+
+cd / # not on the disk of the data
+lock
+if [[ "$(<"$KEPT/stage")" == taken* ]]; then
+  require_readable_data
+  require_former_files
+  require_starter
+  save_member
 fi
-give_back
-echo "The former etcd starts. Wait until it is healthy before you give back the next member."
+echo "Stopping the member, and waiting for the former etcd. If this is interrupted, run 'pulumi up'."
+try_former
+[[ ! -e "$KEPT" ]] || report_failure
+echo "The former etcd serves clients."

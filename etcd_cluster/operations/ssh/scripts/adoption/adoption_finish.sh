@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Ends the takeover of this member: no run gives it back any more. With IS_HEALTHY, its revision is
 # the last good one. Removes the PACKAGE of the former etcd, and prints the error if that fails.
+# Without PACKAGE, prints the RPM package of its PROGRAM.
 source "$LIBRARY/adoption.sh"
 source "$LIBRARY/locks.sh"
 
@@ -18,4 +19,7 @@ remove_package() {
 lock
 [[ -z "$IS_HEALTHY" ]] || put_link "$(readlink "$ROOT/current")" "$ROOT/proved"
 [[ -z "$PACKAGE" ]] || remove_package
-set_stage taken
+if [[ "$STARTER" == unit ]] && owner=$(rpm --query --queryformat '%{NAME}' --file "$PROGRAM" 2>/dev/null); then
+  echo "$owner"
+fi
+end_takeover

@@ -1,8 +1,10 @@
 # shellcheck shell=bash
 # Prints how the etcd on the port PEER_PORT was started, and where its files are. Prints nothing if
 # no etcd has this port. Changes nothing. Needs MANIFESTS and RELEASE.
+source "$LIBRARY/adoption_disk.sh"
 source "$LIBRARY/adoption_reports.sh"
 source "$LIBRARY/links.sh"
+source "$LIBRARY/static_pods.sh"
 
 # With this file, etcd ignores all flags and variables.
 configuration_file() {
@@ -67,6 +69,10 @@ for place in "$ROOT/data/member" "${database%/snap/db}/wal" "$ROOT"/{cfg,check,c
   "$UNIT.d" "$MANIFESTS/etcd.yaml"; do
   if [[ -e "$place" || -L "$place" ]]; then echo "$place"; fi
 done | print_value existing
+if [[ -d "$MANIFESTS" ]]; then
+  manifest_copies "$MANIFESTS/etcd.yaml" | print_value manifest_copies
+  if is_movable_disk "${database%/member/snap/db}"; then print_value moves_disk <<<yes; fi
+fi
 systemctl show etcd.service -p MainPID -p FragmentPath -p DropInPaths -p RequiredBy -p BoundBy \
   -p ConsistsOf -p Transient | print_value unit
 { dpkg-query --search "$program" 2>/dev/null || true; } | print_value package

@@ -31,66 +31,17 @@ record_former() {
   (umask 077 && print_file "$SERVER_KEY" >"$KEPT/credentials/server.key")
   (umask 077 && print_file "$PEER_KEY" >"$KEPT/credentials/peer.key")
   [[ "$STARTER" != stack ]] || cp -a "$ROOT"/{identity.json,initial.yml} "$KEPT"
+  [[ "$STARTER" != pod ]] || put_file "$KEPT/pod-data" <<<"$DATA" # for observe.sh
   put_file "$KEPT/member.json" <<<"$RECORD"
   put_file "$KEPT/give-back" <<<"$GIVE_BACK"
   sync -f "$KEPT"
   set_stage begun
 }
 
-stop_former() {
-  local path
-  if [[ "$STARTER" == pod ]]; then
-    move_safely "$MANIFESTS/etcd.yaml" "$KEPT/files$MANIFESTS/etcd.yaml"
-  elif is_loaded && [[ -e "$(systemctl show -p FragmentPath --value etcd.service)" ]]; then
-    systemctl disable --now --quiet etcd.service
-  fi
-  await_closed_database "$DATA"
-  for path in $FILES; do move_safely "$path" "$KEPT/files$path"; done
-  put_file "$KEPT/stopped" </dev/null
-  sync_files "$KEPT"
-}
-
-mount_own_disk() { # HOME OPEN_HOME
-  touch "$FSTAB"
-  if ! grep -qF "$1 $ROOT/data " "$FSTAB"; then
-    { awk 1 "$FSTAB" && echo "$1 $ROOT/data none bind,nofail,x-systemd.requires-mounts-for=$DISK 0 0"; } |
-      put_file "$FSTAB"
-  fi
-  mountpoint -q "$ROOT/data" || mount --no-canonicalize --bind "$2" "$REAL/data"
-}
-
-take_data() {
-  local home own former
-  home=$(new_home)
-  open_directory own "$home" create
-  chown etcd:etcd "$own"
-  chmod 0700 "$own"
-  [[ -d "$DATA" ]] || fault 66 not_mounted path="$DATA"
-  open_directory former "$DATA"
-  if [[ -d "$DATA/member" ]]; then
-    move_log "$LOG" "$DATA/member/wal"
-    [[ "$home" == "$DATA" ]] || mv -T "$former/member" "$own/member"
-  fi
-  [[ -d "$home/member" ]] || fault 66 not_mounted path="$DATA"
-  # On an empty directory, the former etcd would start as an empty cluster with the same IDs.
-  if [[ "$home" != "$DATA" ]]; then
-    put_file "$former/member" <<<"The data are in $ROOT/data. This file keeps the former etcd from starting."
-  fi
-  chown -R etcd:etcd "$own/member"
-  [[ -z "$DISK" ]] || mount_own_disk "$home" "$own"
-  sync -f "$home"
-}
-
 lock
 [[ -z "$PID" ]] || record_former
-if [[ "$STARTER" != stack ]]; then
-  [[ -e "$KEPT/stopped" ]] || stop_former
-  take_data
-fi
+take_from_former
 put_file "$ROOT/initial.yml" <<<"$INITIAL"
 put_file "$ROOT/identity.json" <<<"$IDENTITY"
 activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
-systemctl daemon-reload
-systemctl enable --quiet etcd.service
-sync -f "$ROOT"
-restart_etcd
+start_member

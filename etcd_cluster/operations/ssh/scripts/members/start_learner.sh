@@ -10,6 +10,7 @@ source "$LIBRARY/service.sh"
 source "$LIBRARY/units.sh"
 
 lock
+renew_deleted_mount
 require_no_data
 # An earlier start that could not connect to any other member leaves this directory.
 if [[ -e "$ROOT/data/member" ]]; then

@@ -121,6 +121,17 @@ has_other_etcd() {
   [[ "$(exec readlink "/proc/${BASH_REMATCH[1]}/exe")" != "$REAL/releases/"* ]]
 }
 
+# `kubeadm reset` empties its default for the data of etcd, or the directory of a stacked etcd.
+report_reset_directory() {
+  local of_pod directory place
+  read_file of_pod "$ROOT/former/pod-data"
+  for directory in /var/lib/etcd $of_pod; do
+    for place in "$directory"{,/etcd-cluster-data,/*/etcd-cluster-data}; do
+      if [[ "$place" -ef "$ROOT/data" ]]; then report reset_directory "$directory" && return; fi
+    done
+  done
+}
+
 unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
@@ -203,6 +214,7 @@ report snapshot_room "$room"
 if [[ -e "$ROOT/backup/bin/state" ]]; then # a host that does not answer in time would stop the plan
   report backups "$(timeout -k 1 2 "$ROOT/backup/bin/state" 2>/dev/null || echo unknown)"
 fi
+[[ ! -d /etc/kubernetes/manifests ]] || report_reset_directory
 from_file takeover "$ROOT/former/stage"
 read_file stage "$ROOT/former/stage"
 [[ -z "$stage" || "$stage" == taken* ]] || from_file takeover_record "$ROOT/former/member.json"
