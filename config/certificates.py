@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 from pydantic import AfterValidator, Field
 
 from etcd_cluster.config.served_names import ServedName
-from etcd_cluster.config.types import Label
+from etcd_cluster.config.types import ClientName
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Days
@@ -101,7 +101,7 @@ class Certificates(Strict):
     leaf: LeafLifetime = Field(
         default=LeafLifetime(), description="The certificates of members and clients."
     )
-    clients: tuple[Label, ...] = Field(
+    clients: tuple[ClientName, ...] = Field(
         default=("apiserver",),
         description="The clients that get their own certificate. `admin` always gets one.",
     )
@@ -111,7 +111,7 @@ class Certificates(Strict):
         "for example of a load balancer ([names.md](names.md)). A change restarts no member.",
         examples=[["etcd.example.org", "192.0.2.100"]],
     )
-    copied: Annotated[dict[Label, Day], Kind("mapping of dates")] = Field(
+    copied: Annotated[dict[ClientName, Day], Kind("mapping of dates")] = Field(
         default={},
         description="For each client, the last day of its current certificate. "
         "This confirms that you have replaced all copies of the former one, which ends the warning "

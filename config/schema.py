@@ -17,6 +17,7 @@ from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.types import (
     LABEL_FORM,
+    ClientName,
     Directory,
     HostSubnet,
     Label,
@@ -121,7 +122,7 @@ class Configuration(Strict):
         default=Certificates(),
         description="Certificates, their certificate authorities (CAs), and their lifetimes.",
     )
-    clients: dict[Label, ClientConfig] = Field(
+    clients: dict[ClientName, ClientConfig] = Field(
         default={},
         description="Clients by name. Each one gets its own certificate, "
         "in addition to those of `certificates.clients`.",

@@ -17,6 +17,9 @@ LABEL = "[a-z]([a-z0-9-]{0,30}[a-z0-9])?"
 LABEL_FORM = (
     "at most 32 lower-case letters, digits and hyphens, with a letter first and no hyphen last"
 )
+# It is a common name, a user of etcd, and the name of a directory.
+CLIENT_NAME = "[A-Za-z][A-Za-z0-9._-]{0,63}"
+CLIENT_NAME_FORM = "at most 64 letters, digits, hyphens, underscores and dots, with a letter first"
 HOST_KEY_HELP = (
     "`ssh-keyscan -t ed25519 ADDRESS` prints the key. Compare its fingerprint with the output of "
     "`ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of the host. "
@@ -92,6 +95,11 @@ Text = Annotated[
 ]
 Label = Annotated[
     str, pattern_check(LABEL, "is not a valid name", f"write {LABEL_FORM}"), Kind("name")
+]
+ClientName = Annotated[
+    str,
+    pattern_check(CLIENT_NAME, "is not a valid name", f"write {CLIENT_NAME_FORM}"),
+    Kind("name"),
 ]
 Directory = Annotated[
     str,

@@ -8,6 +8,7 @@ from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.errors import HIDDEN, Violation
 from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
 
 KUBERNETES_PREFIX = "/registry/"
@@ -53,9 +54,23 @@ def check_client_names(draft: Draft) -> Iterator[Violation]:
         problems[member] = problems[f"{member}-tools"] = f"{shared}the rights of this client"
     listed = draft.certificates.clients if draft.certificates else ()
     for name in {*listed, *draft.declared_clients} & problems.keys() - {ADMIN}:
-        key = f"clients.{name}" if name in draft.declared_clients else "certificates.clients"
-        fix = "give the client another name"
-        yield Violation(key=key, value=name, problem=problems[name], fix=fix)
+        yield _name_violation(name, problems[name], draft)
+
+
+def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
+    """On some file systems, such clients would get each other's keys."""
+    listed = draft.certificates.clients if draft.certificates else ()
+    first_spellings: dict[str, str] = {}
+    for name in dict.fromkeys((ADMIN, *listed, *draft.declared_clients)):
+        first = first_spellings.setdefault(name.lower(), name)
+        if first != name:
+            problem = f"differs from the client {first} only in upper and lower case"
+            yield _name_violation(name, problem, draft)
+
+
+def _name_violation(name: str, problem: str, draft: Draft) -> Violation:
+    key = key_path(("clients", name)) if name in draft.declared_clients else "certificates.clients"
+    return Violation(key=key, value=name, problem=problem, fix="give the client another name")
 
 
 def check_compaction(draft: Draft) -> Iterator[Violation]:
@@ -91,7 +106,7 @@ def check_passwords(draft: Draft) -> Iterator[Violation]:
     for name, client in draft.clients.items():
         if client.password is None:
             continue
-        key = f"clients.{name}.password"
+        key = key_path(("clients", name, "password"))
         if not client.gateway:
             problem = "is only for a client of the gateway"
             fix = "remove this key, or write `gateway: true`"
@@ -110,13 +125,14 @@ def _kubernetes_clients(draft: Draft) -> list[str]:
 
 
 def _violation(client: str, key: str, problem: str, fix: str) -> Violation:
-    return Violation(key=f"clients.{client}.{key}", value=None, problem=problem, fix=fix)
+    return Violation(key=key_path(("clients", client, key)), value=None, problem=problem, fix=fix)
 
 
 RULES = (
     check_every_client_has_access,
     check_access,
     check_client_names,
+    check_distinct_clients,
     check_compaction,
     check_gateway,
     check_passwords,

@@ -8,12 +8,12 @@ FSTAB=${HOSTS%/*}/fstab
 
 # Whether one line of FSTAB mounts a disk at this place, and nothing but etcd uses it there.
 is_movable_disk() { # DIRECTORY
-  local unit
+  local dependent
   [[ "$(findmnt --noheadings --raw --submounts --output TARGET --mountpoint "$1")" == "$1" ]] || return 1
   [[ "$(awk -v at="$1" '$1 !~ /^#/ && index($0, at) { print $2 }' "$FSTAB" 2>/dev/null)" == "$1" ]] || return 1
   [[ -z "$(find "$1" -mindepth 1 -maxdepth 1 ! -name member ! -name lost+found ! -name '*.db')" ]] || return 1
-  for unit in $(systemctl show --value -p RequiredBy -p BoundBy -- "$1"); do
-    [[ "$unit" == *-fs.target || "$unit" == etcd.service ]] || return 1
+  for dependent in $(systemctl show --value -p RequiredBy -p BoundBy -- "$1"); do
+    [[ "$dependent" == *-fs.target || "$dependent" == etcd.service ]] || return 1
   done
 }
 

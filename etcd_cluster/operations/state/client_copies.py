@@ -8,6 +8,7 @@ are replaced, or members refuse it.
 from collections.abc import Mapping
 from datetime import datetime
 
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.authorities import Trust
 from etcd_cluster.operations.state.desired import Desired, Record
@@ -71,7 +72,7 @@ def old_copies_warning(
         task="replace_copies",
         words=f"replace all copies of client.crt and client.key from {clients_folder}/{client}",
     )
-    confirm = SetKey(key=f"{CONFIRMATION_KEY}.{client}", value=iso_date(current))
+    confirm = SetKey(key=key_path((*CONFIRMATION_KEY.split("."), client)), value=iso_date(current))
     fix = (way(replace, confirm, UP, note=ON_API_SERVERS),)
     return ExpiryWarning(client=client, words=problem, fix=fix)
 

@@ -11,7 +11,8 @@ from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, Former
 MANIFEST = f"{MANIFESTS}/etcd.yaml"
 PACKAGE = "etcd-server"
 UNITS = tuple(
-    f"{place}/systemd/system/etcd.service" for place in ("/etc", "/usr/local/lib", "/usr/lib", "/lib")
+    f"{place}/systemd/system/etcd.service"
+    for place in ("/etc", "/usr/local/lib", "/usr/lib", "/lib")
 )
 # The places of this program in which a former etcd can have files of its own.
 OWN_PLACES = tuple(f"{paths.ROOT}/{name}" for name in ("cfg", "check", "ssl"))

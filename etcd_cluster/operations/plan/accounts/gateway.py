@@ -7,6 +7,7 @@ and without the header Accept the rights of that common name.
 import shlex
 from collections.abc import Iterator
 
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.accounts.changes import plan_deletion
 from etcd_cluster.operations.plan.accounts.steps import TakeRights
@@ -45,7 +46,9 @@ def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | No
     needed = _needed_users(observed, desired)
     if not needed:
         return None
-    removals = [RemoveKey(key=f"clients.{name}.gateway") for name in desired.gateway_users]
+    removals = [
+        RemoveKey(key=key_path(("clients", name, "gateway"))) for name in desired.gateway_users
+    ]
     ways = [
         *_release_ways(needed, desired),
         way(*removals, UP, when="the gateway can wait until the phase 'sign'"),

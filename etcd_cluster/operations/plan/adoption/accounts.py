@@ -1,7 +1,10 @@
 """Keeps an adoption from locking out clients that still have their former certificates. Pure."""
 
+import re
 from collections.abc import Iterator, Mapping
 
+from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.types import CLIENT_NAME, CLIENT_NAME_FORM
 from etcd_cluster.operations.plan.accounts.gateway import refuse_gateway
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
@@ -79,6 +82,8 @@ def _refuse_unnamed(
     names = sorted(others.difference(accounts.without_rights(others)))
     if not names:
         return None
+    if invalid := [name for name in names if not re.fullmatch(CLIENT_NAME, name)]:
+        return _refuse_names(invalid)
     write = ByHand(
         task="name_clients", words="write each of them into `clients`, with its `access`"
     )
@@ -91,10 +96,23 @@ def _refuse_unnamed(
     )
 
 
+def _refuse_names(names: list[str]) -> Refusal:
+    rename = ByHand(
+        task="rename_users",
+        words="give their clients users with such names, "
+        "and delete these users with 'etcdctl user delete'",
+    )
+    return refusal(
+        f"the cluster has users that cannot be clients in the configuration: {comma_list(names)}. "
+        f"The name of a client has {CLIENT_NAME_FORM}.",
+        way(rename, AGAIN),
+    )
+
+
 def _refuse_passwords(observed: ObservedAccounts) -> Refusal | None:
     if not observed.wrong_passwords:
         return None
-    keys = comma_list(f"clients.{name}.password" for name in observed.wrong_passwords)
+    keys = comma_list(key_path(("clients", name, "password")) for name in observed.wrong_passwords)
     write = ByHand(task="write_passwords", words=f"set {keys} to the present password, as a secret")
     return refusal(
         f"the adoption would change the password of {comma_list(observed.wrong_passwords)}, "
