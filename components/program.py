@@ -11,7 +11,7 @@ from etcd_cluster.components.adoption.adoption import Adoption
 from etcd_cluster.components.arguments import ClusterArgs
 from etcd_cluster.components.clients import accounts
 from etcd_cluster.components.clients import files as client_files
-from etcd_cluster.components.clients import renamed_stack as former_names
+from etcd_cluster.components.clients import renamed_stack as previous_names
 from etcd_cluster.components.clients.hosts import client_hosts_input, client_places
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.component import Component, is_inside_apply
@@ -165,18 +165,18 @@ class Cluster(Component, ClusterOutputs):
 
         # Files on this machine
         gate = WriteGate(has_cluster=memory.is_bootstrapped, cluster_id=running.cluster_id)
-        former_ca = memory.last.get("ca_certificate", "")
+        previous_ca = memory.last.get("ca_certificate", "")
         self._write_client_files = partial(
             client_files.write_after_gate,
             folders,
             pki.copied_files,
             gate,
-            former_ca=former_ca,
+            previous_ca=previous_ca,
             adopted=adopted,
         )
         directories = self._write_client_files()
         recovery_sheet.write_after_gate(late, password, gate)
-        former_names.clear_former_folders(late, files, password, gate)
+        previous_names.clear_previous_folders(late, files, password, gate)
 
         # Outputs
         self._parts = ClusterParts(hosts, pki, members, running, password, directories)

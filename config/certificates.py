@@ -80,7 +80,7 @@ class AuthorityLifetime(Lifetime):
         default=None,
         description="`now`: "
         "the rotation does not wait for clients, for example because a key was stolen. Clients "
-        "with a certificate of the former authority are refused from the first `pulumi up` on.",
+        "with a certificate of the previous authority are refused from the first `pulumi up` on.",
     )
     company_folder: str | None = Field(
         default=None,

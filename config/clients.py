@@ -74,7 +74,7 @@ class ClientConfig(Strict):
     check: ShellCommand | None = Field(
         default=None,
         description="A command that root repeats after `reload`, until it succeeds. "
-        "If it does not, the former files come back, and no other host is changed.",
+        "If it does not, the previous files come back, and no other host is changed.",
         examples=["patronictl -c /etc/patroni list"],
     )
     timeout: Seconds | None = Field(

@@ -27,6 +27,6 @@ class Limits(Strict):
     quiet: Seconds = Field(
         default=600.0,
         description="Time for which the first member must refuse no client "
-        "before all members drop the former certificate authorities (CAs). "
+        "before all members drop the previous certificate authorities (CAs). "
         "For each further member it is at most 150 s.",
     )

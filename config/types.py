@@ -65,7 +65,7 @@ def parse_sha256(text: str) -> str:
         )
     if len(digits) != SHA256_DIGITS:
         raise Malformed("is not a SHA-256 checksum", "write the 64 digits that sha256sum prints")
-    if digits in placeholders.FORMER_CHECKSUMS:
+    if digits in placeholders.PREVIOUS_CHECKSUMS:
         raise Malformed(placeholders.PROBLEM, placeholders.FIXES["sha256"])
     return digits
 

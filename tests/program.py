@@ -50,7 +50,7 @@ class Registered:
     protect: bool
     deleted_with: str
     parent: str
-    former_parent: str  # by an alias; without one, the same
+    previous_parent: str  # by an alias; without one, the same
     trigger_dependencies: list[str]  # if one of them is replaced, Pulumi deletes this resource first
     outputs: dict[str, Any]  # that a component has registered
 

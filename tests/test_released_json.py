@@ -76,9 +76,9 @@ def keys(place: str, schema: dict[str, Any], definitions: dict[str, Any]) -> Ite
 @pytest.mark.slow
 @pytest.mark.parametrize("commit", RELEASED_MODELS, ids=["0.1.0", "0.2.0", "0.3.0"])
 def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path) -> None:
-    former = printed_keys(released.checkout(tmp_path, commit), RELEASED_MODELS[commit])
-    assert "observe.hosts[].status.leader: string" in former
-    assert sorted(former - printed_keys(released.PROJECT, MODELS)) == []
+    previous = printed_keys(released.checkout(tmp_path, commit), RELEASED_MODELS[commit])
+    assert "observe.hosts[].status.leader: string" in previous
+    assert sorted(previous - printed_keys(released.PROJECT, MODELS)) == []
 
 
 def test_observe_prints_the_same_values_under_the_keys_of_both_releases() -> None:
@@ -89,6 +89,6 @@ def test_observe_prints_the_same_values_under_the_keys_of_both_releases() -> Non
     seen = json.loads(answer.text)
     assert seen["silent"] == seen["unreachable"] != []
     host = seen["hosts"][0]
-    for former, key in {"proved": "last_good", "proved_release": "last_good_release", "admission": "files"}.items():
-        assert host[former] == host[key]
-        assert host[former]
+    for previous, key in {"proved": "last_good", "proved_release": "last_good_release", "admission": "files"}.items():
+        assert host[previous] == host[key]
+        assert host[previous]

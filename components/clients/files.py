@@ -79,18 +79,18 @@ def write_after_gate(
     clients: Mapping[str, Mapping[str, pulumi.Output[str]]],
     gate: WriteGate,
     *,
-    former_ca: str = "",
+    previous_ca: str = "",
     adopted: pulumi.Input[Sequence[str]] = (),
 ) -> dict[str, Path]:
     """Writes the files of all clients. Returns the directory of each one.
 
-    Every `pulumi up` writes them, so that another checkout gets them too. `former_ca` is the
+    Every `pulumi up` writes them, so that another checkout gets them too. `previous_ca` is the
     `ca_certificate` of the last run. Both can have the `adopted` authorities, which are not those
     of this stack.
     """
 
     def replace_files(files: Mapping[str, Mapping[str, str]], others: Collection[str]) -> None:
-        own_authorities = files["admin"][CA] + former_ca
+        own_authorities = files["admin"][CA] + previous_ca
         for other in others:
             own_authorities = own_authorities.replace(other.strip(), "")
         foreign = foreign_directories(folders.clients, own_authorities)

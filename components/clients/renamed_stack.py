@@ -1,4 +1,4 @@
-"""After `pulumi stack rename`, no keys stay in the folders with the former name of the stack."""
+"""After `pulumi stack rename`, no keys stay in the folders with the previous name of the stack."""
 
 import shutil
 from collections.abc import Collection
@@ -17,7 +17,7 @@ from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.recovery_files import PAGE
 
 
-def clear_former_folders(
+def clear_previous_folders(
     late: LateSpec,
     files: pulumi.Output[ClientFiles],
     password: pulumi.Output[str],
@@ -36,27 +36,27 @@ def clear_folders(stack: str, files: ClientFiles, spec: ClusterSpec, password: s
     """Removes the clients, and moves the recovery pages. Files of other clusters stay."""
     current = Folders(stack, files.cluster)
     for name in sorted(set(files.stacks) - {stack}):
-        former = Folders(name, files.cluster)
-        if not _is_same_folder(former.clients, current.clients):
-            client_directories.remove_own_clients(former, files.authorities)
-        if _is_same_folder(former.recovery, current.recovery):
+        previous = Folders(name, files.cluster)
+        if not _is_same_folder(previous.clients, current.clients):
+            client_directories.remove_own_clients(previous, files.authorities)
+        if _is_same_folder(previous.recovery, current.recovery):
             continue
         pages = [
             page
-            for page in sorted(former.recovery.glob("*.md"))
+            for page in sorted(previous.recovery.glob("*.md"))
             if recovery_sheet.is_own_page(private_files.read_file(page), spec, password)
         ]
         _move_pages(pages, current.recovery, password)
-        if pages and any(former.recovery.glob("*.db")):
+        if pages and any(previous.recovery.glob("*.db")):
             pulumi.log.warn(
-                f"{former.recovery} still has snapshots, with all secrets of their cluster. "
+                f"{previous.recovery} still has snapshots, with all secrets of their cluster. "
                 f"Move those of {spec.name} to {current.recovery}, or delete them"
             )
-        client_directories.remove_if_empty(former.recovery)
+        client_directories.remove_if_empty(previous.recovery)
 
 
 def _is_same_folder(first: Path, second: Path) -> bool:
-    """The former one can be a link. On some file systems, `prod` and `Prod` are one folder."""
+    """The previous one can be a link. On some file systems, `prod` and `Prod` are one folder."""
     return first.exists() and second.exists() and first.samefile(second)
 
 

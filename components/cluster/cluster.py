@@ -46,8 +46,8 @@ class RunningCluster(Component):
     known_cluster: pulumi.Output[str]  # the same, but the preview of a change knows it too
     waiting: pulumi.Output[list[str]]  # members that wait for `pause_after`
     left_out: pulumi.Output[list[str]]  # members whose hosts were unreachable
-    # Clients of the former authority, and clients that connected without it. Both are None if this
-    # run did not look for them.
+    # Clients of the previous authority, and clients that connected without it. Both are None if
+    # this run did not look for them.
     refused: pulumi.Output[list[str] | None]
     accepted: pulumi.Output[list[str] | None]
     applied: pulumi.Output[bool]  # False if the rollout was left out, for example by --target
@@ -174,9 +174,9 @@ class RunningCluster(Component):
 
     def _create_rollout(self, desired: DesiredInput) -> None:
         name = self._cluster_name
-        # After an interrupted run, the state has the former input of the rollout, but the new input
-        # of the memberships. If the former configuration is restored, the memberships change again,
-        # and with their output the input of the rollout.
+        # After an interrupted run, the state has the previous input of the rollout, but the new
+        # input of the memberships. If the previous configuration is restored, the memberships
+        # change again, and with their output the input of the rollout.
         outputs = [_stdout(membership, "a membership") for membership in self._memberships]
         stamps = pulumi.Output.all(*outputs).apply(" ".join)
         stdin = replace(desired, stamps=stamps).as_stdin()

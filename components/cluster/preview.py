@@ -165,7 +165,7 @@ async def _resolve_hosts(
     for member in resolved.get("members", ()):
         name = member["name"]
         if name in recorded and _has_placeholder([member["host"], member["address"]]):
-            # The member is still on its former machine, and the former login still works.
+            # The member is still on its previous machine, and the previous login still works.
             member.update(host=recorded[name]["host"], address=recorded[name]["address"])
         has_login = not _has_placeholder(member["host"])
         if has_login:

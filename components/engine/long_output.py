@@ -1,6 +1,6 @@
 """Lets commands run again although the stack has recorded a very long output of them.
 
-Pulumi gives a command the output of its former run in the environment, and Linux does not start a
+Pulumi gives a command the output of its previous run in the environment, and Linux does not start a
 command with a variable of 128 KiB. Releases before 0.2.0 did not limit what their commands print.
 """
 
@@ -17,7 +17,7 @@ LIMIT = 120_000  # bytes
 
 
 def transforms(resources: Mapping[str, Any]) -> list[pulumi.ResourceTransform]:
-    """They give such a command only its former standard output. Then it records a short output."""
+    """They give such a command only its previous standard output. Then it records a short one."""
     environments = _short_environments(resources)
 
     def shorten(resource: pulumi.ResourceTransformArgs) -> pulumi.ResourceTransformResult | None:

@@ -15,14 +15,14 @@ def short_stack_traces() -> Iterator[None]:
 
     They would be a fifth of the state, which Pulumi writes twice for each resource that changes.
     """
-    former_limit = vars(sys).get("tracebacklimit")
+    previous_limit = vars(sys).get("tracebacklimit")
     sys.tracebacklimit = FRAMES
     try:
         yield
     finally:
         del sys.tracebacklimit
-        if former_limit is not None:
-            sys.tracebacklimit = former_limit
+        if previous_limit is not None:
+            sys.tracebacklimit = previous_limit
 
 
 def end_without_traceback() -> None:

@@ -32,8 +32,8 @@ class Departures:
         self._late = late
         self._memory = memory
         self._inputs = _membership_inputs(memory)
-        # Members that get another existing host. Only those whose former one still has their files
-        # leave before the rollout. Both are known before the first resource is registered.
+        # Members that get another existing host. Only those whose previous one still has their
+        # files leave before the rollout. Both are known before the first resource is registered.
         self.replaced: frozenset[str] = frozenset()
         self.leaving: frozenset[str] = frozenset()
 

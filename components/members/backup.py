@@ -50,8 +50,8 @@ def backup_password(
         return password.get_secret_value() if password else ""
 
     def choose(values: list[str]) -> str:
-        password, former, key = values
-        return password or former or outputs.backup_password(key)
+        password, adopted, key = values
+        return password or adopted or outputs.backup_password(key)
 
     password = late.value(configured, ("backup", "password"))
     return pulumi.Output.secret(pulumi.Output.all(password, adopted, operator_key).apply(choose))
@@ -129,7 +129,7 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         {
             "settings": settings_file(settings),
             "repository": _lines(repository(backup.store)),
-            "former_repository": _lines(former_repository(backup.store)),
+            "former_repository": _lines(previous_repository(backup.store)),
             "options": _lines(*backup.s3_options),
             "proxy": _lines(backup.proxy),
             "ca.crt": backup.ca,
@@ -157,7 +157,7 @@ def repository(store: str) -> str:
     return store if store.startswith("/") else _url(store).translate(ESCAPED)
 
 
-def former_repository(store: str) -> str:
+def previous_repository(store: str) -> str:
     """Where release 0.2.0 has put the backups of this store; empty if the place is the same."""
     return "" if _url(store) == repository(store) else _url(store)
 

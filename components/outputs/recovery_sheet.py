@@ -9,7 +9,7 @@ import pulumi
 
 from etcd_cluster.components import private_files
 from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.members.backup import former_repository, repository
+from etcd_cluster.components.members.backup import previous_repository, repository
 from etcd_cluster.components.stack.stack_state import own_name
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.config.stack_names import typed_name
@@ -69,8 +69,8 @@ def write_page(folder: Path, text: str, password: str) -> None:
 
 
 def _has_another_password(folder: Path, password: str) -> bool:
-    former = private_files.read_file(folder / PAGE)
-    return bool(former) and not has_password(former, password)
+    previous = private_files.read_file(folder / PAGE)
+    return bool(previous) and not has_password(previous, password)
 
 
 def has_password(page: str, password: str) -> bool:
@@ -103,7 +103,7 @@ def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) 
         password=password,
         login=_login_steps(backup),
         options=_restic_options(backup),
-        former=_former_place_note(backup),
+        former=_previous_place_note(backup),
         snapshot=SNAPSHOT,
     )
 
@@ -113,13 +113,13 @@ def _restic_options(backup: BackupSpec) -> str:
     return authority + "".join(f" -o {option}" for option in backup.s3_options)
 
 
-def _former_place_note(backup: BackupSpec) -> str:
-    former = former_repository(backup.store)
-    if not former:
+def _previous_place_note(backup: BackupSpec) -> str:
+    previous = previous_repository(backup.store)
+    if not previous:
         return ""
     return (
         "\nIf restic finds no repository, the backups are still at their former place: "
-        f"`-r {shlex.quote(former)}`."
+        f"`-r {shlex.quote(previous)}`."
     )
 
 

@@ -1,7 +1,7 @@
 """What a client of two clusters means for the rotation of their authorities.
 
 The authority of the other cluster has signed that of the own one, and nothing revokes a signature.
-So the former keys of the own cluster open the other one until that replaces its authority too.
+So the previous keys of the own cluster open the other one until that replaces its authority too.
 """
 
 import re
@@ -48,7 +48,7 @@ def has_guests(memory: Memory) -> bool:
 
 
 def recorded_signatures(memory: Memory, client: str, other: str) -> list[CrossSignature]:
-    """Those that the state has for this client, and the former ones that a run has noted."""
+    """Those that the state has for this client, and the previous ones that a run has noted."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 
     noted = memory.recorded(STASH, f"-{purpose(client, other)}").get("input") or ()
@@ -71,7 +71,7 @@ def recorded_signatures(memory: Memory, client: str, other: str) -> list[CrossSi
     return sorted(signatures)
 
 
-def former_signatures(
+def previous_signatures(
     signatures: Iterable[CrossSignature], own: Rotation, other: RotationPhases
 ) -> list[CrossSignature]:
     """Those that this run does not hand out any more, and that are valid if it fails."""
@@ -85,19 +85,21 @@ def former_signatures(
     ]
 
 
-def note_signatures(name: str, former: list[CrossSignature], opts: pulumi.ResourceOptions) -> None:
+def note_signatures(
+    name: str, previous: list[CrossSignature], opts: pulumi.ResourceOptions
+) -> None:
     """Keeps them for later runs: Pulumi deletes their certificates."""
-    if former:
-        pulumi.Stash(name, input=[asdict(one) for one in former], opts=opts)
+    if previous:
+        pulumi.Stash(name, input=[asdict(one) for one in previous], opts=opts)
 
 
-def former_keys_warning(
-    former: Iterable[CrossSignature], names: tuple[str, str], own: Rotation, other: Rotation
+def previous_keys_warning(
+    previous: Iterable[CrossSignature], names: tuple[str, str], own: Rotation, other: Rotation
 ) -> str:
     """The warning if keys that the own cluster refuses after this run still open the other one."""
     still_open = [
         one
-        for one in former
+        for one in previous
         if one.generation not in own.trust("client").trusted
         if one.signer in other.trust("client").trusted
     ]
@@ -109,7 +111,7 @@ def former_keys_warning(
     is_too_early = other.phase != "done" and generation > other.generation
     first = f"finish the rotation of {other_name}. Then " if is_too_early else ""
     return (
-        f"client_for_both: the former keys of {own_name} still open {other_name}, "
+        f"client_for_both: the previous keys of {own_name} still open {other_name}, "
         f"at most until {end}. To end this, {first}set certificates.authority.generation of "
         f"{other_name} to {generation}, and run 'pulumi up' for each phase. "
         f"If a key was stolen, also write `revoke_former: now` there ({outputs.ROTATION_PAGE})"

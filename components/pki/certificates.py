@@ -61,7 +61,7 @@ def bundle(certificates: Sequence[str | None]) -> str:
         raise pulumi.RunError(
             "the new certificate authorities do not exist yet, and this run does not create them. "
             "Run 'pulumi up' without --target first, "
-            "or restore the former certificates.authority.generation"
+            "or restore the previous certificates.authority.generation"
         )
     if len(existing) == 1:
         return existing[0]
@@ -78,7 +78,7 @@ class Issuer:
     generation: int  # of the authority that signs
     has_signed: bool  # this generation has signed the certificates of the last completed phase too
     trusted: pulumi.Output[str]
-    # Shows clients of the former authority that it has signed this one.
+    # Shows clients of the previous authority that it has signed this one.
     chain: pulumi.Output[str] | None = None
 
 

@@ -1,4 +1,4 @@
-"""Records which certificates of clients may be in use, and warns of former ones."""
+"""Records which certificates of clients may be in use, and warns of previous ones."""
 
 from collections.abc import Mapping
 from datetime import datetime
@@ -66,7 +66,7 @@ def in_use_after_run(
         before = _in_use_before(last, client) if has_copies else {}
         confirmed_day = spec.certificates.copied.get(client, "")
         in_use[client] = copies_in_use(before, end, trust, confirmed_day)
-        # Copies of the former authority need all three files. The rotation prints that.
+        # Copies of the previous authority need all three files. The rotation prints that.
         end_of_copies = in_use[client][trust.signs]
         if warning := old_copies_warning(client, end_of_copies, end, folder):
             pulumi.log.warn(str(warning))

@@ -1,7 +1,7 @@
 """Warns of keys that version 0.2.0 should have replaced, and kept.
 
 It did so if `revoke_former` was its first run on a stack of version 0.1.0. New keys do not repair
-this: the certificates for the former keys stay valid for as long as members trust the authority
+this: the certificates for the previous keys stay valid for as long as members trust the authority
 that signed them.
 """
 

@@ -117,9 +117,11 @@ class Pki(Component):
         names = own_name, other_name = self._spec.name, other._spec.name
         phases = RotationPhases(completed=other._completed, now=other.rotation)
         signatures = both.recorded_signatures(self._memory, client, other_name)
-        former = both.former_signatures(signatures, self.rotation, phases)
-        both.note_signatures(f"{own_name}-{both.purpose(client, other_name)}", former, self.child())
-        if warning := both.former_keys_warning(former, names, self.rotation, other.rotation):
+        previous = both.previous_signatures(signatures, self.rotation, phases)
+        both.note_signatures(
+            f"{own_name}-{both.purpose(client, other_name)}", previous, self.child()
+        )
+        if warning := both.previous_keys_warning(previous, names, self.rotation, other.rotation):
             pulumi.log.warn(warning)
         if other.rotation.phase == "sign" or other.rotation.revoked:
             pulumi.log.warn(
@@ -163,29 +165,29 @@ class Pki(Component):
         _warn_when_due(plane, signer.not_after, successor, self._spec.certificates)
         trusted = [authorities[generation].issuer.certificate for generation in trust.trusted]
         # The own authority is the last one: the phase `check` relies on that.
-        former: pulumi.Input[list[str]] = []
+        adopted: pulumi.Input[list[str]] = []
         if self.rotation.trusts_adopted(plane):
-            former = self._adopted(plane)
+            adopted = self._adopted(plane)
         return Issuer(
             signs=signer,
             generation=trust.signs,
             has_signed=self._completed.trust(plane).signs == trust.signs,
-            trusted=pulumi.Output.all(former, trusted).apply(
+            trusted=pulumi.Output.all(adopted, trusted).apply(
                 lambda lists: bundle(lists[0] + lists[1])
             ),
             chain=self._client_chain() if plane == "client" else None,
         )
 
     def _client_chain(self) -> pulumi.Output[str] | None:
-        """Exists while the new authority signs, and the former one is still trusted."""
+        """Exists while the new authority signs, and the previous one is still trusted."""
         trust = self.rotation.trust("client")
         new = self.rotation.generation
-        former = new - 1
-        if trust.signs != new or former not in trust.trusted:
+        previous = new - 1
+        if trust.signs != new or previous not in trust.trusted:
             return None
         authorities = self._authorities["client"]
         lifetime = self._spec.certificates.leaf
-        return authorities[new].cross_certificate(authorities[former].issuer, lifetime)
+        return authorities[new].cross_certificate(authorities[previous].issuer, lifetime)
 
     def _create_client(self, name: str) -> KeyPair:
         holder = CertificateHolder(common_name=name, uses=CLIENT_ONLY)

@@ -177,7 +177,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
 def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Rotation:
     """The last completed phase after this run; RunError if the run must not end."""
     if rollout.left_out and now.phase == "done" and last.phase != "done":
-        # At the end of the run, Pulumi would delete the former authorities.
+        # At the end of the run, Pulumi would delete the previous authorities.
         raise pulumi.RunError(
             f"the rotation of the authorities cannot end without {', '.join(rollout.left_out)}. "
             "Run 'pulumi up' again when every host answers, or is replaced"

@@ -104,5 +104,5 @@ def _shared_host(own: HostUse, other: HostUse) -> Violation:
         problem=f"is also the host of {other.member} in the cluster {other.cluster}, "
         "and a host runs one member",
         fix=f"write another host, or first remove {other.member} there and run 'pulumi up'. "
-        f"If {other.cluster} is the former name of this cluster, restore that name",
+        f"If {other.cluster} is the previous name of this cluster, restore that name",
     )

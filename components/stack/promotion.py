@@ -50,7 +50,7 @@ OVERRIDES = "promotion_overrides"
 def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -> None:
     """Records since when the cluster runs each value."""
     last = memory.last
-    former = _own_history(memory)
+    previous = _own_history(memory)
     overrides: Mapping[str, str] = last.get(OVERRIDES) or {}
     reason = spec.promotion.reason if spec.promotion else ""
 
@@ -59,11 +59,11 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -
         if waiting or left_out or not is_applied:
             return last.get(OUTPUT) or {}, overrides
         now = datetime.now(UTC)
-        history = with_health_check(former, comparable_values(spec), now)
-        has_changed = effective_history(history) != effective_history(former)
+        history = with_health_check(previous, comparable_values(spec), now)
+        has_changed = effective_history(history) != effective_history(previous)
         used = {timestamp(now): reason} if has_changed and _is_unused(reason, last) else {}
         recorded = history, {**overrides, **used}
-        has_new_time = history != former
+        has_new_time = history != previous
         return unknown_in_preview(recorded) if has_new_time and is_bound_to_plan() else recorded
 
     rollout = pulumi.Output.all(

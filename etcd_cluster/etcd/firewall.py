@@ -40,7 +40,7 @@ class Networks:
 
 
 def firewall_table(members: Iterable[Member], networks: Networks) -> str:
-    """The input of `nft -f`. It replaces the former table in one transaction, and no other table.
+    """The input of `nft -f`. It replaces the previous table in one transaction, and no other table.
 
     The rules apply to every packet, so an open connection is cut off when its peer is no longer
     allowed.

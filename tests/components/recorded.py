@@ -24,7 +24,7 @@ def released(program: Program) -> dict[str, dict[str, Any]]:
     """Each resource by its type and name: its parent, and the inputs that matter to a stack that has it."""
     return {
         f"{one.type} {name}": {
-            "parent": one.former_parent,
+            "parent": one.previous_parent,
             **{key: one.inputs[key] for key in INPUTS.get(one.type, ()) if key in one.inputs},
         }
         for name, one in program.items()

@@ -21,7 +21,7 @@ RESTIC = {"url": "https://example.org/restic.bz2?token=t0ken", "sha256": "ef" * 
 S3 = {"store": "s3:https://s3.example.org:9000/backups", "credentials": "ID:SE:CRET", "restic": RESTIC}
 # VMs of the first release read their seed from a CloudInitDisk, and have ed25519 host keys.
 ED25519 = {"type": "tls:index/privateKey:PrivateKey", "outputs": {"algorithm": "ED25519"}}
-FORMER: dict[str, dict[str, Any]] = {
+PREVIOUS: dict[str, dict[str, Any]] = {
     "pulumi:pulumi:readStackResourceOutputs": {"outputs": {f"urn::c-m{n}-host-key": ED25519 for n in (1, 2, 3)}},
     "libvirt:index/domain:Domain": {"cloudinit": "/pool/seed;uuid"},
     "pulumi:pulumi:readStackOutputs": {"outputs": {"cluster_id": "c1"}},

@@ -149,9 +149,9 @@ def test_two_clusters_cannot_have_one_host(refusal, key: str) -> None:
     )
 
 
-def test_a_renamed_cluster_is_refused_with_its_former_name(program, refusal) -> None:
+def test_a_renamed_cluster_is_refused_with_its_previous_name(program, refusal) -> None:
     state = state_of(program("cluster()"))
-    assert "If c is the former name of this cluster, restore that name" in refusal("cluster('d')", state=state)
+    assert "If c is the previous name of this cluster, restore that name" in refusal("cluster('d')", state=state)
     renamed = "Cluster('c', name='d', release=RELEASE, members=HOSTS)"
     assert refusal(renamed, state=state).startswith("name: 'd' is not the name of this stack's cluster, 'c'")
 
@@ -184,7 +184,7 @@ def test_all_resources_are_below_the_component_which_has_its_parent_and_dependen
     resources = program(parent, network, "cluster(opts=pulumi.ResourceOptions(parent=team, depends_on=[net]))")
     assert {name for name, one in resources.items() if one.parent == "etcd-cluster-test"} == {"team", "net"}
     assert (resources["c component"].parent, resources["c component"].depends_on) == ("team", ["net"])
-    assert all(one.former_parent == one.parent for one in resources.values())
+    assert all(one.previous_parent == one.parent for one in resources.values())
 
 
 def test_protect_stops_a_destroy_but_no_renewal_and_no_change_of_members(program) -> None:
@@ -253,8 +253,8 @@ def test_the_memory_of_a_released_stack_moves_into_the_component(program) -> Non
     assert resources["c component"].outputs["authorities"]["generation"] == 2
     assert "etcd_cluster_profile" not in resources["c component"].outputs
     assert resources["events component"].outputs["etcd_cluster_profile"] == "kubernetes"
-    assert resources["c-pki"].former_parent == "etcd-cluster-test"
-    assert resources["events-pki"].former_parent == "events"
+    assert resources["c-pki"].previous_parent == "etcd-cluster-test"
+    assert resources["events-pki"].previous_parent == "events"
 
 
 def test_without_an_id_an_output_with_another_address_is_another_machine_once(program) -> None:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from tests.components.recorded import released
-from tests.components.stacks import FORMER, RELEASE, VIRTUAL, existing, host_key, virtual
+from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
 from tests.program import run
 
 # Written once, by the program of 39062f2: `released` of its resources. Never write it again.
@@ -37,5 +37,5 @@ def same_scripts(resources: dict[str, Any]) -> dict[str, Any]:
 @pytest.mark.parametrize("of", PROGRAMS)
 def test_a_stack_of_the_first_release_keeps_all_its_resources(of: str) -> None:
     recorded = same_scripts(json.loads(GOLDEN.read_text())[of])
-    now = same_scripts(released(run(PROGRAMS[of], FORMER)))
+    now = same_scripts(released(run(PROGRAMS[of], PREVIOUS)))
     assert {name: now.get(name) for name in recorded} == recorded

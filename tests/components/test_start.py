@@ -54,7 +54,7 @@ def note(monkeypatch: pytest.MonkeyPatch, python: str) -> None:
 
 def test_the_python_that_ran_the_program_comes_first(project: Path, monkeypatch) -> None:
     install(project / ".venv/bin/python")
-    note(monkeypatch, install(project.parent / "former/bin/python"))
+    note(monkeypatch, install(project.parent / "previous/bin/python"))
     note(monkeypatch, install(project.parent / "a plugin/bin/python"))
     assert started_python() == sys.executable
 

@@ -24,7 +24,7 @@ def test_the_template_is_refused_with_each_key_that_has_to_be_filled_in() -> Non
 
 
 @pytest.mark.parametrize("sha256", [CHECKSUM_OF_X, CHECKSUM_OF_X.upper(), "...", "<checksum of this file>"])
-def test_a_checksum_from_a_former_template_or_from_the_manual_is_a_placeholder(sha256: str) -> None:
+def test_a_checksum_from_a_previous_template_or_from_the_manual_is_a_placeholder(sha256: str) -> None:
     release = {"directory": None, "url": "https://example.org/etcd.tar.gz", "sha256": sha256}
     assert problems(changed(base(), {"release": release})) == {"release.sha256": "is a placeholder"}
 

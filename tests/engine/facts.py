@@ -51,7 +51,7 @@ def _facts_of_host(host: ObservedHost, seen: Observation) -> dict[str, object]:
         "journal has damage": any(map(DAMAGE.match, attempt.splitlines())),
         "journal has a full disk": "no space left on device" in attempt,
         "initial": host.initial and host.initial.state,
-        "peers": set(host.peers),  # the model gives a new host the address of the former one
+        "peers": set(host.peers),  # the model gives a new host the address of the previous one
         "names": set(host.names) - {"localhost", host.name},
         "is listed": host.identity and host.identity.member_id in {entry.id for entry in seen.member_list},
         "entries": host.entries and sorted("a learner" if entry.learner else entry.name for entry in host.entries),

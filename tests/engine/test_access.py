@@ -32,7 +32,7 @@ def test_authentication_is_turned_on_changed_and_turned_off_while_clients_write(
 def test_a_member_joins_and_a_restore_brings_the_users_of_the_configuration(stack: Stack, machines: Machines) -> None:
     stack.configure({"authentication": True})
     stack.up()
-    machines.run("m1", "etcdctl user grant-role calico root && etcdctl user add former --no-password")
+    machines.run("m1", "etcdctl user grant-role calico root && etcdctl user add previous --no-password")
     status = stack.attempt_operation("status")
     assert (status.returncode, "plan: take from calico the role root" in status.stdout) == (4, True)
     stack.operation("backup")

@@ -143,7 +143,7 @@ def revoke_stolen_keys_at_once(machines: Machines, stack: Stack, released: Path)
 
 def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_path: Path) -> None:
     files, company = PROJECT / ".clients" / stack.name / "admin", tmp_path / "requests"
-    former_files, key = shutil.copytree(files, tmp_path / "former"), (files / "client.key").read_text()
+    previous_files, key = shutil.copytree(files, tmp_path / "previous"), (files / "client.key").read_text()
     m1, m2, _ = (machine["address"] for machine in machines.machines)
     writer = m1.rpartition(".")[0] + ".1"
     authority = {"generation": 3, "company_folder": str(company)}
@@ -156,7 +156,7 @@ def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_pat
     give_files(machines, "m1", files)
     start_client(machines, "m1")
 
-    with writing(stack, rate=5) as former:
+    with writing(stack, rate=5) as previous:
         assert "generation 3, phase 'trust'" in stack.up()
         assert trusted(machines) == {("g2+g3", "g2+g3")}
         before = processes(machines, *NAMES)
@@ -168,13 +168,13 @@ def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_pat
         give_files(machines, "m1", files)
         with writing(stack, rate=5) as current:
             # One member then refuses clients of generation 2 until the next run.
-            kill_up_at(stack, "without the former authority")
+            kill_up_at(stack, "without the previous authority")
             failed = diagnostics(stack.up())
             assert "warning: the check failed" in failed
             assert re.search(rf"{writer}, at m[12]: .*sends no certificate.*Give it its new files", failed), failed
             assert f"{m1}, at m3: it has its new certificate, but does not trust generation 3 yet. Restart it" in failed
             assert trusted(machines) == {("g2+g3", "g2+g3")}
-            old = former.finish()
+            old = previous.finish()
             assert without_certificate_faults(old.everyone), old
 
             machines.run("m1", "systemctl restart client")
@@ -183,7 +183,7 @@ def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_pat
             assert f"These clients connected: {writer}, {m1}." in passed
             assert "warning" not in passed
 
-            late = preview_with_client(machines, stack, former_files)
+            late = preview_with_client(machines, stack, previous_files)
             assert f"repeats the phase 'check', because these clients have connected since the last check: {m2}" in late
             assert "generation 3, phase 'check'" in late
 
@@ -206,7 +206,7 @@ def test_stolen_keys_are_useless_for_clients_after_the_first_run_of_this_program
 
 
 @pytest.mark.soak
-def test_a_company_signs_the_next_authorities_and_each_client_that_needs_the_former_one_is_named(
+def test_a_company_signs_the_next_authorities_and_each_client_that_needs_the_previous_one_is_named(
     machines: Machines, stack: Stack, released: Path, tmp_path: Path
 ) -> None:
     revoke_stolen_keys_at_once(machines, stack, released)

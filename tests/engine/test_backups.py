@@ -87,7 +87,7 @@ def test_no_secret_is_readable_on_the_host_or_in_the_state(stack: Stack, machine
     machines.run("m1", "! su admin -c 'ls /opt/etcd/backup' 2>/dev/null")
 
 
-def refuse_a_wrong_login_and_keep_the_former_one(stack: Stack, machines: Machines) -> None:
+def refuse_a_wrong_login_and_keep_the_previous_one(stack: Stack, machines: Machines) -> None:
     before = stack.file.read_text()
     stack.secret("backup.credentials", machines.key)
     refused = stack.run("up", "--yes", "--skip-preview")
@@ -124,7 +124,7 @@ def remove_the_backups_from_the_hosts_but_not_from_the_store(stack: Stack, machi
 
 
 def test_no_change_of_the_configuration_loses_a_backup(stack: Stack, machines: Machines) -> None:
-    refuse_a_wrong_login_and_keep_the_former_one(stack, machines)
+    refuse_a_wrong_login_and_keep_the_previous_one(stack, machines)
     change_the_schedule_while_the_store_is_away(stack, machines)
     remove_the_backups_from_the_hosts_but_not_from_the_store(stack, machines)
 
@@ -143,7 +143,7 @@ def test_after_the_store_has_changed_a_file_the_damage_is_named_and_the_next_bac
     stack: Stack, machines: Machines
 ) -> None:
     machines.run("m1", "for key in $(seq 12); do head -c 700k /dev/urandom | base64 | etcdctl put large/$key; done")
-    former = json.loads(machines.run("m1", "/opt/etcd/backup/bin/backup now"))
+    previous = json.loads(machines.run("m1", "/opt/etcd/backup/bin/backup now"))
     file = machines.run(STORE, "cd /home/keeper/etcd && ls -S data/*/* | head -n 1").strip()
     machines.run(STORE, f"dd if=/dev/zero of=/home/keeper/etcd/{file} bs=1M seek=1 count=6 conv=notrunc 2>&1")
 
@@ -152,7 +152,7 @@ def test_after_the_store_has_changed_a_file_the_damage_is_named_and_the_next_bac
     assert re.match(f"the drill of backup {made_now['id']} on m. passed", tested.stdout), tested
     assert "m2: the last backup ended with a problem" in stack.attempt_operation("status").stdout
     assert f"the backup store was damaged: {file} was changed" in machines.run("m2", "/opt/etcd/backup/bin/state")
-    assert machines.run("m2", f"/opt/etcd/backup/bin/forget {former['id']}").endswith(f"deleted: {former['id']}\n")
+    assert machines.run("m2", f"/opt/etcd/backup/bin/forget {previous['id']}").endswith(f"deleted: {previous['id']}\n")
     machines.run("m1", "etcdctl del --prefix large/")
 
 

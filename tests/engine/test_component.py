@@ -63,7 +63,7 @@ class OwnStack:
     def output(self, name: str) -> Any:
         return json.loads(self.project.succeed("pulumi stack output --json --show-secrets"))[name]
 
-    def writing(self, names: tuple[str, ...] = ("m1", "former-m2", "m3")):
+    def writing(self, names: tuple[str, ...] = ("m1", "previous-m2", "m3")):
         """The writer expects that a member with one of these names keeps its address."""
         members = dict(zip(names, self.output("endpoints"), strict=True))
         return writing_to(members, self.project.folder / ".clients" / self.name / "main/admin")
@@ -178,7 +178,7 @@ def clone(project: Project, folder: Path) -> Project:
 
 @pytest.mark.soak
 def test_machines_with_fixed_addresses_are_replaced_in_turn(machines: Machines, tmp_path: Path) -> None:
-    """Each new VM is the former machine, from which etcd was uninstalled."""
+    """Each new VM is the previous machine, from which etcd was uninstalled."""
     program = example().replace('printed["address"]', 'open(f"free/{name}-{image}").read()')
     stack = own_stack(tmp_path / "project", machines, program)
     stack.project.succeed(UP)
@@ -196,7 +196,7 @@ def test_machines_with_fixed_addresses_are_replaced_in_turn(machines: Machines, 
 
 @pytest.mark.soak
 @pytest.mark.parametrize("has_id", [True, False], ids=["with machine_id", "without"])
-def test_a_machine_that_is_created_before_the_former_one_is_deleted(
+def test_a_machine_that_is_created_before_the_previous_one_is_deleted(
     machines: Machines, tmp_path: Path, has_id: bool
 ) -> None:
     program = example().replace("delete_before_replace=True", "")

@@ -47,7 +47,7 @@ def test_a_member_without_data_joins_again(cluster: Stack, machines: Machines) -
 
 
 @pytest.mark.soak
-def test_one_up_repairs_a_host_that_was_reinstalled_with_its_former_key(cluster: Stack, machines: Machines) -> None:
+def test_one_up_repairs_a_host_that_was_reinstalled_with_its_previous_key(cluster: Stack, machines: Machines) -> None:
     lab("machines", "wipe", "--set", machines.name, "m2")
     machines.run("m1", "rm /opt/etcd/current/bin/etcdutl /etc/systemd/system/{etcd.service,etcd-defrag.timer}")
     before = processes(machines, "m1", "m3")
@@ -59,7 +59,7 @@ def test_one_up_repairs_a_host_that_was_reinstalled_with_its_former_key(cluster:
 
 @pytest.mark.soak
 def test_up_creates_the_user_that_a_purged_package_has_deleted(cluster: Stack, machines: Machines) -> None:
-    # Another user takes the former ID, so the new user etcd does not own its files by chance.
+    # Another user takes the previous ID, so the new user etcd does not own its files by chance.
     delete = "id=$(id -u etcd); systemctl stop etcd; userdel etcd; useradd --uid $id other; ! systemctl start etcd"
     machines.run("m2", delete)
     assert "m2: etcd cannot start, because the user etcd is missing" in cluster.pulumi("preview")

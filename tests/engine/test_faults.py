@@ -49,9 +49,9 @@ def expect_rollback(cluster: Breakable, bad: DesiredState, *, restarted: bool = 
     code, output = cluster.converge(bad)
     assert code == 1, output
     [name] = re.findall(r"\ds  (?:restart|update) (m\d)", output)
-    former = revisions[name].removeprefix("revisions/")
+    previous = revisions[name].removeprefix("revisions/")
     assert f"{name} was not healthy with its new revision:\n" in output, output
-    assert f"{name} was rolled back to revision {former} and is healthy again." in output, output
+    assert f"{name} was rolled back to revision {previous} and is healthy again." in output, output
     assert "The remaining members were not changed.\nRemove the cause in the configuration" in output, output
     assert "Traceback" not in output
     assert cluster.current() == revisions
@@ -110,12 +110,12 @@ def served_serials(cluster: Breakable) -> set[str]:
 
 
 def test_all_members_serve_renewed_certificates_without_a_restart(cluster: Breakable) -> None:
-    former, before = served_serials(cluster), cluster.starts()
+    previous, before = served_serials(cluster), cluster.starts()
     cluster.stack.set_key("certificates.leaf.validity", "300d")
     assert "update m1 without a restart" in cluster.stack.up()
     renewed = served_serials(cluster)
-    assert len(renewed) == len(former) == 2 * len(cluster.names)
-    assert not renewed & former
+    assert len(renewed) == len(previous) == 2 * len(cluster.names)
+    assert not renewed & previous
     assert cluster.starts() == before
 
 

@@ -153,12 +153,12 @@ def test_no_takeover_begins_with_a_link_in_its_way(host: Host, name: str) -> Non
     host.shell("test ! -e opt/former; test ! -e bin/systemctl.log")
 
 
-@pytest.mark.parametrize("script", ["drop_former", "serve_chain"])
+@pytest.mark.parametrize("script", ["drop_previous", "serve_chain"])
 @pytest.mark.parametrize(("name", "code"), [(".sums", 0), ("server.crt", 66)])
 def test_a_rotation_follows_no_link_in_the_credentials(host: Host, script: str, name: str, code: int) -> None:
     host.shell(f"ln -sf $CLOSED/endpoints opt/credentials/c/{name}", USER)
     host.shell("cp -a opt/credentials/{c,d}")
-    assert host.run(script, **REVISION | {"FORMER": "c", "CREDENTIALS": "d"}).returncode == code
+    assert host.run(script, **REVISION | {"PREVIOUS": "c", "CREDENTIALS": "d"}).returncode == code
 
 
 @pytest.mark.parametrize("script", ["inspect", "tools_certificate"])

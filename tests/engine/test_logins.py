@@ -184,7 +184,7 @@ def test_a_running_cluster_changes_its_login_without_a_restart(user: Operator, m
     user.succeed(STATUS)
     assert etcd_processes(machines) == processes
 
-    # A host that is down keeps its former resources, and so does not stop the others.
+    # A host that is down keeps its previous resources, and so does not stop the others.
     lab("machines", "kill", "--set", machines.name, "m3")
     store_password(user, "second")
     assert "relay failed" not in user.run(UP).text

@@ -202,21 +202,23 @@ def remove_a_member_of_a_renamed_stack_and_destroy_it(cluster: Stack, machines: 
 
 
 def rename(stack: Stack, name: str) -> None:
-    former, stack.name = stack.name, name
+    previous, stack.name = stack.name, name
     stack.run("stack", "rm", "--force", "--yes", "--preserve-config")  # a killed test run may have left it
-    stack.pulumi("stack", "rename", "--stack", former, name)
+    stack.pulumi("stack", "rename", "--stack", previous, name)
 
 
 def replace_the_running_leader(cluster: Stack, machines: Machines) -> None:
-    former = leader(machines)
-    staying = sorted({"m1", "m2", "m3"} - {former})
+    previous = leader(machines)
+    staying = sorted({"m1", "m2", "m3"} - {previous})
     before = processes(machines, *staying)
     set_members(cluster, machines, named(*staying, "m4"))
-    output = up_during_writes(cluster, f"m4 replaces the leader {former}")
-    assert re.search(rf"s  promote m4 .*s  remove {former}", output, re.DOTALL), "m4 must vote before the leader leaves"
+    output = up_during_writes(cluster, f"m4 replaces the leader {previous}")
+    assert re.search(rf"s  promote m4 .*s  remove {previous}", output, re.DOTALL), (
+        "m4 must vote before the leader leaves"
+    )
     assert voters(machines, "m4") == [*staying, "m4"]
     assert processes(machines, *staying) == before
-    assert stopped_first(machines, former)
+    assert stopped_first(machines, previous)
     assert etcdctl(machines, "m4", "get kept")["kvs"][0]["value"] == ALWAYS
     _check_outputs(cluster, machines, *staying, "m4")
     cluster.pulumi("preview", "--expect-no-changes")

@@ -104,7 +104,7 @@ def test_healthy_members_move_only_to_hosts_that_pass_the_preflight(three: Stack
     assert_refused(three, "the new host of m3 is not ready")
     assert processes(machines, *NAMES) == before
     machines.run("m5", "mv /root/nft /usr/sbin")
-    assert plan(three.pulumi("preview")).startswith("m2 leaves its former host, then m3 leaves its former host")
+    assert plan(three.pulumi("preview")).startswith("m2 leaves its previous host, then m3 leaves its previous host")
     etcdctl(machines, "m1", "put kept always")
     three.up()
     assert machines.run("m5", "etcdctl get kept --print-value-only") == "always\n"

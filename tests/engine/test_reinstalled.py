@@ -1,4 +1,4 @@
-"""All hosts are reinstalled with their former keys, and only a snapshot file is left."""
+"""All hosts are reinstalled with their previous keys, and only a snapshot file is left."""
 
 import shutil
 from pathlib import Path
@@ -37,9 +37,9 @@ def test_the_printed_commands_restore_the_cluster_from_a_snapshot_file(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:
     stack.up()
-    former_files = shutil.copytree(PROJECT / ".clients" / stack.name / "admin", tmp_path / "admin")
-    former_client = stack.output("etcdctl").replace(f".clients/{stack.name}/admin", str(former_files))
-    assert str(former_files) in former_client
+    previous_files = shutil.copytree(PROJECT / ".clients" / stack.name / "admin", tmp_path / "admin")
+    previous_client = stack.output("etcdctl").replace(f".clients/{stack.name}/admin", str(previous_files))
+    assert str(previous_files) in previous_client
     save_a_snapshot(machines, tmp_path / "etcd.db")
     for name in MEMBERS:
         lab("machines", "wipe", "--set", machines.name, name)
@@ -48,7 +48,7 @@ def test_the_printed_commands_restore_the_cluster_from_a_snapshot_file(
     run_printed(stack, command.replace("FILE", str(tmp_path / "etcd.db")))
 
     assert voters(machines) == [*MEMBERS]
-    assert lab("run", *former_client.split(), "get", "key", "--print-value-only") == "saved\n"
+    assert lab("run", *previous_client.split(), "get", "key", "--print-value-only") == "saved\n"
     stack.operation("status")
     stack.up()
     stack.pulumi("preview", "--expect-no-changes")

@@ -208,7 +208,7 @@ def kill_before_m3_stops(stack: Stack, machines: Machines) -> None:
     kill_a_restore_and_refuse_other_changes(stack, machines, held=["m3"], condition=prepared, reached=stopped)
 
 
-def kill_while_m3_has_its_former_data(stack: Stack, machines: Machines) -> None:
+def kill_while_m3_has_its_previous_data(stack: Stack, machines: Machines) -> None:
     begun, moved = "test -e /opt/etcd/restore/begun.json", "! ls -d /opt/etcd/data/restored-*"
     kill_a_restore_and_refuse_other_changes(stack, machines, held=["m3"], condition=begun, reached=moved)
 
@@ -228,7 +228,7 @@ def finish_with_the_same_command(stack: Stack, machines: Machines) -> None:
 @pytest.mark.soak
 def test_a_killed_restore_blocks_other_changes_until_it_is_finished(stack: Stack, machines: Machines) -> None:
     kill_before_m3_stops(stack, machines)
-    kill_while_m3_has_its_former_data(stack, machines)
+    kill_while_m3_has_its_previous_data(stack, machines)
     kill_before_clients_may_connect(stack, machines)
     finish_with_the_same_command(stack, machines)
 
@@ -245,7 +245,7 @@ def continue_with_the_member_that_is_left(stack: Stack, machines: Machines, tmp_
     assert voters(machines) == ["m1"]
 
 
-def join_a_returned_host_without_its_former_data(stack: Stack, machines: Machines) -> None:
+def join_a_returned_host_without_its_previous_data(stack: Stack, machines: Machines) -> None:
     """Another host replaces the second lost one."""
     lab("machines", "start", "m2", "--set", machines.name)
     set_members(stack, machines, example("replace-lost-host"))
@@ -260,7 +260,7 @@ def join_a_returned_host_without_its_former_data(stack: Stack, machines: Machine
 
 
 def bring_back_two_reinstalled_hosts(stack: Stack, machines: Machines) -> None:
-    """One of them has a new key, and one its former key."""
+    """One of them has a new key, and one its previous key."""
     machines.run("m1", "etcdctl put before reinstallation")
     lab("machines", "wipe", "m2", "--new-host-key", "--set", machines.name)
     lab("machines", "wipe", "m4", "--set", machines.name)
@@ -279,5 +279,5 @@ def test_the_printed_commands_bring_back_a_cluster_after_lost_and_after_reinstal
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:
     continue_with_the_member_that_is_left(stack, machines, tmp_path)
-    join_a_returned_host_without_its_former_data(stack, machines)
+    join_a_returned_host_without_its_previous_data(stack, machines)
     bring_back_two_reinstalled_hosts(stack, machines)

@@ -63,12 +63,12 @@ def test_a_plan_turns_authentication_on_and_reaches_the_host_of_a_client(cluster
 
 
 def test_a_plan_accepts_a_restored_cluster(cluster: Stack) -> None:
-    former = cluster.output("cluster_id")
+    previous = cluster.output("cluster_id")
     cluster.operation("backup")
     cluster.operation("restore", "--from", "latest", "--yes")
     cluster.set_key("settings.heartbeat_interval", "120ms")
     cluster.planned_up()
-    assert cluster.output("cluster_id") != former
+    assert cluster.output("cluster_id") != previous
 
 
 def test_plans_rotate_the_authorities(cluster: Stack) -> None:

@@ -119,7 +119,7 @@ def test_the_password_goes_only_to_a_sudo_that_asks(server: Server, user: str) -
 
 
 def test_a_wrong_password_is_tried_once_by_all_runs_together(server: Server) -> None:
-    wrong = server.login("asked", sudo_password="former")
+    wrong = server.login("asked", sudo_password="previous")
 
     async def several_runs() -> list[Any]:
         return await asyncio.gather(*(ask_user(wrong) for _ in range(4)), return_exceptions=True)

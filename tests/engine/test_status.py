@@ -88,14 +88,14 @@ def test_status_names_every_file_that_was_changed_on_a_host(cluster: Stack, mach
     cluster.operation("status")
 
 
-def test_compact_removes_former_values_and_can_run_twice(cluster: Stack, machines: Machines) -> None:
-    written = machines.run("m1", "etcdctl put compacted former -w fields; etcdctl put compacted current")
+def test_compact_removes_previous_values_and_can_run_twice(cluster: Stack, machines: Machines) -> None:
+    written = machines.run("m1", "etcdctl put compacted previous -w fields; etcdctl put compacted current")
     revision = written.partition('"Revision" : ')[2].split()[0]
     for _ in range(2):
         assert "is compacted" in machines.run("m1", "/opt/etcd/check/compact")
     assert machines.run("m1", "etcdctl get compacted --print-value-only").strip() == "current"
-    former = machines.attempt("m1", f"etcdctl get compacted --rev {revision}")
-    assert "required revision has been compacted" in former.stderr
+    previous = machines.attempt("m1", f"etcdctl get compacted --rev {revision}")
+    assert "required revision has been compacted" in previous.stderr
     cluster.operation("status")
 
 

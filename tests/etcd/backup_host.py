@@ -120,9 +120,9 @@ class Host:
     def has(self, *backups: dict[str, Any]) -> None:
         (self.store / "snapshots").write_text(json.dumps(backups, separators=(",", ":")) + "\n")
 
-    def identity(self, *former: int) -> None:
-        """The member belongs to the cluster ID. With former IDs, this cluster was restored."""
-        origin = {"former": [f"{one:x}" for one in former], "sha256": "5a"} if former else None
+    def identity(self, *previous: int) -> None:
+        """The member belongs to the cluster ID. With previous IDs, this cluster was restored."""
+        origin = {"former": [f"{one:x}" for one in previous], "sha256": "5a"} if previous else None
         (self.root / "identity.json").write_text(json.dumps({"cluster_id": f"{ID:x}", "origin": origin}))
 
     def forgotten(self) -> list[int]:

@@ -173,7 +173,7 @@ def test_a_host_without_node_exporter_writes_nothing(host: Host) -> None:
 
 
 @pytest.mark.slow
-def test_another_directory_or_no_directory_removes_the_former_file(host: Host) -> None:
+def test_another_directory_or_no_directory_removes_the_previous_file(host: Host) -> None:
     assert host.metrics()
     other = host.path / "other"
     other.mkdir()

@@ -52,7 +52,7 @@ def install(
     store: str = "/srv/one",
     restic: bytes = RESTIC,
     first: str = "yes",
-    former: str = "",
+    previous: str = "",
     **secret: str,
 ) -> subprocess.CompletedProcess[str]:
     upload, sha256 = host / "upload", hashlib.sha256(restic).hexdigest()
@@ -60,9 +60,9 @@ def install(
     scripts = {f"units/{unit}": File(content=OURS) for unit in UNITS}
     scripts["bin/check"] = File(content=CHECK.replace("/HOST", str(host)), mode="0755")
     plain = {"settings": File(content=f"FIRST={first}\n"), "repository": File(content=f"{store}\n", mode="0600")}
-    if former:
+    if previous:
         scripts["bin/list"] = File(content=LIST.replace("/HOST", str(host)), mode="0755")
-        plain["former_repository"] = File(content=f"{former}\n")
+        plain["former_repository"] = File(content=f"{previous}\n")
     secrets = {name: File(content=f"{one}\n", mode="0600") for name, one in {"password": password, **secret}.items()}
     return run(
         host,
@@ -95,7 +95,7 @@ def test_all_files_are_installed_and_the_timers_are_started(host: Path) -> None:
     assert not list((host / "etcd").glob(".incoming*"))
 
 
-def test_a_second_run_keeps_the_results_of_former_backups_and_removes_an_old_login(host: Path) -> None:
+def test_a_second_run_keeps_the_results_of_previous_backups_and_removes_an_old_login(host: Path) -> None:
     install(host, credentials="key")
     (host / "etcd/backup/backup.json").write_text("{}")
     assert install(host).returncode == 0
@@ -114,7 +114,7 @@ def test_a_lost_file_is_installed_again_also_while_the_store_is_away(host: Path,
 
 
 def test_only_files_that_are_installed_are_listed(host: Path) -> None:
-    install(host, former="/srv/former")
+    install(host, previous="/srv/previous")
     listed = (host / "etcd/installed").read_text().split()
     assert str(host / "units/etcd-backup.timer") in listed
     assert [file for file in listed if not Path(file).exists()] == []
@@ -129,7 +129,7 @@ def test_a_host_remembers_since_when_it_has_backups_also_from_an_earlier_release
         assert (host / "etcd/backup/since").stat().st_mtime == 1000
 
 
-def test_a_new_store_that_cannot_be_used_is_an_error_and_the_former_one_stays(host: Path) -> None:
+def test_a_new_store_that_cannot_be_used_is_an_error_and_the_previous_one_stays(host: Path) -> None:
     (host / "away").touch()
     assert install(host).returncode == 1
     assert files(host) == {}
@@ -163,7 +163,7 @@ def test_a_store_that_is_away_does_not_stop_a_member_that_gets_a_new_host(host: 
     assert install(host, first="no").returncode == 0
     assert install(host, password="other").returncode == 1, "a new cluster needs a store that works"
     (host / "etcd/data/member").mkdir(parents=True)
-    assert install(host, password="other").returncode == 0, "a new VM has the data volume of the former one"
+    assert install(host, password="other").returncode == 0, "a new VM has the data volume of the previous one"
     (host / "etcd/current").touch()
     assert install(host, first="no").returncode == 1, "the configuration of a running member is new"
 
@@ -226,7 +226,7 @@ def test_a_path_is_taken_as_written_unless_an_earlier_release_has_put_the_backup
     if installed:
         install(host, store=installed)
     (host / "repositories").write_text(repositories)
-    done = install(host, store="a%231", former="a#1")
+    done = install(host, store="a%231", previous="a#1")
     assert done.returncode == 0, done.stderr
     assert files(host)["repository"] == f"{used}\n"
     assert ("The backups stay at that path" in done.stderr) == (used == "a#1")

@@ -42,6 +42,6 @@ def test_another_zlib_changes_the_input_only_if_the_script_changes(monkeypatch: 
 
 
 def test_the_input_of_an_earlier_release_is_readable_already() -> None:
-    former = """exec bash --norc -c 'eval "$(head -c 8)"' bash "$@"\n{\ncat\n}\ndata"""
-    assert readable_input(former) == former
-    assert shell_input("cat", "data", former) == shell_input("cat", "data")
+    previous = """exec bash --norc -c 'eval "$(head -c 8)"' bash "$@"\n{\ncat\n}\ndata"""
+    assert readable_input(previous) == previous
+    assert shell_input("cat", "data", previous) == shell_input("cat", "data")

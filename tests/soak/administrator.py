@@ -108,7 +108,7 @@ class Administrator:
             case fixes.Repair(members=names):
                 return bool(self._repairs(names))
             case fixes.RevertKeys():
-                return self._with_former_values(action) != self.site.config
+                return self._with_previous_values(action) != self.site.config
             case fixes.Pulumi(arguments=arguments):
                 return arguments[0] != "destroy"
         return self._is_practised(action)
@@ -211,7 +211,7 @@ class Administrator:
             case fixes.RemoveKey(key=key):
                 _set(site.config, key, None)
             case fixes.RevertKeys():
-                site.config = self._with_former_values(action)
+                site.config = self._with_previous_values(action)
             case fixes.RemoveMembers(members=names):
                 site.config["members"] = {name: one for name, one in site.members.items() if name not in names}
             case fixes.ReplaceHosts(members=names):
@@ -225,7 +225,7 @@ class Administrator:
             case _:
                 raise NotImplementedError(f"the administrator cannot {action}")
 
-    def _with_former_values(self, action: fixes.RevertKeys) -> dict[str, Any]:
+    def _with_previous_values(self, action: fixes.RevertKeys) -> dict[str, Any]:
         """The values that the advice names count, and not those that he remembers."""
         config = self._reverted(action.keys)
         for named in action.values:
@@ -243,10 +243,10 @@ class Administrator:
     def _reverted(self, keys: Iterable[str]) -> dict[str, Any]:
         """The configuration before the last change of these keys. Hosts that were replaced stay replaced."""
         site = self.site
-        for former in (site.applied, site.settled):
-            config = deepcopy(site.config if keys else former)
+        for previous in (site.applied, site.settled):
+            config = deepcopy(site.config if keys else previous)
             for key in keys:
-                _set(config, key, deepcopy(_get(former, key)))
+                _set(config, key, deepcopy(_get(previous, key)))
             for name in config["members"].keys() & site.members.keys():
                 config["members"][name] |= {key: site.members[name][key] for key in ("address", "host_key")}
             if config != site.config:

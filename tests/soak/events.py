@@ -113,7 +113,7 @@ def host_lost(site: Site, random: Random) -> str:
 def host_reinstalled(site: Site, random: Random) -> str:
     name, new_key = _victim(site, random), random.random() < 0.5
     site.hosts.reinstall(name, new_key=new_key)
-    return f"the host of {name} is reinstalled with {'a new' if new_key else 'its former'} key"
+    return f"the host of {name} is reinstalled with {'a new' if new_key else 'its previous'} key"
 
 
 @event(4)

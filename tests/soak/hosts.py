@@ -72,7 +72,7 @@ class Hosts:
         self.lost.discard(name)
 
     def replace(self, name: str, spare: Collection[str]) -> None:
-        """Gives the member the machine of a spare name. Without one, the new machine has the address of the former."""
+        """Gives the member the machine of a spare name. Without one, the new machine has the address of the old one."""
         self.switch_off(name, for_good=True)
         if other := min(set(spare) - self.lost, default=None):
             self._machine[name], self._machine[other] = self._machine[other], self._machine[name]

@@ -31,7 +31,8 @@ TEXTS = {
     "raise_key": r"raise `(?P<key>[\w.]+)`",
     "remove_key": r"remove `(?P<key>[\w.]+)`",
     "revert_keys": (
-        r"restore the former (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration(?: \((?P<values>[^)]+)\))?"
+        r"restore the previous (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration"
+        r"(?: \((?P<values>[^)]+)\))?"
     ),
     "change_release": r"change `release` to etcd (?P<version>(?P<minor>\d+\.\d+)\.\d+)",
     "remove_members": rf"remove {MEMBERS} from the configuration",

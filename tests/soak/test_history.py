@@ -19,7 +19,7 @@ def test_the_same_seed_gives_the_same_history_and_another_seed_another() -> None
 
 def test_a_new_event_changes_a_history_only_where_it_happens() -> None:
     pairs = zip(history(1), history(1, WEIGHTS | {"new": 10}), strict=True)
-    assert {new.name for former, new in pairs if new != former} == {"new"}
+    assert {new.name for previous, new in pairs if new != previous} == {"new"}
 
 
 def test_every_event_happens() -> None:

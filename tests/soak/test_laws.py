@@ -6,8 +6,8 @@ from tests.soak.client import Write, unannounced
 from tests.soak.hosts import contents
 from tests.soak.site import UP, Outcome
 
-FORMER, RESTORED = 1, 2  # cluster IDs
-WRITES = [Write(f"soak/{revision}", 0, FORMER, revision) for revision in (5, 6, 7)]
+PREVIOUS, RESTORED = 1, 2  # cluster IDs
+WRITES = [Write(f"soak/{revision}", 0, PREVIOUS, revision) for revision in (5, 6, 7)]
 SAID = "What is lost: all changes after revision 6. m1 was at revision 7"
 
 
@@ -18,12 +18,12 @@ def test_only_the_writes_that_a_restore_has_named_may_be_lost() -> None:
 
 
 def test_a_restore_that_was_given_up_may_lose_nothing() -> None:
-    assert unannounced(WRITES, {"soak/5", "soak/6"}, FORMER, SAID) == [WRITES[2]]
+    assert unannounced(WRITES, {"soak/5", "soak/6"}, PREVIOUS, SAID) == [WRITES[2]]
 
 
 def test_a_changed_key_is_seen_but_not_what_etcd_writes(tmp_path: Path) -> None:
     (tmp_path / "data/member").mkdir(parents=True)
-    (tmp_path / "client.key").write_text("former")
+    (tmp_path / "client.key").write_text("previous")
     before = contents([tmp_path])
     (tmp_path / "data/member/db").write_text("more")
     assert contents([tmp_path]) == before

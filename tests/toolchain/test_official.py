@@ -74,7 +74,7 @@ def test_a_failed_or_interrupted_run_ends_with_the_reason_and_without_a_tracebac
 
 
 @pytest.mark.parametrize("name", TOOLCHAINS)
-def test_a_command_with_a_very_long_recorded_output_runs_again_and_still_gets_its_former_result(
+def test_a_command_with_a_very_long_recorded_output_runs_again_and_still_gets_its_previous_result(
     toolchains: dict[str, Path], tmp_path: Path, name: str
 ) -> None:
     stack = Stack(toolchains[name], tmp_path)

@@ -58,4 +58,4 @@ def test_a_recorded_input_finds_its_renamed_stack(stack: Stack, monkeypatch: pyt
     assert with_current_stack(recorded).stack == "organization/test/new"
     stack.run("stack", "init", "test")
     stack.up()
-    assert with_current_stack(recorded).stack == "organization/test/new", "another stack has the former name"
+    assert with_current_stack(recorded).stack == "organization/test/new", "another stack has the previous name"

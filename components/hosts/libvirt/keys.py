@@ -31,7 +31,7 @@ def is_from_earlier_release(member: str, memory: Memory) -> bool:
     """Whether this member has an ed25519 host key. It keeps its keys and its seed for good.
 
     Another seed replaces the VM. Even a new image cannot bring other host keys: the first member
-    would join with the new keys of all VMs, while the other VMs still have their former ones.
+    would join with the new keys of all VMs, while the other VMs still have their previous ones.
     """
     return memory.recorded(KEY, f"-{member}-host-key").get("algorithm") == "ED25519"
 

@@ -22,7 +22,7 @@ class Machine(Component):
 
     host: SshTarget
     volumes: list[pulumi.Output[str]]  # the files of its disks on the hypervisor
-    former_seed: pulumi.Output[
+    previous_seed: pulumi.Output[
         str
     ]  # the member, if the VM still reads the seed of an earlier release
 
@@ -58,7 +58,7 @@ class Machine(Component):
         hypervisor.last_stored = [seed_volume]
         domain = self._create_domain(root, data, seed_volume)
         self.volumes = [data.id, root.id, seed_volume.id]
-        self.former_seed = self._keep_former_seed(domain, seed_volume, documents)
+        self.previous_seed = self._keep_previous_seed(domain, seed_volume, documents)
         self.host = SshTarget(
             name=member,
             address=str(declared.address),
@@ -162,7 +162,7 @@ class Machine(Component):
             opts=self._options(depends_on=after),
         )
 
-    def _keep_former_seed(
+    def _keep_previous_seed(
         self, domain: libvirt.Domain, seed_volume: libvirt.Volume, documents: seed.SeedDocuments
     ) -> pulumi.Output[str]:
         """Keeps the seed of an earlier release if the VM reads it. Returns the member then."""
@@ -171,7 +171,9 @@ class Machine(Component):
             cloudinit, volume_id = values
             if seed.is_attached(cloudinit, volume_id):
                 return ""
-            seed.keep_former_seed(self.name, self.hypervisor.spec.pool, documents, self._options())
+            seed.keep_previous_seed(
+                self.name, self.hypervisor.spec.pool, documents, self._options()
+            )
             return self.member
 
         return pulumi.Output.all(domain.cloudinit, seed_volume.id).apply(keep_if_read)

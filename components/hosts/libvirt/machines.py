@@ -72,8 +72,8 @@ class VirtualMachines:
         if not pulumi.runtime.is_dry_run():
             self._close_volumes()
         machines = chain.from_iterable(self._machines.values())
-        former_seeds = pulumi.Output.all(*(machine.former_seed for machine in machines))
-        return former_seeds.apply(seed.warn_of_refresh)
+        previous_seeds = pulumi.Output.all(*(machine.previous_seed for machine in machines))
+        return previous_seeds.apply(seed.warn_of_refresh)
 
     def _create_hypervisor(self, name: str) -> Hypervisor:
         assert self._spec.image is not None  # noqa: S101  VMs without an image are refused

@@ -72,7 +72,7 @@ def is_attached(cloudinit: str, volume_id: str) -> bool:
     return cloudinit == cloudinit_input(volume_id)
 
 
-def keep_former_seed(
+def keep_previous_seed(
     name: str, pool: str, documents: SeedDocuments, opts: pulumi.ResourceOptions
 ) -> None:
     """Keeps the CloudInitDisk, which the VM needs at each boot until it is replaced."""
@@ -127,11 +127,11 @@ async def _write_image(path: Path, documents: SeedDocuments) -> None:
 
 def warn_of_refresh(members: list[str]) -> None:
     """Names the VMs whose seed still is a CloudInitDisk, and the refresh that does not read it."""
-    former = sorted(filter(None, members))
-    if not former:
+    previous = sorted(filter(None, members))
+    if not previous:
         return
-    verb = "has" if len(former) == 1 else "have"
+    verb = "has" if len(previous) == 1 else "have"
     pulumi.log.warn(
-        f"A plain 'pulumi refresh' can hang, because {', '.join(former)} {verb} "
+        f"A plain 'pulumi refresh' can hang, because {', '.join(previous)} {verb} "
         f"a seed from an earlier release. Until these VMs are rebuilt, run: {SAFE_REFRESH}"
     )

@@ -225,7 +225,7 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: the certificate of the client {{ $labels.client }} expires within a week"
           description: >-
-            This certificate, or a copy of a former one, expires in {{ $value | humanizeDuration }}. After that, the
+            This certificate, or a copy of a previous one, expires in {{ $value | humanizeDuration }}. After that, the
             client cannot connect. Run 'pulumi up': it prints which copies to replace, and how to confirm that.
           runbook: etcd-cluster help alerts#etcdclientcertificateexpiresverysoon
       - alert: EtcdClientCertificateExpiresSoon
@@ -237,7 +237,7 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: the certificate of the client {{ $labels.client }} expires soon"
           description: >-
-            This certificate, or a copy of a former one, expires in {{ $value | humanizeDuration }}. After that, the
+            This certificate, or a copy of a previous one, expires in {{ $value | humanizeDuration }}. After that, the
             client cannot connect. Run 'pulumi up': it prints which copies to replace, and how to confirm that.
           runbook: etcd-cluster help alerts#etcdclientcertificateexpiressoon
       - alert: EtcdFilesChanged

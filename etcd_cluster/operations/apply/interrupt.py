@@ -46,7 +46,7 @@ class Interrupts:
     def handled(self) -> Iterator[None]:
         """In this context, signals stop the run with a StoppedError."""
         loop = asyncio.get_running_loop()
-        former_handlers = {number: signal.getsignal(number) for number in SIGNALS}
+        previous_handlers = {number: signal.getsignal(number) for number in SIGNALS}
         for number in SIGNALS:
             loop.add_signal_handler(number, self._handle_signal, asyncio.current_task())
         try:
@@ -55,7 +55,7 @@ class Interrupts:
             when = "while it waited" if self._is_idle else "in the middle of a step"
             raise StoppedError(f"the run was interrupted {when}.", CONTINUE) from None
         finally:
-            for number, handler in former_handlers.items():
+            for number, handler in previous_handlers.items():
                 # After the removal alone, SIGTERM would end the process without any cleanup.
                 loop.remove_signal_handler(number)
                 signal.signal(number, handler or signal.SIG_DFL)

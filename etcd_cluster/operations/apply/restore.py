@@ -26,7 +26,7 @@ from etcd_cluster.operations.plan.restore.steps import (
     FinishRestore,
     PrepareRestore,
     ReplaceData,
-    ReturnFormerData,
+    ReturnPreviousData,
     StartRestored,
     SwitchRestored,
 )
@@ -39,7 +39,7 @@ from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Identity, Observation, ObservedHost
 from etcd_cluster.operations.state.rebuilds import rebuild_mark
 
-AbortStep = BeginAbort | ReturnFormerData | FinishAbort
+AbortStep = BeginAbort | ReturnPreviousData | FinishAbort
 RestoreStep = (
     PrepareRestore
     | BeginRestore
@@ -90,8 +90,8 @@ async def _apply_abort_step(
     match step:
         case BeginAbort():
             script = Script("begin_abort", variables)
-        case ReturnFormerData():
-            script = Script("return_former_data", variables)
+        case ReturnPreviousData():
+            script = Script("return_previous_data", variables)
         case FinishAbort():
             only_prepared = [name for name, record in records.items() if not record.begun]
             await run_on_hosts(hosts, only_prepared, lambda _: Script("abandon_restore"))
@@ -158,7 +158,7 @@ async def _check_and_record(names: tuple[str, ...], desired: Desired, hosts: Hos
 
 
 def _issues_besides_alarms(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-    """Alarms are those of the former cluster: they came with the snapshot."""
+    """Alarms are those of the previous cluster: they came with the snapshot."""
     return health_issues(seen.with_hosts(*map(_without_alarms, seen.hosts)), desired)
 
 

@@ -61,7 +61,7 @@ async def apply_step(
 
     An OperationError has the reason if the step cannot be done.
     """
-    # Not earlier: an etcd that runs as the former owner would lose access to its data.
+    # Not earlier: an etcd that runs as the previous owner would lose access to its data.
     if _starts_etcd(step):
         wrong_owners = [name for name in step.members if seen[name].has_wrong_owner]
         await run_on_hosts(hosts, wrong_owners, lambda _: Script("repair_owner"))

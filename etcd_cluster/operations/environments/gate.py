@@ -39,15 +39,15 @@ class Change:
     """A value that this run changes."""
 
     key: str
-    former: str
+    previous: str
     value: str
     # Of a profile: the settings that it changes. These are checked instead of its name.
     settings: tuple["Change", ...] = ()
 
     def __str__(self) -> str:
         """The key with both values."""
-        former, value = format_pair(self.key, self.former, self.value)
-        return f"{self.key}: {former} -> {value}"
+        previous, value = format_pair(self.key, self.previous, self.value)
+        return f"{self.key}: {previous} -> {value}"
 
 
 def is_gated(key: str, exceptions: Iterable[str] = ()) -> bool:
@@ -96,11 +96,11 @@ def _changes_by_key(history: History, values: Mapping[str, str]) -> dict[str, Ch
 
 
 def _is_caused_by(change: Change, profile: Change) -> bool:
-    """Whether the setting changes from the value of the former profile to that of the new one."""
+    """Whether the setting changes from the value of the previous profile to that of the new one."""
     if change.key not in PROFILE_KEYS:
         return False
-    is_former = change.former == profile_value(change.key, profile.former)
-    return is_former and change.value == profile_value(change.key, profile.value)
+    is_previous = change.previous == profile_value(change.key, profile.previous)
+    return is_previous and change.value == profile_value(change.key, profile.value)
 
 
 def describe_source(source: str) -> str:
@@ -192,9 +192,10 @@ def _why_no_period_counts(
 ) -> str:
     successors = [after for period, after in pairwise(all_periods) if period.value == change.value]
     if successors:
-        former, _ = format_pair(change.key, successors[-1].value, change.value)
+        previous, _ = format_pair(change.key, successors[-1].value, change.value)
         return (
-            f"{other} returned from this value to {former} on {format_time(successors[-1].start)}; "
+            f"{other} returned from this value to {previous} "
+            f"on {format_time(successors[-1].start)}; "
             f"if the value is good, make this change in {other} again{next_steps}"
         )
     runs, wanted = format_pair(change.key, all_periods[-1].value, change.value)

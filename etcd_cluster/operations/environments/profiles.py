@@ -41,16 +41,16 @@ def _effective_times(history: History, key: str) -> dict[str, str]:
     recorded_times = history.get(key) or {first_timestamp(history): DEFAULT}
     profiles = history.get(PROFILE, {})
     times: dict[str, str] = {}
-    former = None
+    previous = None
     for time in sorted({*recorded_times, *profiles}):
         if time < min(recorded_times):
             continue  # the history no longer has the value of that time
         value = _value_at(recorded_times, time)
         if value == DEFAULT:
             value = profile_value(key, _value_at(profiles, time))
-        if value != former:
+        if value != previous:
             times[time] = value
-        former = value
+        previous = value
     return times
 
 

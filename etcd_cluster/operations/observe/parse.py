@@ -233,7 +233,7 @@ def _complaint(values: Mapping[str, str]) -> str:
     if values["other_port"]:
         return (
             "etcd was started with another ports.client, which cannot change in a running cluster: "
-            "restore the former value"
+            "restore the previous value"
         )
     if expired := values["expired"].split():
         return f"its {expired[-1]} certificate has expired"

@@ -22,8 +22,8 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, Way, way
 from etcd_cluster.operations.state.health import is_down, issue_of
 from etcd_cluster.operations.state.member_list import (
-    former_cluster_ids,
     has_new_cluster_id,
+    previous_cluster_ids,
     unrestored_hosts,
 )
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
@@ -32,7 +32,7 @@ from etcd_cluster.operations.state.unreachable import fix_before_new_cluster
 
 def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if a host belongs to another cluster, or if this cannot be read."""
-    return refuse_foreign(seen, desired) or _refuse_former_data(seen) or _refuse_unmounted(seen)
+    return refuse_foreign(seen, desired) or _refuse_previous_data(seen) or _refuse_unmounted(seen)
 
 
 def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
@@ -77,8 +77,8 @@ def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, .
     return tuple(sorted(members.difference(desired.names)))
 
 
-def _refuse_former_data(seen: Observation) -> Refusal | None:
-    """The refusal if a host that was lost during a restore has returned with its former data."""
+def _refuse_previous_data(seen: Observation) -> Refusal | None:
+    """The refusal if a host that was lost during a restore has returned with its previous data."""
     if returned := unrestored_hosts(seen):
         return refusals.data_from_before_restore(returned)
     return None
@@ -112,7 +112,7 @@ def _refuse_other_cluster_id(seen: Observation, desired: Desired) -> Refusal | N
     recorded_ids = {identity.cluster_id for identity in seen.identities.values()}
     if len(recorded_ids) > 1:
         return _refuse_two_clusters(seen, desired)
-    accepted_ids = {cluster_id, "", *former_cluster_ids(seen)}
+    accepted_ids = {cluster_id, "", *previous_cluster_ids(seen)}
     if expected_ids := {*recorded_ids, desired.known_cluster} - accepted_ids:
         return refusals.other_cluster(cluster_id, refusals.comma_list(expected_ids))
     return None

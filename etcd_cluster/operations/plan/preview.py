@@ -151,7 +151,7 @@ def _plan_after_replacements(
 ) -> Plan | Refusal:
     """The plan for the members whose hosts answer."""
     reached = with_only(desired, seen.reached)
-    # A member that joins again gets new data first, so its former errors do not count.
+    # A member that joins again gets new data first, so its previous errors do not count.
     rejoining = [copy_with(host, journal="") for host in seen.hosts if host.name in joining]
     expected = copy_with(seen.with_hosts(*rejoining), unreachable=())
     planned = plan(expected, reached)
@@ -190,7 +190,7 @@ def _describe_replacements(
     """What Pulumi does before the plan starts, one member at a time."""
     moving = sorted(_moving_members(seen, desired, joining).values())
     texts = describe_leaving(seen, desired, joining)
-    texts += [f"{name} leaves its former host" for name in moving]
+    texts += [f"{name} leaves its previous host" for name in moving]
     for name in sorted({*recreated, *joining}):
         entry = listed_entry(seen, desired, name)
         if name not in joining:
@@ -207,7 +207,7 @@ def _describe_replacements(
 def _moving_members(
     seen: Observation, desired: Desired, joining: Collection[str]
 ) -> dict[str, str]:
-    """The members that move to another host and keep their name, by their former peer URL."""
+    """The members that move to another host and keep their name, by their previous peer URL."""
     return {
         entry.peer_url: entry.name
         for entry in seen.member_list
@@ -233,7 +233,7 @@ def _ways_to_continue(steps: Plan, seen: Observation, desired: Desired) -> Fix:
     if not steps and seen.awaits_restore:  # the warning about the backups has the text
         restore = restore_command(desired, "--from", "latest")
         # Clients may have written since the hosts last tried a backup.
-        return (way(restore, when="you need the data of the former cluster", loses_data=True),)
+        return (way(restore, when="you need the data of the previous cluster", loses_data=True),)
     if not steps:
         return ()
     if isinstance(steps[0], Pause):

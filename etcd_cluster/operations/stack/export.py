@@ -146,7 +146,7 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
 
 def departed_members(desired: Desired, cluster: RecordedCluster) -> tuple[DesiredMember, ...]:
     """The newest record of each member of the cluster that this desired state lacks."""
-    # A record with the address of a member is that member under a former name.
+    # A record with the address of a member is that member under a previous name.
     addresses = {member.address for member in desired.members}
     departed = {}
     for command in sorted(desired_state_commands(cluster.resources), key=modified_at):

@@ -74,7 +74,7 @@ def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> Desi
 def with_configured_logins(
     members: Iterable[DesiredMember], spec: "ClusterSpec", replaced: Collection[str]
 ) -> list[DesiredMember]:
-    """The members with the configured logins. The `replaced` ones keep their former machines."""
+    """The members with the configured logins. The `replaced` ones keep their previous machines."""
     current = []
     for recorded in members:
         member = recorded if recorded.name in replaced else with_configured_host_key(recorded, spec)
@@ -94,10 +94,10 @@ def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
     declared = spec.members.get(member.name)
     if declared is not None and declared.kind == "ssh" and declared.host_key == login.host_key:
         return host_access(spec.ssh, member.name, declared, declared.login_address)
-    return former_host_access(spec.ssh, member.name, login)
+    return removed_host_access(spec.ssh, member.name, login)
 
 
-def former_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess:
+def removed_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess:
     """The login to a host that has left the configuration, with what `ssh` has for all hosts."""
     identity_file = recorded.identity_file or ssh.identity_file
     access = copy_with(recorded, agent=ssh.agent, identity_file=identity_file)

@@ -1,6 +1,6 @@
 """Finds the stack of a recorded desired state, which `pulumi stack rename` does not update.
 
-Pulumi does not tell a command its stack, and another stack can have the former name by now.
+Pulumi does not tell a command its stack, and another stack can have the previous name by now.
 """
 
 import json

@@ -35,16 +35,16 @@ def _detect_encoding(data: bytes) -> str:
 
 
 def replace_text_file(path: Path, text: str, encoding: str) -> None:
-    """Replaces the text at once: a killed command leaves the former one."""
+    """Replaces the text at once: a killed command leaves the previous one."""
     target = path.resolve()  # a link stays a link
     new = target.with_name(f".{target.name}.new")
     try:
         with target.open("ab"):  # a file that is read-only stays as it is
-            former = target.stat()
+            previous = target.stat()
         new.write_bytes(text.encode(encoding))
         shutil.copymode(target, new)
         with suppress(PermissionError):  # root keeps the owner
-            os.chown(new, former.st_uid, former.st_gid)
+            os.chown(new, previous.st_uid, previous.st_gid)
         new.replace(target)
     except OSError as error:
         new.unlink(missing_ok=True)

@@ -12,14 +12,16 @@ OUTPUT = "etcd_cluster_version"
 
 def version_refusal(stack: str, outputs: Mapping[str, object]) -> RefusalError | None:
     """Why this version may not change the stack, which has these outputs; None if it may."""
-    former = str(outputs.get(OUTPUT) or "")
-    if _numbers(former) <= _numbers(VERSION):
+    previous = str(outputs.get(OUTPUT) or "")
+    if _numbers(previous) <= _numbers(VERSION):
         return None
     return RefusalError(
-        f"etcd-cluster {former} has changed the stack {stack}. "
+        f"etcd-cluster {previous} has changed the stack {stack}. "
         f"This is the earlier version {VERSION}, which may not understand the state of the stack. "
         "Nothing was changed.",
-        way(ByHand(task="update_program", words=f"install etcd-cluster {former} or later"), AGAIN),
+        way(
+            ByHand(task="update_program", words=f"install etcd-cluster {previous} or later"), AGAIN
+        ),
     )
 
 

@@ -13,7 +13,7 @@ from etcd_cluster.operations.state.desired import Desired, DesiredUser, Record
 from etcd_cluster.operations.state.fixes import UP, ByHand, SetKey, way
 
 ROOT = "root"  # the role with all rights, and a user that has it while authentication is on
-# Begins the name of a role that this program has added for one user. So the users of former
+# Begins the name of a role that this program has added for one user. So the users of previous
 # configurations are known, also in the data of a snapshot.
 OWN_ROLE = "etcd-cluster:"
 READ, WRITE, READ_AND_WRITE = 0, 1, 2  # as etcd numbers them

@@ -29,11 +29,11 @@ class Rotation(BaseModel):
 
     generation: int = 1
     phase: Phase = "done"
-    revoked: bool = False  # clients of the former generation are refused from the first phase on
+    revoked: bool = False  # clients of the previous generation are refused from the first phase on
     attempt: int = 0  # of the phase `check`, or `trust`: with another number, Pulumi runs it again
     quiet: float = 600  # seconds of the phase `check`
     refused: tuple[str, ...] = ()  # the clients that the phase `check` has found
-    # The clients that members accepted without the former authority.
+    # The clients that members accepted without the previous authority.
     # None if `check` did not compare them with the connected ones, as in version 0.2.0.
     accepted: tuple[str, ...] | None = Field(default=None, exclude_if=lambda names: names is None)
     # A company has signed this generation.
@@ -44,12 +44,12 @@ class Rotation(BaseModel):
 
     def trust(self, plane: Plane) -> Trust:
         """Which generation of this stack signs in this phase, and which are trusted."""
-        former, new = self.generation - 1, self.generation
+        previous, new = self.generation - 1, self.generation
         if self.phase == "done" or self.adopted or (self.revoked and plane == "client"):
             return Trust(signs=new, trusted=(new,))
         if self.phase == "trust":
-            return Trust(signs=former, trusted=(former, new))
-        return Trust(signs=new, trusted=(former, new))
+            return Trust(signs=previous, trusted=(previous, new))
+        return Trust(signs=new, trusted=(previous, new))
 
     def trusts_adopted(self, plane: Plane) -> bool:
         """Whether members trust the authorities of the adopted cluster in this phase."""
@@ -62,7 +62,7 @@ class Rotation(BaseModel):
 
     @property
     def has_passed_check(self) -> bool:
-        """Whether this is a phase `check` after which members may drop the former authority."""
+        """Whether this is a phase `check` after which members may drop the previous authority."""
         return self.phase == "check" and not self.refused and self.accepted is not None
 
     @property

@@ -89,7 +89,7 @@ def mount_cause(host: ObservedHost) -> Cause | None:
 
 def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     """The cause if etcd cannot start with its data."""
-    # While etcd starts for the first time, the journal may still end with errors of former data.
+    # While etcd starts for the first time, the journal may still end with errors of previous data.
     has_ended = host.unit.restarts or host.unit.has_failed
     # The journal and the unit also outlive data that were archived.
     if host.status or not has_ended or not host.data:

@@ -249,7 +249,7 @@ class Desired(Record):
     declared: tuple[DesiredClient, ...] = ()  # the clients that have hosts
     # The digests of all authorities that clients of this stack may trust, with blanks between.
     client_authorities: tuple[str, ...] = ()
-    # Members accept the files of clients only after their rollout, and then no former ones.
+    # Members accept the files of clients only after their rollout, and then no previous ones.
     revokes_clients: bool = False
     delivered: Mapping[str, Delivered] = Field(default={})  # by `client_host_name`
     renewal: Rotation | None = None  # the rotation of the certificate authorities, if there is one
@@ -260,7 +260,7 @@ class Desired(Record):
     unused_password: SecretStr = SecretStr("")
     # How to get a backup from the store when the stack is gone.
     recovery_page: SecretStr = SecretStr("")
-    # The configured login to the backup store. Hosts may have a former one.
+    # The configured login to the backup store. Hosts may have a previous one.
     store_login: SecretStr = SecretStr("")
     limits: DesiredLimits = DesiredLimits()
     preflight: DesiredPreflight = DesiredPreflight()

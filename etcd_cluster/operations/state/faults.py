@@ -50,7 +50,7 @@ SENTENCES = {
     "not_installed": Sentence("{path} does not exist", "Run 'pulumi up', which installs it"),
     "revision_deleted": Sentence(
         "revision {revision} does not exist any more",
-        "Restore the former configuration, then run 'pulumi up'",
+        "Restore the previous configuration, then run 'pulumi up'",
     ),
     "foreign_file": Sentence(
         "{path} exists, but this program did not create it", f"Move it away, {_AGAIN}"
@@ -97,7 +97,7 @@ SENTENCES = {
     "v2_check_killed": Sentence(
         "the check for v2 data was killed, because it needed more than {limit:MiB} of memory, "
         "three quarters of what is available",
-        "Restore the former release, set settings.snapshot_count to 10000 and run 'pulumi up': "
+        "Restore the previous release, set settings.snapshot_count to 10000 and run 'pulumi up': "
         "then the check needs less memory. After that, upgrade again",
     ),
     # A defragmentation. The timer, etcd/defrag/run, has the same words.
@@ -169,13 +169,13 @@ SENTENCES = {
     "restore_not_begun": Sentence("no restore has begun on this host"),
     "started_during_restore": Sentence("etcd was started during the restore"),
     "restored_data_deleted": Sentence("{path} does not exist any more"),
-    "former_data_exist": Sentence("{path} exists already", f"Move it away, {_AGAIN}"),
+    "previous_data_exist": Sentence("{path} exists already", f"Move it away, {_AGAIN}"),
     # A restore that is given up
     "abort_begun": Sentence("the restore is being given up"),
     "abort_impossible": Sentence("the restore cannot be given up on this host any more"),
     "abort_not_begun": Sentence("the restore is not being given up on this host"),
     "started_during_abort": Sentence("etcd was started while the restore is given up"),
-    "former_data_not_back": Sentence("the former data are not back on this host"),
+    "previous_data_not_back": Sentence("the previous data are not back on this host"),
 }
 
 # In a value, blanks, line breaks and % are escaped as in a URL. An unknown kind does not match.

@@ -221,14 +221,16 @@ class RevertKeys(Record):
 
     action: Literal["revert_keys"] = "revert_keys"
     keys: tuple[str, ...] = ()  # none: all keys
-    values: tuple[SetKey, ...] = ()  # those that are known: after two edits, "former" is not clear
+    values: tuple[
+        SetKey, ...
+    ] = ()  # those that are known: after two edits, "previous" is not clear
 
     def __str__(self) -> str:
         """The action in words."""
         if not self.keys:
-            return "restore the former configuration"
+            return "restore the previous configuration"
         keys = " and ".join(f"`{key}`" for key in self.keys)
-        text = f"restore the former {keys} in the configuration"
+        text = f"restore the previous {keys} in the configuration"
         return f"{text} ({' and '.join(map(str, self.values))})" if self.values else text
 
 

@@ -20,9 +20,9 @@ from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE, ByHand, Fix, Repair
 from etcd_cluster.operations.state.links import link_cause
 from etcd_cluster.operations.state.member_list import (
-    former_cluster_ids,
     has_lost_data,
     listed_entry,
+    previous_cluster_ids,
     unrestored_hosts,
 )
 from etcd_cluster.operations.state.observed import (
@@ -270,7 +270,7 @@ def _status_problem(host: ObservedHost, status: EndpointStatus, desired: Desired
 
 
 def _cluster_problem(host: ObservedHost, seen: Observation, desired: Desired) -> str:
-    cluster_ids = sorted(set(seen.cluster_ids) - former_cluster_ids(seen))
+    cluster_ids = sorted(set(seen.cluster_ids) - previous_cluster_ids(seen))
     if len(cluster_ids) > 1:
         return f"the hosts report more than one cluster ID: {', '.join(cluster_ids)}"
     listed = {

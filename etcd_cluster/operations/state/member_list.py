@@ -128,15 +128,17 @@ def has_new_cluster_id(host: ObservedHost) -> bool:
     return host.identity.cluster_id != host.status.cluster_id
 
 
-def former_cluster_ids(seen: Observation) -> set[str]:
+def previous_cluster_ids(seen: Observation) -> set[str]:
     """The IDs that the cluster had before it was restored."""
     return {cluster_id for origin in seen.origins for cluster_id in origin.former}
 
 
 def unrestored_hosts(seen: Observation) -> list[str]:
     """The hosts with data from before a restore: they were lost at that time, and have returned."""
-    former_ids = former_cluster_ids(seen)
-    return [name for name, identity in seen.identities.items() if identity.cluster_id in former_ids]
+    previous_ids = previous_cluster_ids(seen)
+    return [
+        name for name, identity in seen.identities.items() if identity.cluster_id in previous_ids
+    ]
 
 
 def without_unreachable(seen: Observation, desired: Desired) -> Desired:

@@ -409,7 +409,7 @@ class Observation(Record):
 
     @property
     def awaits_restore(self) -> bool:
-        """Whether a host reports an empty cluster, and backups of a former one in the store."""
+        """Whether a host reports an empty cluster, and backups of a previous one in the store."""
         return any(host.backups and host.backups.awaits_restore for host in self.hosts)
 
     @property

@@ -8,7 +8,7 @@ from pydantic import Field
 from etcd_cluster.operations.state.desired import Record, Revision
 
 # Whether the restore can be given up on a host, and how far that is.
-# Empty: an earlier version of this program began the restore, and did not keep the former identity.
+# Empty: an earlier version of this program began the restore, and kept no previous identity.
 Undo = Literal["", "possible", "impossible", "begun", "returned"]
 
 

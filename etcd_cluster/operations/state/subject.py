@@ -15,11 +15,11 @@ def cluster_to_name(desired: Desired, *, has_neighbours: bool) -> str:
 @contextmanager
 def advice_for(desired: Desired, *, has_neighbours: bool) -> Iterator[None]:
     """All command lines that are worded in this context are for this cluster."""
-    former = SUBJECT.set(cluster_to_name(desired, has_neighbours=has_neighbours))
+    previous = SUBJECT.set(cluster_to_name(desired, has_neighbours=has_neighbours))
     try:
         yield
     finally:
-        SUBJECT.reset(former)
+        SUBJECT.reset(previous)
 
 
 def is_in_program(desired: Desired) -> bool:

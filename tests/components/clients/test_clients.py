@@ -27,10 +27,10 @@ def authority(name: str) -> str:
     return f"-----BEGIN CERTIFICATE-----\n{name}\n-----END CERTIFICATE-----\n"
 
 
-async def kept(*names: str, ca="own", former_ca="", has_cluster=True, is_refused=False) -> dict[str, Path]:
+async def kept(*names: str, ca="own", previous_ca="", has_cluster=True, is_refused=False) -> dict[str, Path]:
     clients = {name: files(name, ca) for name in {"admin", *names}}
     gate = rollout_gate(has_cluster=has_cluster, is_refused=is_refused)
-    directories = client_files.write_after_gate(Folders("prod"), clients, gate, former_ca=authority(former_ca))
+    directories = client_files.write_after_gate(Folders("prod"), clients, gate, previous_ca=authority(previous_ca))
     await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
     return directories
 
@@ -84,7 +84,7 @@ def test_a_new_stack_that_is_refused_writes_no_file(tmp_path: Path, monkeypatch)
 def test_a_stack_with_a_cluster_writes_renewed_files_although_its_rollout_fails(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
     asyncio.run(kept("admin", ca="g1"))
-    asyncio.run(kept("admin", ca="g2", former_ca="g1", is_refused=True))
+    asyncio.run(kept("admin", ca="g2", previous_ca="g1", is_refused=True))
     assert (tmp_path / ".clients/prod/admin/ca.crt").read_text() == authority("g2")
     assert not (tmp_path / ".recovery").exists()
 

@@ -25,8 +25,8 @@ def joined(program: Program, member: str, before: str) -> str:
     ).stdout
 
 
-def test_an_interrupted_rollout_runs_again_if_the_former_configuration_is_restored(on_hosts: Program) -> None:
-    """The engine keeps the former input of an interrupted rollout. Memberships print another text in each run."""
+def test_an_interrupted_rollout_runs_again_if_the_previous_configuration_is_restored(on_hosts: Program) -> None:
+    """The engine keeps the previous input of an interrupted rollout. Memberships print another text in each run."""
     first = joined(on_hosts, "m1", json.dumps({"machine": on_hosts["c-m1-vacate"].inputs["triggers"][0]}))
     assert joined(on_hosts, "m1", first) not in {first, ""}
     target = json.loads(on_hosts["c-rollout"].inputs["stdin"]["value"])

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from etcd_cluster.components.hosts.libvirt.conflicts import has_same_owner
-from tests.components.stacks import FORMER, RELEASE, VIRTUAL, existing, host_key, virtual
+from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
 from tests.program import PUBLIC_KEY, Program, run
 
 
@@ -107,9 +107,9 @@ def test_another_image_is_another_volume_so_that_vms_are_still_replaced_one_at_a
     on_vms: Program,
 ) -> None:
     other = run(VIRTUAL | {"members": virtual("m1", "m2", "m3"), "image": VIRTUAL["image"] | {"sha256": "ab" * 32}})
-    [former] = {name for name in on_vms if "-image-" in name}
-    assert former not in other
-    assert former in on_vms["c-m1-root"].depends_on
+    [previous] = {name for name in on_vms if "-image-" in name}
+    assert previous not in other
+    assert previous in on_vms["c-m1-root"].depends_on
 
 
 def test_shutdown_depends_on_the_machine_and_membership_on_its_data(on_vms: Program) -> None:
@@ -198,8 +198,8 @@ def test_an_address_for_ssh_changes_only_the_connections(on_hosts: Program) -> N
 
 @pytest.mark.slow
 def test_a_vm_without_a_gateway_and_a_boot_loader_needs_neither(on_vms: Program) -> None:
-    former = run(VIRTUAL | {"members": virtual("m1")}, FORMER)
-    assert "routes" not in former["c-m1-seed"].inputs["networkConfig"]
+    previous = run(VIRTUAL | {"members": virtual("m1")}, PREVIOUS)
+    assert "routes" not in previous["c-m1-seed"].inputs["networkConfig"]
     assert "kernel" not in on_vms["c-m1-domain"].inputs
 
 

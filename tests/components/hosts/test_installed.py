@@ -104,7 +104,7 @@ def test_lost_files_are_found_if_the_recorded_script_is_not_compressed(host_has)
 
 def test_no_host_is_checked_for_another_machine_or_without_probe(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delattr(installed, "read_inventory")
-    assert triggers(recorded("former machine (repeated 3)")) == triggers(recorded(probe=False)) == [SAME] * 3
+    assert triggers(recorded("previous machine (repeated 3)")) == triggers(recorded(probe=False)) == [SAME] * 3
 
 
 def test_nothing_is_installed_through_a_login_shell_that_has_become_tcsh(host_has) -> None:

@@ -55,18 +55,18 @@ def test_the_commands_on_the_page_pass_each_character_of_a_secret_and_a_path() -
     assert printed.splitlines() == ["I'D", "a'b$c\\d", "/srv/it's$here"]
 
 
-@pytest.mark.parametrize("former", ["| password of the backups | `{}` |\n", "```\n{}\n```\n"], ids=["0.2.0", "now"])
-def test_only_a_page_with_another_password_is_kept_under_a_dated_name(tmp_path, monkeypatch, former) -> None:
+@pytest.mark.parametrize("previous", ["| password of the backups | `{}` |\n", "```\n{}\n```\n"], ids=["0.2.0", "now"])
+def test_only_a_page_with_another_password_is_kept_under_a_dated_name(tmp_path, monkeypatch, previous) -> None:
     monkeypatch.chdir(tmp_path)
     folder = tmp_path / ".recovery/prod"
-    recovery_sheet.write_page(Path(".recovery/prod"), former.format("first"), "first")
-    recovery_sheet.write_page(Path(".recovery/prod"), former.format("first") + "another member", "first")
+    recovery_sheet.write_page(Path(".recovery/prod"), previous.format("first"), "first")
+    recovery_sheet.write_page(Path(".recovery/prod"), previous.format("first") + "another member", "first")
     assert [path.name for path in folder.iterdir()] == ["recovery.md"]
     for password in ("second", "third"):
-        recovery_sheet.write_page(Path(".recovery/prod"), former.format(password), password)
+        recovery_sheet.write_page(Path(".recovery/prod"), previous.format(password), password)
     kept = [path.read_text() for path in sorted(folder.glob("recovery-2*.md"))]
-    assert kept == [former.format("first") + "another member", former.format("second")]
-    assert (folder / "recovery.md").read_text() == former.format("third")
+    assert kept == [previous.format("first") + "another member", previous.format("second")]
+    assert (folder / "recovery.md").read_text() == previous.format("third")
 
 
 def test_the_page_has_region_bucket_lookup_and_proxy() -> None:

@@ -62,7 +62,7 @@ def test_each_run_does_the_phase_after_the_last_completed_one(
 
 
 @pytest.mark.slow
-def test_a_chain_to_the_former_authority_exists_only_while_clients_may_need_it() -> None:
+def test_a_chain_to_the_previous_authority_exists_only_while_clients_may_need_it() -> None:
     chains = [
         [name for name in program(last={"generation": 2, "phase": phase}) if name.endswith("-chain")]
         for phase in ("trust", "sign", "done")
@@ -152,7 +152,7 @@ def test_a_bundle_has_every_certificate_whatever_its_last_characters_are(end: st
 
 
 def test_a_bundle_does_not_need_a_certificate_that_a_run_with_other_targets_has_left_out() -> None:
-    assert bundle(["former\n", None]) == "former\n"
+    assert bundle(["previous\n", None]) == "previous\n"
     with pytest.raises(pulumi.RunError, match="Run 'pulumi up' without --target first"):
         bundle([None])
 

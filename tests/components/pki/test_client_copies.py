@@ -54,7 +54,7 @@ def test_admin_has_copies_if_it_is_the_client_of_kubernetes() -> None:
     assert up(EARLIER_VERSION, SECOND, clients=[])[COPIES_OUTPUT] == {"admin": {"1": FIRST}}
 
 
-def test_copies_of_the_former_authority_count_until_members_refuse_them() -> None:
+def test_copies_of_the_previous_authority_count_until_members_refuse_them() -> None:
     signed = up(up({}, FIRST), SECOND, Rotation(generation=2, phase="sign"))
     assert signed[COPIES_OUTPUT]["apiserver"] == {"1": FIRST, "2": SECOND}
     assert up(signed, SECOND, Rotation(generation=2))[COPIES_OUTPUT]["apiserver"] == {"2": SECOND}
@@ -79,5 +79,5 @@ def test_status_warns_before_the_renewal_and_after_it() -> None:
     due = (first - timedelta(days=60)).timestamp()
     assert expiry_warnings(before, due - 1) == ()
     assert [one.fix[0].actions for one in expiry_warnings(before, due)] == [(UP,)]
-    [former] = expiry_warnings(copy_with(before, clients={"a": second}), due)
-    assert "copies of the former one are valid only until 2026-01-01" in former.words
+    [previous] = expiry_warnings(copy_with(before, clients={"a": second}), due)
+    assert "copies of the former one are valid only until 2026-01-01" in previous.words

@@ -1,4 +1,4 @@
-"""The former keys of a client of two clusters open the other one until it has a new authority too."""
+"""The previous keys of a client of two clusters open the other one until it has a new authority too."""
 
 import pytest
 
@@ -31,13 +31,13 @@ def signatures() -> list[both.CrossSignature]:
     ],
 )
 def test_a_run_warns_if_only_the_own_cluster_refuses_them(own: Rotation, other: Rotation, *, warns: bool) -> None:
-    former = both.former_signatures(signatures(), own, RotationPhases(completed=FIRST, now=other))
-    warning = both.former_keys_warning(former, ("c", "events"), own, other)
+    previous = both.previous_signatures(signatures(), own, RotationPhases(completed=FIRST, now=other))
+    warning = both.previous_keys_warning(previous, ("c", "events"), own, other)
     assert ("set certificates.authority.generation of events to 2" in warning, bool(warning)) == (warns, warns)
 
 
 def test_a_signature_is_forgotten_only_after_a_run_that_has_ended_it_or_when_it_expires() -> None:
-    assert both.former_signatures(signatures(), SECOND, RotationPhases(completed=FIRST, now=REVOKING))
-    assert not both.former_signatures(signatures(), SECOND, RotationPhases(completed=REVOKING, now=REVOKING))
+    assert both.previous_signatures(signatures(), SECOND, RotationPhases(completed=FIRST, now=REVOKING))
+    assert not both.previous_signatures(signatures(), SECOND, RotationPhases(completed=REVOKING, now=REVOKING))
     expired = both.CrossSignature(generation=1, signer=1, expires="2020-01-01T00:00:00+00:00")
-    assert not both.former_signatures([expired], SECOND, RotationPhases(completed=FIRST, now=FIRST))
+    assert not both.previous_signatures([expired], SECOND, RotationPhases(completed=FIRST, now=FIRST))

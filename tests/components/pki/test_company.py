@@ -75,12 +75,12 @@ def test_only_an_intermediate_authority_for_the_request_is_accepted(signed: Path
 def test_clients_that_trust_an_accepted_authority_also_trust_members_of_the_next_one(
     signed: Path, tmp_path: Path, name: str
 ) -> None:
-    """In a rotation without `revoke_former`, the former authority signs the next one, and that one signs members."""
+    """In a rotation without `revoke_former`, the previous authority signs the next one, and that one signs members."""
     curve = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
     for common_name in ("g3", "m1"):
         openssl(tmp_path, f"req -new {curve} -keyout {common_name}.key -out {common_name}.csr -subj /CN={common_name}")
-    former = f"-CA {signed / name}.crt -CAkey {signed / 'own.key'} -set_serial 1 -extfile {signed / 'ca.ext'}"
-    openssl(tmp_path, f"x509 -req -in g3.csr {former} -out g3.crt")
+    previous = f"-CA {signed / name}.crt -CAkey {signed / 'own.key'} -set_serial 1 -extfile {signed / 'ca.ext'}"
+    openssl(tmp_path, f"x509 -req -in g3.csr {previous} -out g3.crt")
     openssl(tmp_path, "x509 -req -in m1.csr -CA g3.crt -CAkey g3.key -set_serial 1 -out m1.crt")
     verify = f"openssl verify -purpose sslclient -partial_chain -trusted {signed / name}.crt -untrusted g3.crt m1.crt"
     done = subprocess.run(shlex.split(verify), cwd=tmp_path, capture_output=True)

@@ -42,7 +42,9 @@ def test_the_first_backup_is_made_at_once_and_by_one_member(host: Host) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("other", [stored(1, -24 * HOUR), stored(1, HOUR, cluster=7)])
-def test_a_backup_from_the_future_or_of_a_former_cluster_keeps_no_member_from_its_turn(host: Host, other: dict) -> None:
+def test_a_backup_from_the_future_or_of_a_previous_cluster_keeps_no_member_from_its_turn(
+    host: Host, other: dict
+) -> None:
     host.has(other, stored(2, INTERVAL))
     host.run("backup")
     assert host.state()["backup"]["ended"] == "done"

@@ -46,8 +46,8 @@ def test_the_backup_made_last_is_first_although_a_clock_was_ahead(host: Host) ->
 def test_hosts_that_missed_a_restore_do_not_make_the_latest_backup(host: Host) -> None:
     """The cluster 7 was restored, but some hosts go on with it."""
     host.identity(7)
-    former = [stored(1, 9 * HOUR, cluster=7), stored(4, 2 * HOUR, cluster=7), stored(5, HOUR, cluster=7)]
-    host.has(*former, stored(2, 8 * HOUR), stored(3, 7 * HOUR))
+    previous = [stored(1, 9 * HOUR, cluster=7), stored(4, 2 * HOUR, cluster=7), stored(5, HOUR, cluster=7)]
+    host.has(*previous, stored(2, 8 * HOUR), stored(3, 7 * HOUR))
     assert listed(host) == [3, 2, 5, 4, 1]
 
 

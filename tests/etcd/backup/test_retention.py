@@ -65,11 +65,11 @@ def test_a_backup_from_the_future_is_removed_when_its_turn_has_come(host: Host) 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("former", "more"), [((), []), ((8,), []), ((7, 8), [10, 11, 12])])
+@pytest.mark.parametrize(("previous", "more"), [((), []), ((8,), []), ((7, 8), [10, 11, 12])])
 def test_only_backups_of_this_cluster_and_of_those_that_it_replaced_are_removed(
-    host: Host, former: tuple[int, ...], more: list[int]
+    host: Host, previous: tuple[int, ...], more: list[int]
 ) -> None:
-    host.identity(*former)
+    host.identity(*previous)
     assert removed(host, *regular(), *regular(12, cluster=7)[9:]) == [6, 7, 8, *more]
 
 
@@ -79,7 +79,7 @@ def test_backups_of_another_cluster_do_not_count_for_keep_last(host: Host) -> No
     assert removed(host, *regular(4, cluster=7), *regular()[4:]) == [8]
 
 
-def test_a_former_cluster_that_still_runs_keeps_its_backups(host: Host) -> None:
+def test_a_previous_cluster_that_still_runs_keeps_its_backups(host: Host) -> None:
     host.identity(7)
     late = stored(20, INTERVAL / 2, cluster=7)
     assert removed(host, late, *regular(), *regular(12, cluster=7)[9:]) == [6, 7, 8]

@@ -36,14 +36,14 @@ class Cluster:
 
     host: RealStore
     member: Running
-    former: tuple[str, ...] | None  # None: it was never restored
+    previous: tuple[str, ...] | None  # None: it was never restored
 
     @property
     def id(self) -> str:
         return f"{int(self.member.status()['ClusterID']):x}"
 
     def run(self, *program: str, **settings: str) -> subprocess.CompletedProcess[str]:
-        origin = {"former": self.former, "sha256": "5a"} if self.former else None
+        origin = {"former": self.previous, "sha256": "5a"} if self.previous else None
         identity = {"cluster_id": self.id, "member_id": "1", "token": "t", "origin": origin}
         (self.host.root / "identity.json").write_text(json.dumps(identity) + "\n")
         (self.host.root / "endpoints").write_text(self.member.endpoint)
@@ -87,15 +87,15 @@ def production(tmp_path: Path, members: ExitStack) -> Cluster:
     return Cluster(host, members.enter_context(running(VERSION, tmp_path / "production")), None)
 
 
-def restored(host: RealStore, backup: str, former: tuple[str, ...], members: ExitStack) -> Cluster:
-    """A cluster with the data of this backup, in the place of the clusters `former`."""
+def restored(host: RealStore, backup: str, previous: tuple[str, ...], members: ExitStack) -> Cluster:
+    """A cluster with the data of this backup, in the place of the clusters `previous`."""
     [entry] = [one for one in json.loads(host.run("list").stdout) if one["id"] == backup]
-    file, data = host.root / "restore/etcd.db", host.root / f"after-{former[-1]}"
+    file, data = host.root / "restore/etcd.db", host.root / f"after-{previous[-1]}"
     assert host.run("fetch", backup, str(file), entry["sha256"], str(entry["size"])).returncode == 0
     options = ["--name=m1", f"--initial-cluster=m1={PEER_URL}", f"--initial-advertise-peer-urls={PEER_URL}"]
     options += [f"--data-dir={data}", f"--initial-cluster-token={data.name}"]
     subprocess.run([release(VERSION) / "etcdutl", "snapshot", "restore", file, *options], check=True)
-    return Cluster(host, members.enter_context(running(VERSION, data)), former)
+    return Cluster(host, members.enter_context(running(VERSION, data)), previous)
 
 
 def released_programs(host: RealStore) -> list[str]:

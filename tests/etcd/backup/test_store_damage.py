@@ -35,78 +35,78 @@ def host(tmp_path: Path, version: str) -> RealStore:
 
 @with_both_versions
 @pytest.mark.parametrize("damage", DAMAGES)
-def test_damage_is_named_and_the_next_backup_is_whole_and_makes_the_former_one_whole(
+def test_damage_is_named_and_the_next_backup_is_whole_and_makes_the_previous_one_whole(
     host: RealStore, damage: str
 ) -> None:
     folder, spoil, words = DAMAGES[damage]
-    former = host.back_up(PAGES)
+    previous = host.back_up(PAGES)
     file = host.files(folder)[0]
     spoil(file)
     new = host.back_up(PAGES)
     assert host.has_whole(new, PAGES)
-    assert host.has_whole(former, PAGES)
-    assert host.ids() == [new, former]
+    assert host.has_whole(previous, PAGES)
+    assert host.ids() == [new, previous]
     named = f"the backup store was damaged: {file.relative_to(host.place)} {words}. Check the disks of the store"
     assert host.reason().startswith(f"{named}. The new backup is whole")
-    if "lack data" in host.reason():  # no later backup has the small record of the former one
-        assert host.run("forget", former).returncode == 0
+    if "lack data" in host.reason():  # no later backup has the small record of the previous one
+        assert host.run("forget", previous).returncode == 0
     host.restic("check", "--read-data")
 
 
 @with_both_versions
 def test_a_lost_index_is_written_again_although_this_host_has_it_in_its_cache(host: RealStore) -> None:
-    former = host.back_up(PAGES)
+    previous = host.back_up(PAGES)
     host.files("index")[0].unlink()
     host.back_up(OTHER)
     assert "a file in index/ was lost" in host.reason()
-    assert host.has_whole(former, PAGES)
+    assert host.has_whole(previous, PAGES)
 
 
 @with_both_versions
 def test_a_host_without_a_cache_makes_a_backup_although_the_index_was_changed(host: RealStore) -> None:
-    former = host.back_up(PAGES)
+    previous = host.back_up(PAGES)
     flip_a_bit_at(host.files("index")[0], 50)
     shutil.rmtree(host.root / "backup/cache")
     assert host.has_whole(host.back_up(OTHER), OTHER)
-    assert host.has_whole(former, PAGES)
+    assert host.has_whole(previous, PAGES)
 
 
 @with_both_versions
 def test_a_repair_keeps_the_whole_data_of_a_changed_file(host: RealStore) -> None:
     """The record of the first backup is in the same file as its snapshot, and no later backup has it."""
-    former = host.back_up(PAGES)
+    previous = host.back_up(PAGES)
     file = host.files("data")[0]
     flip_a_bit_at(file, file.stat().st_size // 2)
     host.back_up(PAGES)
-    assert b'"hashkv": 12' in host.restic("dump", former, f"{host.root}/backup/snapshot/record.json")
+    assert b'"hashkv": 12' in host.restic("dump", previous, f"{host.root}/backup/snapshot/record.json")
     host.back_up(PAGES)
     assert host.reason() == ""
 
 
 @pytest.mark.parametrize(("version", "place"), [("0.14", 1), ("0.18", 0)], ids=["directories", "data"])
 def test_a_backup_that_lacks_data_is_named_with_a_way_out_but_not_deleted(host: RealStore, place: int) -> None:
-    former = host.back_up(PAGES)
+    previous = host.back_up(PAGES)
     host.files("data")[place].unlink()
     for _ in range(2):
         new = host.back_up(OTHER)
-        assert f"hese backups lack data, so their restore or their drill fails: {former}. " in host.reason()
-    assert f"run '{host.root}/backup/bin/forget {former}'" in host.reason()
-    assert former in host.ids()
+        assert f"hese backups lack data, so their restore or their drill fails: {previous}. " in host.reason()
+    assert f"run '{host.root}/backup/bin/forget {previous}'" in host.reason()
+    assert previous in host.ids()
     assert host.has_whole(new, OTHER)
-    assert host.run("forget", former).stdout == f"these backups were deleted: {former}\n"
+    assert host.run("forget", previous).stdout == f"these backups were deleted: {previous}\n"
     host.back_up(OTHER)
     assert host.reason() == ""
     host.restic("check", "--read-data")
 
 
 def test_a_file_that_is_put_back_makes_its_backup_whole(host: RealStore) -> None:
-    former = host.back_up(PAGES)
+    previous = host.back_up(PAGES)
     file = host.files("data")[0]
     copy = file.rename(host.root / "copy")
     host.back_up(OTHER)
     copy.rename(file)
     assert host.run("repair").returncode == 0
-    assert host.has_whole(former, PAGES)
+    assert host.has_whole(previous, PAGES)
 
 
 @with_both_versions
@@ -157,14 +157,14 @@ def keep_only_the_last_three(host: RealStore) -> None:
 
 @with_both_versions
 def test_a_full_store_gets_free_with_a_smaller_keep(small: RealStore) -> None:
-    former = [small.back_up(data(seed, 1)) for seed in range(5)]
+    previous = [small.back_up(data(seed, 1)) for seed in range(5)]
     small.holds(data(9, 1))
     assert "set backup.keep to fewer backups, then run 'pulumi up'" in small.run("backup", "now").stderr
-    assert small.ids() == former[::-1]
+    assert small.ids() == previous[::-1]
     keep_only_the_last_three(small)
     new = small.back_up(data(9, 1))
     assert small.has_whole(new, data(9, 1))
-    assert (small.ids(), small.reason()) == ([new, former[4], former[3]], "")
+    assert (small.ids(), small.reason()) == ([new, previous[4], previous[3]], "")
 
 
 def test_a_full_store_keeps_the_last_backup_that_can_be_read(small: RealStore) -> None:

@@ -65,7 +65,7 @@ class Maintained(World):
         assert self.now >= self.backup_until, "a backup runs"
 
     def _compact(self, name, *_):
-        assert self.ran("snapshot"), "former values are removed without a snapshot"
+        assert self.ran("snapshot"), "previous values are removed without a snapshot"
         self.compacted.add(name)
 
     def _defrag(self, name, *_):

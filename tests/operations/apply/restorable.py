@@ -20,10 +20,10 @@ class Restorable(World):
     prepared: dict[str, str] = field(default_factory=dict)  # records, by the name of the member
     begun: dict[str, str] = field(default_factory=dict)
     beside: dict[str, str] = field(default_factory=dict)  # the tokens of restored data that are not in place yet
-    former: dict[str, list[str | None]] = field(default_factory=dict)  # data that were moved aside
+    previous: dict[str, list[str | None]] = field(default_factory=dict)  # data that were moved aside
     undo: dict[str, str] = field(default_factory=dict)
     saved: dict[str, Machine] = field(default_factory=dict)  # the hosts when the restore began
-    former_list: dict[str, int] = field(default_factory=dict)
+    previous_list: dict[str, int] = field(default_factory=dict)
 
     @property
     def members(self) -> set[str]:
@@ -41,7 +41,7 @@ class Restorable(World):
             assert other in {*self.prepared, *self.begun} or self.machines[other].data in self.beside.values()
         if name in self.prepared:
             if name not in self.begun:
-                self.undo[name], self.saved[name], self.former_list = "possible", replace(machine), self.listed
+                self.undo[name], self.saved[name], self.previous_list = "possible", replace(machine), self.listed
             self.begun[name] = self.prepared.pop(name)
         machine.files = "\n".join(values[text] for text in TEXTS)
         machine.wanted, machine.running = False, None
@@ -51,10 +51,10 @@ class Restorable(World):
         for other in self.members:
             assert other in self.begun, f"the data of {name} are replaced, but {other} does not know of the restore"
             running = self.machines[other].running
-            assert not running or self.machines[other].data == token, f"{other} runs with its former data"
+            assert not running or self.machines[other].data == token, f"{other} runs with its previous data"
         if name in self.beside:
             assert self.beside.pop(name) == token
-            self.former.setdefault(name, []).append(machine.data)
+            self.previous.setdefault(name, []).append(machine.data)
         machine.data, machine.member = token, hexadecimal(name, token)
         machine.initial, machine.identity = values["INITIAL"], values["IDENTITY"]
         self.listed = {other: hexadecimal(other, token) for other in self.members}
@@ -69,17 +69,17 @@ class Restorable(World):
         self.undo[name] = "begun"
         machine.wanted, machine.running = False, None
 
-    def _return_former_data(self, name: str, machine: Machine, _: dict[str, str]) -> None:
+    def _return_previous_data(self, name: str, machine: Machine, _: dict[str, str]) -> None:
         assert "possible" not in self.undo.values(), "a host can still finish the restore"
         assert not machine.wanted
-        if self.former.get(name):
-            machine.data = self.former[name].pop()
+        if self.previous.get(name):
+            machine.data = self.previous[name].pop()
         for part in ("member", "initial", "identity", "current", "last_good"):
             setattr(machine, part, getattr(self.saved[name], part))
-        self.undo[name], self.listed = "returned", self.former_list
+        self.undo[name], self.listed = "returned", self.previous_list
 
     def _finish_abort(self, name: str, machine: Machine, _: dict[str, str]) -> None:
-        assert set(self.undo.values()) == {"returned"}, "a former member starts beside restored data"
+        assert set(self.undo.values()) == {"returned"}, "a previous member starts beside restored data"
         machine.files = self.saved[name].files
         self.launch(name, machine)
         del self.begun[name], self.undo[name]

@@ -11,7 +11,7 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
+from etcd_cluster.operations.commands.converge.previous_clients import with_previous_clients
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.plan.rotation.phases import last_valid_phase, next_phase
 from etcd_cluster.operations.ssh.script import Script
@@ -53,7 +53,7 @@ class Trusting(World):
         assert not recorded or self.quorum(), f"{script.name} on {name}: the members do not trust each other"
         return output
 
-    def _drop_former(self, name: str, machine: Machine, values: dict[str, str]) -> None:
+    def _drop_previous(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         self._switch_revision(name, machine, values | {"RESTARTED": "yes"})
 
     def _connections(self, *_: object) -> None:
@@ -76,7 +76,7 @@ def rollout(place: Trusting, now: Rotation, cut: int | None = None) -> None:
     place.wanted = copy_with(desired(len(place.machines), wanted), renewal=copy_with(now, quiet=1))
 
     async def run() -> str:
-        return await with_former_clients(await converge(place.wanted, place), place.wanted, place)
+        return await with_previous_clients(await converge(place.wanted, place), place.wanted, place)
 
     assert set(json.loads(asyncio.run(run()))["members"]) == set(place.machines)
     assert {place.trust(name) for name in place.machines} == {trust}
@@ -111,7 +111,7 @@ def test_every_phase_can_be_killed_anywhere_and_the_next_run_repeats_it() -> Non
     assert killed > 30
 
 
-def test_the_check_can_be_repeated_after_a_run_that_dropped_the_former_authority_was_killed_anywhere() -> None:
+def test_the_check_can_be_repeated_after_a_run_that_dropped_the_previous_authority_was_killed_anywhere() -> None:
     place, (trust, sign, check, done) = cluster(), phases()
     for now in (trust, sign):
         rollout(place, now)

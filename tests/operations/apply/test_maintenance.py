@@ -100,7 +100,7 @@ def test_the_alarm_stays_if_the_current_values_fill_the_quota():
     answer = place.command("free-space")
     assert (answer.code, place.alarm) == (3, "NOSPACE")
     assert ["/a/", "1", "92", "MiB"] in [line.split() for line in answer.text.splitlines()]
-    assert "no writes. Without former values, its database needs 92 % of settings.quota. Raise" in answer.text
+    assert "no writes. Without previous values, its database needs 92 % of settings.quota. Raise" in answer.text
 
 
 def test_a_rollout_ends_with_the_warning_about_a_large_database():

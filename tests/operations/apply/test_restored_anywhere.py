@@ -47,7 +47,9 @@ def assert_restored(place: Restorable, *tokens: str) -> None:
     assert data in tokens
     assert all(map(place.healthy, place.machines))
     assert not place.begun
-    assert [len(kept) for kept in place.former.values()] == [1] * len(place.machines), "the former data are kept once"
+    assert [len(kept) for kept in place.previous.values()] == [1] * len(place.machines), (
+        "the previous data are kept once"
+    )
     place.cut, before = None, place.changes
     assert json.loads(converged(place))["cluster_id"] == ids("m1", data or "")["cluster_id"]
     assert place.changes == before, "the stack accepts the restored cluster, and the next run changes nothing"

@@ -100,8 +100,8 @@ def test_random_changes_of_random_files_change_at_most_one_line_for_a_plain_valu
         value = draw.choice(["x1", "17", "a b"])
         new = edit_yaml(text, {tuple(path): value})
         if isinstance(inner, str | int | None) and "\n" not in str(inner):
-            former, now = text.splitlines(), new.splitlines()
-            assert len([line for line in former if line not in now]) <= 1, (text, path, new)
+            previous, now = text.splitlines(), new.splitlines()
+            assert len([line for line in previous if line not in now]) <= 1, (text, path, new)
         edit_yaml(new, {tuple(path): None})
 
 

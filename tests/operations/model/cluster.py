@@ -30,11 +30,11 @@ class Restore(NamedTuple):
     token: int
     members: tuple[int, ...]
     begun: bool = False
-    placed: bool = False  # the former data were moved aside, and the restored ones are in their place
+    placed: bool = False  # the previous data were moved aside, and the restored ones are in their place
     undo: str = ""  # as on a real host; empty: the second release began the restore
     saved: "Host | None" = None  # the host when the restore began
-    aside: Data | None = None  # the former data, after they were moved
-    replaces: "tuple[int, tuple[Entry, ...]]" = (0, ())  # the token and the member list of the former cluster
+    aside: Data | None = None  # the previous data, after they were moved
+    replaces: "tuple[int, tuple[Entry, ...]]" = (0, ())  # the token and the member list of the previous cluster
 
 
 class Host(NamedTuple):
@@ -53,10 +53,10 @@ class Host(NamedTuple):
     behind: bool = False  # it applies more slowly than the others
     closed: bool = False  # the firewall keeps clients out
     restore: Restore | None = None
-    former: int = 0  # the cluster that was replaced by the one of its identity
+    previous: int = 0  # the cluster that was replaced by the one of its identity
 
     @property
-    def lost_former_data(self) -> bool:
+    def lost_previous_data(self) -> bool:
         """Whether the host had data when the restore began, and they are gone."""
         restore = self.restore
         if restore is None or restore.saved is None or restore.saved.data is None:

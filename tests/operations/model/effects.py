@@ -136,7 +136,7 @@ def _rolled(one: Cluster, number: int, *, restarted: bool) -> Doing:
     switched = one.launch(number, current=wanted) if restarted else one.put(number, current=wanted)
     if whole(switched, switched.target.members) and not is_outdated(switched, number):
         return Doing((switched,), switched.put(number, last_good=wanted))
-    former = before.last_good or before.current
-    if former is None or former == wanted:
+    previous = before.last_good or before.current
+    if previous is None or previous == wanted:
         return Doing((switched,), None)
-    return Doing((switched, switched.launch(number, current=former)), None)
+    return Doing((switched, switched.launch(number, current=previous)), None)

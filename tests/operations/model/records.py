@@ -12,10 +12,10 @@ SNAPSHOT = "1f"  # the checksum of every snapshot
 
 
 @cache
-def identity_of(number: int, identity: real.Data | None, former: int) -> Identity | None:
+def identity_of(number: int, identity: real.Data | None, previous: int) -> Identity | None:
     if identity is None:
         return None
-    origin = Origin(former=(f"c{former}",), sha256=SNAPSHOT) if former else None
+    origin = Origin(former=(f"c{previous}",), sha256=SNAPSHOT) if previous else None
     ids = f"c{identity.token}", f"{number}-{identity.member}", f"t{identity.token}"
     return Identity(cluster_id=ids[0], member_id=ids[1], token=ids[2], origin=origin)
 

@@ -23,7 +23,7 @@ from tests.operations.model.records import SNAPSHOT
 from tests.operations.model.revisions import REVISIONS, revised
 from tests.operations.model.seen import look, observation, wanted
 
-RETURNED = ("identity", "initial", "current", "last_good", "former")
+RETURNED = ("identity", "initial", "current", "last_good", "previous")
 
 
 def fresh(one: Cluster) -> int:
@@ -115,7 +115,7 @@ def _aborting(step: Step, one: Cluster, numbers: tuple[int, ...]) -> Doing:
         case planned.BeginAbort():
             marked = side_by_side(one, numbers, lambda n: lambda c: _with_undo(c, n, "begun"))
             return _then(marked, numbers, _stopped)
-        case planned.ReturnFormerData():
+        case planned.ReturnPreviousData():
             return side_by_side(one, numbers, lambda n: lambda c: _returned(c, n))
         case planned.FinishAbort():
             for number, host in enumerate(one.hosts, 1):
@@ -192,7 +192,7 @@ def _begun(one: Cluster, number: int) -> Cluster:
     reached(one, number)
     for other in one.target.members:
         host = one.hosts[other - 1]
-        assert host.restore or host.former or host == Host(), f"m{number} stops, but m{other} is not prepared"
+        assert host.restore or host.previous or host == Host(), f"m{number} stops, but m{other} is not prepared"
     restore = one.hosts[number - 1].restore
     assert restore
     if not restore.begun:
@@ -210,9 +210,9 @@ def _replaced(one: Cluster, number: int) -> Cluster:
     token = host.restore.token
     for other in one.target.members:
         there = one.hosts[other - 1]
-        knows = there.former or (there.restore and there.restore.begun)
+        knows = there.previous or (there.restore and there.restore.begun)
         assert knows or there == Host(), f"m{other} does not know of the restore, and was not rebuilt"
-        assert not there.running or there.data == Data(token, 1), f"m{other} runs with its former data"
+        assert not there.running or there.data == Data(token, 1), f"m{other} runs with its previous data"
     if one.token != token:
         one = one._replace(token=token, listed=tuple(Entry(n, 1, started=True) for n in host.restore.members), leader=0)
     known = Data(token, 1)
@@ -223,7 +223,7 @@ def _replaced(one: Cluster, number: int) -> Cluster:
         identity=known,
         initial=Initial("existing", token, ()),
         current=_revision(one, number),
-        former=one.target.known_cluster,
+        previous=one.target.known_cluster,
     )
 
 
@@ -231,7 +231,7 @@ def _launched(number: int) -> Change:
     def launched(one: Cluster) -> Cluster:
         reached(one, number)
         host = one.hosts[number - 1]
-        assert host.data == Data(one.token, 1), f"m{number} starts with its former data"
+        assert host.data == Data(one.token, 1), f"m{number} starts with its previous data"
         assert host.closed, f"clients can connect to m{number} before all members are healthy"
         return one if host.wanted else one.launch(number)
 
@@ -240,7 +240,7 @@ def _launched(number: int) -> Change:
 
 def _finished(one: Cluster, number: int) -> Cluster:
     reached(one, number)
-    open_already = any(host.former and host.restore is None for host in one.hosts)
+    open_already = any(host.previous and host.restore is None for host in one.hosts)
     healthy = whole(one, _there(one), leaving_urls=True)
     assert open_already or healthy, "clients come in before all members are healthy"
     return one.put(number, restore=None, allowed=_allowed(one), closed=False)

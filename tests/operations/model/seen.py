@@ -145,7 +145,7 @@ def _host(number: int, host: real.Host, report: Report | None) -> ObservedHost:
         last_good=revised(host.last_good).id if host.last_good else None,
         running=ran.id if ran else None,
         restart=ran.restart if ran else None,
-        identity=identity_of(number, host.identity, host.former),
+        identity=identity_of(number, host.identity, host.previous),
         initial=initial_of(host.initial),
         data=host.data is not None,
         files=digest(host.allowed, closed=host.closed),
@@ -155,7 +155,7 @@ def _host(number: int, host: real.Host, report: Report | None) -> ObservedHost:
         clock=0,
         disk_size=2,
         disk_free=1,
-        restore=restore_of(number, host.restore, former_data_lost=host.lost_former_data),
+        restore=restore_of(number, host.restore, former_data_lost=host.lost_previous_data),
     )
 
 

@@ -34,8 +34,8 @@ def test_a_restore_shows_how_to_record_another_login() -> None:
 
 
 def test_copies_are_replaced_from_the_folder_of_their_cluster() -> None:
-    former, renewed = datetime(2030, 1, 1, tzinfo=UTC), datetime(2031, 1, 1, tzinfo=UTC)
-    state = copy_with(wanted("events"), clients={"api": renewed}, client_copies={"api": former})
+    previous, renewed = datetime(2030, 1, 1, tzinfo=UTC), datetime(2031, 1, 1, tzinfo=UTC)
+    state = copy_with(wanted("events"), clients={"api": renewed}, client_copies={"api": previous})
     [warning] = expiry_warnings(state, 0)
     assert f"from {Folders('s', 'events').clients / 'api'}," in str(warning)
 

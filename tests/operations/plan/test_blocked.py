@@ -40,7 +40,7 @@ def test_a_new_machine_does_not_get_the_address_of_a_renamed_member() -> None:
     seen, wanted = confirmed()
     seen = copy_with(seen, hosts=(seen["m1"], seen["m3"]))
     told = preview(seen, edited(wanted, "m2", name="n2"), recreated={"n2"}, joining={"n2"})
-    assert "m2 is n2 in the configuration. Restore the former `members` in the configuration" in told.refusal
+    assert "m2 is n2 in the configuration. Restore the previous `members` in the configuration" in told.refusal
 
 
 def test_a_machine_is_not_replaced_while_the_cluster_needs_its_member() -> None:

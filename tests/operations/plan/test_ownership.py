@@ -7,7 +7,7 @@ from tests.operations.drawn import confirmed
 from tests.operations.observations import changed
 
 
-def test_the_password_of_the_backups_is_set_before_the_former_cluster_stops() -> None:
+def test_the_password_of_the_backups_is_set_before_the_previous_cluster_stops() -> None:
     seen, wanted = confirmed()
     new_stack = copy_with(wanted, token_prefix="other", known_cluster="")
     assert "backup.password" not in str(plan(seen, new_stack))

@@ -144,13 +144,13 @@ def test_a_cluster_is_not_called_missing_if_a_host_was_not_read() -> None:
     assert told.state == "c: no cluster was found, but not every host was read"
 
 
-def test_a_name_that_goes_to_another_host_leaves_the_former_one_first() -> None:
+def test_a_name_that_goes_to_another_host_leaves_the_previous_one_first() -> None:
     seen, wanted = confirmed()
     elsewhere = copy_with(wanted.target("m2"), address="192.0.2.9")
     moved = copy_with(wanted, members=(wanted.target("m1"), elsewhere, wanted.target("m3")))
     told = preview(changed(seen, "m2", **BARE), moved, joining={"m2"})
     assert told.steps.startswith(
-        "m2 leaves its former host, then update the firewall on m1, m2, m3 (its rules or /etc/hosts do not match the "
+        "m2 leaves its previous host, then update the firewall on m1, m2, m3 (its rules or /etc/hosts do not match the "
         "configuration), then add m2"
     )
     assert "remove" not in told.steps

@@ -41,7 +41,7 @@ def with_host(use: Callable[[Connections], Awaitable[None]]) -> None:
 
 async def shell_of(hosts: Connections, counter: Script = REPEATED) -> int:
     process, runs = (await hosts.run("m1", counter)).split()
-    assert runs == "1", "each run begins without the variables of the former one"
+    assert runs == "1", "each run begins without the variables of the previous one"
     return int(process)
 
 

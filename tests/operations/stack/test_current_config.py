@@ -39,7 +39,7 @@ def printed(**keys: Any) -> str:
 def recorded(name: str = "m2", place: int = 2, **host: Any) -> DesiredMember:
     """A member as its stack recorded it."""
     address = f"192.0.2.{20 + place}"
-    access = SshAccess(address=address, user="former", host_key=host_key(place), port=2222, **host)
+    access = SshAccess(address=address, user="previous", host_key=host_key(place), port=2222, **host)
     return DesiredMember(name=name, address=address, host=access, host_identity="one")
 
 
@@ -47,7 +47,7 @@ def test_a_member_gets_its_user_key_port_and_jump_host_from_the_configuration() 
     jump = {"address": "192.0.2.9", "user": "through", "host_key": host_key(9)}
     spec = parse_spec(printed(ssh={"private_key": KEY, "jump": jump}), "c")
     assert spec
-    now = configured_login(recorded(private_key="former"), spec)
+    now = configured_login(recorded(private_key="previous"), spec)
     assert (now.user, now.port) == ("root", 22)
     assert now.private_key
     assert now.private_key.get_secret_value() == KEY
@@ -70,7 +70,7 @@ def test_a_removed_member_gets_the_configured_key_and_keeps_its_recorded_user() 
     spec = parse_spec(printed(ssh={"private_key": KEY}), "c")
     assert spec
     now = configured_login(recorded("m9", 9, private_key="wrong"), spec)
-    assert (now.user, now.port) == ("former", 2222)
+    assert (now.user, now.port) == ("previous", 2222)
     assert now.private_key
     assert now.private_key.get_secret_value() == KEY
 
@@ -119,7 +119,7 @@ def test_the_last_backup_uses_the_logins_of_the_configuration_and_the_members_of
 def test_the_written_key_of_a_reinstalled_host_is_used_before_a_run_has_recorded_it(
     monkeypatch: pytest.MonkeyPatch, name: str, keys: list[int]
 ) -> None:
-    """Not by the member that leaves this host, and not for m3: its former host is at another address."""
+    """Not by the member that leaves this host, and not for m3: its previous host is at another address."""
     members = existing("m1", "m2", "m3")
     members["m2"]["host_key"] = host_key(7)
     members["m3"] |= {"host_key": host_key(8), "address": "192.0.2.99"}

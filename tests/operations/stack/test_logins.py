@@ -3,7 +3,7 @@
 from pydantic import SecretStr
 
 from etcd_cluster.config.logins import Ssh
-from etcd_cluster.operations.stack.logins import former_host_access, with_recorded_login
+from etcd_cluster.operations.stack.logins import removed_host_access, with_recorded_login
 from etcd_cluster.operations.state.desired import DesiredMember, SshAccess
 
 OLD, NEW = SecretStr("old"), SecretStr("new")
@@ -17,10 +17,10 @@ def login(secret: SecretStr, **more: object) -> SshAccess:
 
 def test_a_removed_member_gets_what_has_changed_for_all_hosts_and_keeps_its_own() -> None:
     ssh = Ssh(sudo_password=NEW, proxy_command="new")
-    shared = former_host_access(ssh, "m4", login(OLD))
+    shared = removed_host_access(ssh, "m4", login(OLD))
     assert (shared.sudo_password, shared.proxy_command, shared.private_key) == (NEW, "new", None)
-    assert former_host_access(ssh, "m4", login(OLD, **OWN)) == login(OLD, **OWN)
-    assert former_host_access(Ssh(sudo_passwords={"m4": NEW}), "m4", login(OLD, **OWN)).sudo_password == NEW
+    assert removed_host_access(ssh, "m4", login(OLD, **OWN)) == login(OLD, **OWN)
+    assert removed_host_access(Ssh(sudo_passwords={"m4": NEW}), "m4", login(OLD, **OWN)).sudo_password == NEW
 
 
 def test_in_a_program_it_gets_the_newest_shared_secrets_and_not_those_of_another_host() -> None:

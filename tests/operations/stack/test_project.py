@@ -75,7 +75,7 @@ def test_a_file_keeps_its_encoding_its_mode_and_the_link_to_it(tmp_path: Path, d
     assert (link.is_symlink(), file.stat().st_mode & 0o777, file.stat().st_uid) == (True, 0o640, owner)
 
 
-def test_a_file_in_a_former_encoding_is_named(tmp_path: Path) -> None:
+def test_a_file_in_an_old_encoding_is_named(tmp_path: Path) -> None:
     (tmp_path / "file").write_bytes("a: é".encode("latin-1"))
     with pytest.raises(OperationError, match="file is not in UTF-8: save the file in UTF-8"):
         read_text_file(tmp_path / "file")

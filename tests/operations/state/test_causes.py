@@ -62,7 +62,7 @@ def test_data_that_are_not_damaged_stay(journal: str) -> None:
     assert reason(crashed(journal)) == ""
 
 
-def test_the_journal_of_former_data_does_not_count() -> None:
+def test_the_journal_of_previous_data_does_not_count() -> None:
     """A rebuilt member starts with an empty log, and its journal still has the errors from before."""
     assert reason(crashed(MISMATCH, Unit(load="loaded", active="activating", sub="start"))) == ""
 
@@ -105,7 +105,7 @@ def test_an_unknown_error_is_quoted_and_an_earlier_attempt_does_not_count() -> N
     assert named(seen) == f"etcd does not answer clients ({CRASHES}; fatal: something new)"
 
 
-def test_a_member_that_starts_again_is_not_blamed_for_its_former_failure() -> None:
+def test_a_member_that_starts_again_is_not_blamed_for_its_previous_failure() -> None:
     starting = Unit(load="loaded", active="activating", sub="start", restarts=3)
     assert "full" not in named(crashed("fatal: no space left on device", starting))
 

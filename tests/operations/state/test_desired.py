@@ -2,7 +2,7 @@ from etcd_cluster.etcd.copies import copy_with
 from tests.operations.targets import desired
 
 
-def test_a_copy_with_other_members_has_no_cached_values_of_the_former_members() -> None:
+def test_a_copy_with_other_members_has_no_cached_values_of_the_previous_members() -> None:
     three = desired(3)
     assert len(three.voters) == 3
     two = copy_with(three, members=three.members[:2])

@@ -290,7 +290,7 @@ def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration
     return None
 
 
-def _edited(now: Configuration, former: Configuration | None, action: fixes.Action) -> Configuration | None:
+def _edited(now: Configuration, previous: Configuration | None, action: fixes.Action) -> Configuration | None:
     match action, getattr(action, "key", "").split("."):
         case fixes.RaiseKey(), ["members", name, "rebuild"]:
             member = now.member(name)  # `status` does not know that it was just removed
@@ -311,25 +311,25 @@ def _edited(now: Configuration, former: Configuration | None, action: fixes.Acti
             version = action.version or max(one for one in RELEASES if one.startswith(action.minor))
             return now._replace(version=version, downgrade=now.downgrade if now.downgrade == action.minor else "")
         case fixes.RevertKeys(), _:
-            reverted = former and _reverted(now, former, action.keys)
+            reverted = previous and _reverted(now, previous, action.keys)
             # The release may have been restored by an earlier advice, and only the stack does not know it yet.
             return None if reverted == now and action.keys != ("release",) else reverted
         case _:
             raise NotImplementedError(f"tests/operations/walk/actions.py cannot {action}")
 
 
-def _reverted(now: Configuration, former: Configuration, keys: tuple[str, ...]) -> Configuration:
+def _reverted(now: Configuration, previous: Configuration, keys: tuple[str, ...]) -> Configuration:
     for key in keys:
         match key.split("."):
             case ["release"]:
-                now = now._replace(version=former.version, downgrade=former.downgrade)
+                now = now._replace(version=previous.version, downgrade=previous.downgrade)
             case ["image" | "machine", *_]:
-                now = now._replace(vms=former.vms)
+                now = now._replace(vms=previous.vms)
             case ["members"]:
-                now = now._replace(members=former.members)
+                now = now._replace(members=previous.members)
             case ["members", name]:
-                now = now.with_member(member) if (member := former.member(name)) else now.without(name)
-    return now if keys else former._replace(generation=now.generation, clients=now.clients, renewals=now.renewals)
+                now = now.with_member(member) if (member := previous.member(name)) else now.without(name)
+    return now if keys else previous._replace(generation=now.generation, clients=now.clients, renewals=now.renewals)
 
 
 def _apply(world: World, before: Configuration, edited: Configuration) -> None:
@@ -356,7 +356,7 @@ def _write_key(world: World, name: str) -> None:
 
 
 def _replace_host(world: World, name: str) -> None:
-    """The new host gets the address of the former one."""
+    """The new host gets the address of the previous one."""
     world.machines[name] = Machine(key=world.machines[name].key + 1)
     _write_key(world, name)
 
@@ -389,8 +389,8 @@ def _move_away(machine: Machine, paths: tuple[str, ...]) -> None:
                 machine.identity = ""
             case "initial.yml":
                 machine.initial = ""
-            case "restore":  # the former data are in another directory, and stay
-                machine.archived += (machine.restore.former,) if machine.restore.former else ()
+            case "restore":  # the previous data are in another directory, and stay
+                machine.archived += (machine.restore.previous,) if machine.restore.previous else ()
                 machine.restore = Restore()
             case _:
                 raise NotImplementedError(f"tests/operations/walk/actions.py cannot move {path} away")

@@ -69,7 +69,7 @@ def write(world: World) -> None:
 
 
 def awaits_restore(world: World, name: str) -> bool:
-    """Whether the member is in a new, empty cluster, and the store has backups of a former one.
+    """Whether the member is in a new, empty cluster, and the store has backups of a previous one.
 
     Clients have no certificates for the new cluster. They get them after the restore (docs/recovery.md).
     """

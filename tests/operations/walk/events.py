@@ -307,7 +307,7 @@ def a_host_comes_back(world: World, random: Random) -> str | None:
 def a_host_is_reinstalled_with_its_key(world: World, random: Random) -> str:
     name, machine = _host(world, random)
     world.machines[name] = Machine(key=machine.key)
-    return f"the host of {name} is reinstalled with its former key"
+    return f"the host of {name} is reinstalled with its previous key"
 
 
 @event(2)
@@ -437,7 +437,7 @@ def on_vms(weights: dict[Event, int]) -> dict[Event, int]:
 
 def _erase(machine: Machine) -> None:
     machine.data, machine.archived = None, ()
-    machine.restore.beside = machine.restore.former = None
+    machine.restore.beside = machine.restore.previous = None
 
 
 def bring_back(machine: Machine) -> None:

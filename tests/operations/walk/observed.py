@@ -43,7 +43,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "prepared": restore.prepared,
         "begun": restore.begun,
         "undo": restore.undo,
-        "former_data": "lost" if had_data and is_mounted and has_lost_former_data(machine) else "",
+        "former_data": "lost" if had_data and is_mounted and has_lost_previous_data(machine) else "",
         "beside": "there" if restore.beside and is_mounted else "",
         "files": machine.files,
         "data": "there" if (machine.data if is_mounted else machine.identity) else "",
@@ -76,9 +76,9 @@ def _server_certificate(names: tuple[str, ...]) -> str:
     return builder.sign(key, None).public_bytes(Encoding.PEM).decode()
 
 
-def has_lost_former_data(machine: Machine) -> bool:
-    former = machine.restore.saved.data
-    return not machine.restore.former and (machine.data is None or machine.data.cluster != former.cluster)
+def has_lost_previous_data(machine: Machine) -> bool:
+    previous = machine.restore.saved.data
+    return not machine.restore.previous and (machine.data is None or machine.data.cluster != previous.cluster)
 
 
 def _backups(world: World, name: str) -> str:

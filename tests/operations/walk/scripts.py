@@ -20,7 +20,7 @@ from tests.operations.targets import etcd
 from tests.operations.walk import accounts, adoption
 from tests.operations.walk.accounts import DENIED, are_tools_root
 from tests.operations.walk.etcd import cluster_with, initial_of, names_in, settle
-from tests.operations.walk.observed import CLOCK, has_lost_former_data, observed
+from tests.operations.walk.observed import CLOCK, has_lost_previous_data, observed
 from tests.operations.walk.world import Data, Entry, Machine, Restore, World
 from tests.operations.world import TEXTS
 
@@ -190,15 +190,15 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         if self["RESTARTED"] == "yes":
             self.machine.start()
 
-    def _drop_former(self) -> None:
+    def _drop_previous(self) -> None:
         self.machine.installed |= {f"credentials/{self['CREDENTIALS']}"}
         self.machine.current = self.require_revision()
         self.machine.start()
 
     def _rollback(self) -> None:
-        former = self.machine.last_good
-        self.check(former and former.id == self["REVISION"], "revision_deleted", revision=self["REVISION"])
-        self.machine.current = former
+        previous = self.machine.last_good
+        self.check(previous and previous.id == self["REVISION"], "revision_deleted", revision=self["REVISION"])
+        self.machine.current = previous
         if self["RESTARTED"] == "yes":
             self.machine.start()
 
@@ -230,7 +230,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         if old.disk == "mounted" and (old.initial or old.identity):
             old.archive()
         kept = {part: getattr(old, part) for part in ("key", "disk", "full", "data", "archived", "kept")}
-        kept["archived"] += (old.restore.former,) if old.restore.former else ()
+        kept["archived"] += (old.restore.previous,) if old.restore.previous else ()
         self.world.machines[self.name] = Machine(**kept)
         return ""
 
@@ -341,8 +341,8 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
             CHANGED,
             path=f"{DATA}/restored-TOKEN",
         )
-        self.check(not (machine.data and restore.former), "former_data_exist", path=f"{DATA}/before-TOKEN")
-        restore.former = machine.data or restore.former
+        self.check(not (machine.data and restore.previous), "previous_data_exist", path=f"{DATA}/before-TOKEN")
+        restore.previous = machine.data or restore.previous
         machine.data, restore.beside = restore.beside, None
         machine.initial, machine.identity = self["INITIAL"], self["IDENTITY"]
         machine.current = self.require_revision()
@@ -355,7 +355,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _finish_restore(self) -> None:
         self.machine.rebuild = self["REBUILD"]
         self.write_firewall()
-        self.machine.archived += (self.machine.restore.former,) if self.machine.restore.former else ()
+        self.machine.archived += (self.machine.restore.previous,) if self.machine.restore.previous else ()
         self.machine.restore = Restore()
 
     def _begin_abort(self) -> None:
@@ -363,24 +363,24 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         self.check(restore.undo not in {"", "impossible"}, "abort_impossible", CHANGED)
         if restore.undo == "possible":
             self.mount_data()
-            if restore.saved.data and has_lost_former_data(self.machine):
+            if restore.saved.data and has_lost_previous_data(self.machine):
                 restore.saved.data = None
             restore.undo = "begun"
         self.halt()
 
-    def _return_former_data(self) -> None:
+    def _return_previous_data(self) -> None:
         machine, restore = self.machine, self.machine.restore
         self.check(restore.undo in {"begun", "returned"}, "abort_not_begun", CHANGED)
         self.mount_data()
-        if restore.undo == "begun" and (restore.former or not restore.saved.data):
-            machine.data, restore.former = restore.former, None
+        if restore.undo == "begun" and (restore.previous or not restore.saved.data):
+            machine.data, restore.previous = restore.previous, None
         saved = restore.saved
         machine.initial, machine.identity, machine.last_good = saved.initial, saved.identity, saved.last_good
         machine.current, restore.undo = saved.current or machine.current, "returned"
 
     def _finish_abort(self) -> None:
         machine, saved = self.machine, self.machine.restore.saved
-        self.check(machine.restore.undo == "returned", "former_data_not_back", CHANGED)
+        self.check(machine.restore.undo == "returned", "previous_data_not_back", CHANGED)
         self.write_firewall()
         machine.files, machine.enabled, machine.restore = saved.files or machine.files, saved.enabled, Restore()
         if saved.started:

@@ -31,9 +31,9 @@ def test_a_printed_plan_does_not_excuse_a_run_that_says_that_nothing_was_changed
 
 def test_renewed_certificates_reach_every_member_without_a_restart() -> None:
     world = cluster()
-    former = world.machines["m1"].current
+    previous = world.machines["m1"].current
     events.certificates_of_members_are_renewed(world, Random(0))  # noqa: S311
     assert command(world, *UP).code == 0
     for machine in map(world.machines.get, world.configuration.names):
-        assert machine.current.credentials != former.credentials
-        assert machine.running == former
+        assert machine.current.credentials != previous.credentials
+        assert machine.running == previous

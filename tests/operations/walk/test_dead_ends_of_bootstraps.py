@@ -43,7 +43,7 @@ def test_a_member_that_is_removed_before_the_bootstrap_has_ended_costs_no_writes
     assert_leads_out(world)
 
 
-def test_the_release_of_the_bootstrap_is_the_former_one_although_no_run_has_succeeded() -> None:
+def test_the_release_of_the_bootstrap_is_the_previous_one_although_no_run_has_succeeded() -> None:
     world = half_recorded_cluster()
     configure(world, version="3.7.3")
     add_m4(world)

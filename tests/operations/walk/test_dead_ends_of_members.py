@@ -137,9 +137,9 @@ def test_a_member_whose_data_are_damaged_before_its_join_has_ended_joins_again()
 
 def test_no_certificates_are_renewed_for_a_cluster_that_cannot_get_its_quorum_back() -> None:
     world = cluster()
-    former = world.machines["m2"].current
+    previous = world.machines["m2"].current
     configure(world, authentication=True)  # the tools get other certificates
-    world = killed_when(lambda later: later.machines["m2"].current != former, world)
+    world = killed_when(lambda later: later.machines["m2"].current != previous, world)
     for name in ("m2", "m3"):
         lose_host(world, name)
     assert_leads_out(world)

@@ -116,7 +116,7 @@ def test_the_same_backup_is_restored_again_if_no_member_can_read_its_data() -> N
 def test_a_restore_ends_although_restored_data_are_damaged(undo: str, size: int) -> None:
     def has_started(world: World) -> bool:
         restore = world.machines["m1"].restore
-        return bool(restore.former) and world.has_quorum("m1") and restore.undo == undo
+        return bool(restore.previous) and world.has_quorum("m1") and restore.undo == undo
 
     world = restore_killed_when(has_started, cluster_with_backup(size))
     damage_data(world, "m1")
@@ -147,7 +147,7 @@ def test_a_change_that_fails_on_the_damaged_data_of_the_only_member_leads_to_a_r
 
 
 def test_a_restore_is_given_up_although_a_disk_is_lost() -> None:
-    world = restore_killed_when(lambda world: world.machines["m2"].restore.former, cluster_with_backup(2))
+    world = restore_killed_when(lambda world: world.machines["m2"].restore.previous, cluster_with_backup(2))
     command(world, "restore", "--abort", killed_after=2)
     boot_with_disk(world, "m1", "lost")
     assert_leads_out(world)
@@ -181,7 +181,7 @@ def test_a_disk_that_exists_is_mounted_before_a_restore_is_advised(size: int) ->
 
 
 def test_a_restore_that_has_begun_gives_a_new_user_etcd_its_files() -> None:
-    world = restore_killed_when(lambda later: later.machines["m1"].restore.former, cluster_with_backup(2))
+    world = restore_killed_when(lambda later: later.machines["m1"].restore.previous, cluster_with_backup(2))
     world.machines["m1"].stop()
     delete_user(world, "m1")
     assert_leads_out(world)

@@ -71,8 +71,8 @@ def test_no_phase_of_a_rotation_ends() -> None:
         assert (command(without_m3(world), *UP).code, world.stack.completed.phase) == (0, before)
         up_with_m3(world)
         assert world.stack.completed.phase == after
-    former = world.machines["m1"].last_good
-    world = killed_when(lambda later: all(later.machines[name].last_good != former for name in later.serving), world)
+    previous = world.machines["m1"].last_good
+    world = killed_when(lambda later: all(later.machines[name].last_good != previous for name in later.serving), world)
     assert "cannot end without m3" in command(without_m3(world), *UP).words
     assert_leads_out(world)
 

@@ -41,7 +41,7 @@ def test_the_advice_leads_out_when_the_only_recorded_member_breaks_during_a_join
     assert_leads_out(world)
 
 
-@circle("`leave` sees reinstalled hosts with their former keys, and asks for keys that are written already")
+@circle("`leave` sees reinstalled hosts with their previous keys, and asks for keys that are written already")
 def test_the_advice_leads_out_when_hosts_are_reinstalled_before_the_bootstrap_and_one_is_silent() -> None:
     world = killed_when(lambda later: later.machines["m1"].current, new_stack())
     reinstall(world, "m1")

@@ -54,11 +54,11 @@ def test_resized_vms_keep_their_members(world: World) -> None:
     assert replaced_by_up(world) == (ALL, [])
 
 
-def test_a_rebuilt_vm_keeps_the_former_data_on_its_volume(world: World) -> None:
-    former = world.machines["m1"].data
+def test_a_rebuilt_vm_keeps_the_previous_data_on_its_volume(world: World) -> None:
+    previous = world.machines["m1"].data
     rebuild_m1(world)
     assert replaced_by_up(world) == (["m1"], ["m1"])
-    assert world.machines["m1"].archived == (former,)
+    assert world.machines["m1"].archived == (previous,)
 
 
 def test_with_a_new_image_a_vm_stops_only_after_the_guard_of_the_one_before(world: World) -> None:

@@ -27,7 +27,7 @@ CASES = {
         {"apply.step._starts_etcd": lambda _: False},
         "law 4",
     ),
-    "a host that was reinstalled with its former key gets no installation": Case(
+    "a host that was reinstalled with its previous key gets no installation": Case(
         events.a_host_is_reinstalled_with_its_key,
         0,
         {"state.inventory.Inventory.missing": lambda *_: ()},

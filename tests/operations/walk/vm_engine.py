@@ -113,7 +113,7 @@ class UpOnVms(Up):
                 yield partial(self._delete_root, name)
             yield partial(self._create_domain, member)
         if vm.prepared != vm.domain:
-            yield partial(self._shutdown, name)  # after a refresh, that of the former domain is still there
+            yield partial(self._shutdown, name)  # after a refresh, that of the previous domain is still there
         own = json.dumps(common(self.stack) | {"members": [self._with_identity(target(member, is_vm=True))]})
         resources = self.stack.members.setdefault(name, Resources(member, own))
         resources.own, resources.has_shutdown, vm.prepared = own, True, vm.domain
@@ -148,7 +148,7 @@ class UpOnVms(Up):
     def _delete_root(self, name: str) -> None:
         self.run.change()
         old = self.world.machines[name]
-        archived = (*old.archived, *filter(None, [old.restore.former]))
+        archived = (*old.archived, *filter(None, [old.restore.previous]))
         self.world.machines[name] = Machine(power="lost", data=old.data, archived=archived, full=old.full)
         self.stack.vms[name].root = None
 

@@ -37,7 +37,7 @@ class Restore:
     beside: Data | None = None
     undo: str = ""
     saved: "Machine | None" = None  # the host when the restore began
-    former: Data | None = None  # its data, after they were moved aside
+    previous: Data | None = None  # its data, after they were moved aside
 
 
 @dataclass(frozen=True)
@@ -239,5 +239,5 @@ class World:
     def copies(self) -> Iterator[Data]:
         """All data that exist anywhere."""
         for machine in self.machines.values():
-            yield from filter(None, [machine.data, machine.restore.former, *machine.archived])
+            yield from filter(None, [machine.data, machine.restore.previous, *machine.archived])
         yield from (self.snapshots[checksum] for checksum in (*self.store, *self.files.values()))

@@ -75,10 +75,10 @@ async def _record_running_revision(host: ObservedHost, hosts: Hosts) -> Observed
 def _issues_after_switch(
     target: DesiredMember, seen: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    """The member must also run its new revision: the former process may still be healthy."""
+    """The member must also run its new revision: the previous process may still be healthy."""
     issues = health_issues(seen, desired)
     if not issues and is_restart_needed(seen[target.name], target):
-        return (HealthIssue(member=target.name, words="it still runs its former revision"),)
+        return (HealthIssue(member=target.name, words="it still runs its previous revision"),)
     return issues
 
 
@@ -133,11 +133,11 @@ async def _roll_back(
 async def _is_release_too_old(
     name: str, release: str | None, desired: Desired, hosts: Hosts
 ) -> bool:
-    """Whether the only member of a cluster does not start with its former minor version.
+    """Whether the only member of a cluster does not start with its previous minor version.
 
     The data of such a cluster have the later minor version a few seconds after the new release
     started, healthy or not, and no other member can report it. So only a start shows whether the
-    former release can still read the data.
+    previous release can still read the data.
     """
     if not is_minor_upgrade(release, desired.target(name).revision.version):
         return False

@@ -154,7 +154,7 @@ def _save_page(path: Path, desired: Desired) -> str:
     """Keeps the recovery page: the stack has the password of the backups, and is deleted next."""
     text = desired.recovery_page.get_secret_value()
     recovery_files.save_page(path, text)
-    # After `pulumi stack rename` without `pulumi up`, the page is still under the former name.
+    # After `pulumi stack rename` without `pulumi up`, the page is still under the previous name.
     every_stack = Folders.of("*", desired.cluster, by_name=desired.by_name).recovery
     for page in Path().glob(f"{every_stack}/{recovery_files.PAGE}"):
         with suppress(OSError):

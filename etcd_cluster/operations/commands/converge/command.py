@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge, follow_plan
-from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
+from etcd_cluster.operations.commands.converge.previous_clients import with_previous_clients
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -58,7 +58,7 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     result = await converge(options.with_consent(desired), hosts, warn, planner, is_new=is_new)
     if options.stack:  # only `pulumi up` can go on to the next phase of a rotation
         return Answer(result)
-    return Answer(await with_former_clients(result, desired, hosts))
+    return Answer(await with_previous_clients(result, desired, hosts))
 
 
 async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:

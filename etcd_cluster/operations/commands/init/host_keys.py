@@ -76,7 +76,7 @@ def refuse_contradictions(presented: Mapping[Destination, PresentedKey]) -> None
             f"{host.typed} has another host key than {entry.file} has for it.\n"
             "Either the host was reinstalled, or another machine answers in its place, "
             f"which may be an attack. Run '{_fingerprint_command(shown.key)}' on the console of "
-            f"the host. If it prints {fingerprint(shown.key)}, remove the former key, "
+            f"the host. If it prints {fingerprint(shown.key)}, remove the previous key, "
             f"then run the command again:\n  {forget}"
         )
 

@@ -100,7 +100,7 @@ def _conclusion(result: SpaceResult) -> str:
     accepts = "still accepts no" if result.has_alarm else "accepts"
     text = (
         f"{result.desired.cluster} {accepts} writes. "
-        f"Without former values, its database needs {int(share * 100)} % of settings.quota."
+        f"Without previous values, its database needs {int(share * 100)} % of settings.quota."
     )
     return f"{text} {MORE_ROOM}" if share >= NEAR_QUOTA else text
 

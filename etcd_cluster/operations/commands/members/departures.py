@@ -37,15 +37,15 @@ async def check_departures(
 
 async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
     name = successor.name
-    former = roster.target(name)
+    previous = roster.target(name)
     alone = copy_with(roster, members=(successor,), departed=())
     seen = await _observe_now(alone)
-    is_same_place = copy_with(successor.host, host_key=former.host.host_key) == former.host
+    is_same_place = copy_with(successor.host, host_key=previous.host.host_key) == previous.host
     if is_same_place and seen.has_other_host_key(name):
         raise RefusalError(
             f"members.{name}.host_key is not a key of this host, "
             "which still answers with the key of the last run. Nothing was changed.",
-            way(SetKey(key=f"members.{name}.host_key", value=former.host.host_key), UP),
+            way(SetKey(key=f"members.{name}.host_key", value=previous.host.host_key), UP),
         )
     if foreign := refuse_foreign(seen, alone):
         raise foreign.error()
@@ -53,7 +53,7 @@ async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
     try:
         await asyncio.to_thread(run_preflight, alone.with_members(others), name)
     except RefusalError as error:
-        stay = way(set_back_action(former), UP, when=f"{name} should stay on its host")
+        stay = way(set_back_action(previous), UP, when=f"{name} should stay on its host")
         problem = f"the new host of {name} is not ready: {error.problem}"
         raise RefusalError(problem, error.fix[0], stay) from None
 

@@ -88,7 +88,7 @@ def _other_machine_warning(name: str) -> str:
     """Has no commands: a reinstalled machine gets the new member in the same run."""
     return (
         f"{name}: the machine at this address has another SSH host key now, so nothing was "
-        "uninstalled there. If the former machine or its disk still exists, it has the keys and "
+        "uninstalled there. If the previous machine or its disk still exists, it has the keys and "
         f"the data of {name}"
     )
 

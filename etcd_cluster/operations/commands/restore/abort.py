@@ -1,4 +1,4 @@
-"""`restore --abort`: brings the former data back, if no client port has opened yet."""
+"""`restore --abort`: brings the previous data back, if no client port has opened yet."""
 
 import json
 from contextlib import suppress
@@ -23,14 +23,14 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Observation
 
-# Seconds for the start of the former members. They may not have been healthy before either.
+# Seconds for the start of the previous members. They may not have been healthy before either.
 PATIENCE = 60.0
 
 
 async def abort_restore(
     options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
 ) -> Answer:
-    """Gives the restore up, and returns the state of the former cluster."""
+    """Gives the restore up, and returns the state of the previous cluster."""
     taking_part = refuse_foreign(seen, desired) or abort_participants(seen, desired, options.lost)
     if isinstance(taking_part, Refusal):
         raise taking_part.error()
@@ -71,7 +71,7 @@ async def _wait_for_members(names: set[str], desired: Desired, hosts: Hosts) -> 
         awaited = names - {host.name for host in seen.hosts if host.has_quorum}
         return tuple(issue for issue in health_issues(seen, desired) if issue.member in awaited)
 
-    print_progress("waiting for the former members")
+    print_progress("waiting for the previous members")
     limits = copy_with(desired.limits, step=min(desired.limits.step, PATIENCE))
     impatient = copy_with(desired, limits=limits)
     with suppress(NotHealthyError):

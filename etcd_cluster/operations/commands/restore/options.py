@@ -19,7 +19,7 @@ SWITCHES = {
         "start all members as the last `pulumi up` asked for, "
         "and not with their last good revisions"
     ),
-    "--abort": "give up a restore that is not finished, and get the former data back",
+    "--abort": "give up a restore that is not finished, and get the previous data back",
 }
 
 

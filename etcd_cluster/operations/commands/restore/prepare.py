@@ -143,7 +143,7 @@ async def choose_revisions(
     """The desired state with the revision that each member starts with."""
     if options.as_configured:
         return desired
-    # For a former member, even the desired revision can be from before the tools became root.
+    # For a removed member, even the desired revision can be from before the tools became root.
     names = desired.names if desired.authentication else untried_members(seen, desired)
     last_good = await read_last_good(names, hosts)
     return with_healthy_revisions(seen, desired, last_good, snapshot_minor)
@@ -164,16 +164,16 @@ def describe_snapshot(
     contents: SnapshotContents,
 ) -> Snapshot:
     """What the steps of the restore need to know of the snapshot, with a new token."""
-    former_ids = recorded_cluster_ids(seen, desired)
+    previous_ids = recorded_cluster_ids(seen, desired)
     revisions = [status.revision for status in seen.statuses.values()]
     highest_revision = max([source.newest, *revisions])
     time = f"{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
     token_parts = [desired.token_prefix, "restored", time, secrets.token_hex(4)]
     return Snapshot(
         token="-".join(filter(None, token_parts)),
-        origin=Origin(former=former_ids, sha256=source.sha256, lost=options.lost),
+        origin=Origin(former=previous_ids, sha256=source.sha256, lost=options.lost),
         source=source.words,
-        bump=skipped_revisions(highest_revision, source.revision, len(former_ids)),
+        bump=skipped_revisions(highest_revision, source.revision, len(previous_ids)),
         minor=contents.minor,
         auth_switch=contents.auth_switch if _starts_without_authentication(options, desired) else 0,
         again=options.again,

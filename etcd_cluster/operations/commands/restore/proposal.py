@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from etcd_cluster.operations.commands.restore.client_hosts import OTHER_COMPONENTS, DeclaredServers
-from etcd_cluster.operations.commands.restore.result import FORMER_DATA, RESTART_KUBERNETES
+from etcd_cluster.operations.commands.restore.result import PREVIOUS_DATA, RESTART_KUBERNETES
 from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.operations.plan.restore.steps import Snapshot
 from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Backup
@@ -181,7 +181,7 @@ class Proposal:
         line = (
             f"Hosts: etcd stops on {', '.join(self.members)}, and starts with the data of the "
             "snapshot. Data that a host has now are not deleted. "
-            f"They stay in {FORMER_DATA}{self.snapshot.token}."
+            f"They stay in {PREVIOUS_DATA}{self.snapshot.token}."
         )
         if self.kept:
             names = ", ".join(self.kept)

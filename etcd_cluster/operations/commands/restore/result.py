@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, Fix, Pulumi, RemoveMembers, ReplaceHosts, way
 from etcd_cluster.operations.state.observed import Observation
 
-FORMER_DATA = "/opt/etcd/data/before-"  # and then the token of the restore
+PREVIOUS_DATA = "/opt/etcd/data/before-"  # and then the token of the restore
 RESTART_KUBERNETES = f"start the API servers, then {OTHER_COMPONENTS}"
 
 
@@ -24,7 +24,7 @@ class RestoreResult:
     cluster_id: str
     revision: int
     members: tuple[str, ...]
-    former: str  # the place of the former data on each host
+    previous: str  # the place of the previous data on each host
     lost: tuple[str, ...]
     reinstalled: tuple[str, ...] = ()
     # Members with their last good revision, which is not the configured one.
@@ -39,7 +39,7 @@ class RestoreResult:
         lines = [
             f"{self.cluster} is restored: {names} healthy, revision {self.revision}.",
             (
-                f"The former data of each host are in {self.former}. "
+                f"The previous data of each host are in {self.previous}. "
                 "Delete them when nobody needs them any more."
             ),
             *self.clients.lines(),
@@ -90,7 +90,7 @@ class RestoreResult:
             "cluster_id": self.cluster_id,
             "revision": self.revision,
             "members": self.members,
-            "former_data": self.former,
+            "former_data": self.previous,
             "not_as_configured": self.kept,
             "fix": [advice.model_dump(mode="json") for advice in self.fix],
             **self.clients.as_json,
@@ -115,7 +115,7 @@ def restore_result(
         cluster_id=seen.cluster_ids[0],
         revision=max((status.revision for status in seen.statuses.values()), default=0),
         members=desired.names,
-        former=f"{FORMER_DATA}{token}",
+        previous=f"{PREVIOUS_DATA}{token}",
         lost=tuple(sorted(lost - set(seen.reached) - set(reinstalled))),
         reinstalled=reinstalled,
         kept=kept,

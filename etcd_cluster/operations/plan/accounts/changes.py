@@ -69,7 +69,7 @@ def _passwd(name: str) -> tuple[str]:
 def plan_revocations(
     accounts: Accounts, desired: Desired, *, deletes_others: bool = False
 ) -> list[TakeRights]:
-    """The steps until no desired user has other rights, and the former ones are deleted.
+    """The steps until no desired user has other rights, and removed ones are deleted.
 
     Users that the configuration never had stay, unless `deletes_others` is set.
     """
@@ -127,7 +127,7 @@ def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None
             requests.append(_revoke_permission(role, permission))
             lost.append(permission)
         elif kept.kind == READ and permission.kind == READ_AND_WRITE:
-            requests.append(_grant_permission(role, kept))  # it replaces the former permission
+            requests.append(_grant_permission(role, kept))  # it replaces the previous permission
             lost.append(copy_with(permission, kind=WRITE))
     texts = [_rights_text(lost)] if lost else []
     for other in accounts.users.get(user.name, ()):

@@ -1,7 +1,7 @@
 """Places the steps for etcd's users in a plan. Pure.
 
 Rights are given before other steps can hand files to a client. They are taken, and authentication
-is turned on, after all other steps: until then, clients and tools may have their former files.
+is turned on, after all other steps: until then, clients and tools may have their previous files.
 """
 
 from collections.abc import Iterable, Iterator

@@ -34,7 +34,7 @@ class DropPassword(TakeRights):
 class ChangePassword(ChangeUser):
     """Sets a password, and brings it to the hosts of the client at once.
 
-    etcd has one password for each user. So if a host fails, all get the former one again.
+    etcd has one password for each user. So if a host fails, all get the previous one again.
     """
 
     updates: tuple[UpdateClient, ...] = ()

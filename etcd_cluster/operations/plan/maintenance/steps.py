@@ -7,13 +7,13 @@ from etcd_cluster.operations.plan.steps import Step
 
 
 class SaveSnapshot(Step):
-    """Keeps a verified snapshot, which has the former values that a compaction removes."""
+    """Keeps a verified snapshot, which has the previous values that a compaction removes."""
 
     template = "save a snapshot"
 
 
 class Compact(Step):
-    """Removes the former values of all keys, and waits until every member has freed their space."""
+    """Removes the previous values of all keys, and waits until all members have freed the space."""
 
     template = "remove the former values of all keys (compaction)"
 

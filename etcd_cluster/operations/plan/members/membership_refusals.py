@@ -83,7 +83,7 @@ def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
 def joining_with_another_minor(name: str, wanted: Version, running: Collection[Version]) -> Refusal:
     """One run would change the minor version and the members.
 
-    The former configuration may have that release too, for example in a paused upgrade.
+    The previous configuration may have that release too, for example in a paused upgrade.
     """
     minors = sorted({version.minor for version in running})
     newest = max(running)

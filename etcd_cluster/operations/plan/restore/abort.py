@@ -1,4 +1,4 @@
-"""Plans `restore --abort`: the members get their former data back. Pure."""
+"""Plans `restore --abort`: the members get their previous data back. Pure."""
 
 from collections.abc import Collection
 
@@ -8,7 +8,7 @@ from etcd_cluster.operations.plan.restore.participants import (
     refuse_unreachable_hosts,
     refuse_wrong_lost,
 )
-from etcd_cluster.operations.plan.restore.steps import BeginAbort, FinishAbort, ReturnFormerData
+from etcd_cluster.operations.plan.restore.steps import BeginAbort, FinishAbort, ReturnPreviousData
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
     begun_members,
@@ -59,7 +59,7 @@ def plan_abort(seen: Observation, desired: Desired) -> Plan | Refusal:
     if running := tuple(name for name in waiting if not _is_stopped_for_abort(seen[name])):
         steps.append(BeginAbort(members=running))
     if waiting:
-        steps.append(ReturnFormerData(members=waiting))
+        steps.append(ReturnPreviousData(members=waiting))
     return (*steps, FinishAbort(members=begun))
 
 

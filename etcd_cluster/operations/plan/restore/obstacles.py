@@ -31,9 +31,9 @@ def refuse_expired_certificates(
     """The configured revision has the expired certificates too, until `pulumi up` renews them."""
     names = [
         name
-        for name, former in last_good.items()
-        if former.revision.credentials == restored.target(name).revision.credentials
-        and former.expires <= seen[name].clock
+        for name, previous in last_good.items()
+        if previous.revision.credentials == restored.target(name).revision.credentials
+        and previous.expires <= seen[name].clock
     ]
     if not names:
         return None

@@ -60,7 +60,7 @@ def _participants_of_new(
     configured = set(desired.names)
     peers = {name for host in seen.hosts for name in host.peers}
     if unconfigured := peers - configured - set(lost):
-        return _refuse_former_members(unconfigured.union(seen.why_unreachable), lost)
+        return _refuse_removed_members(unconfigured.union(seen.why_unreachable), lost)
     bare = set(reinstalled_members(seen))
     usable = set(seen.reached) - bare
     if wrong_lost := refuse_wrong_lost(seen, desired, lost, expected=configured, usable=usable):
@@ -122,7 +122,7 @@ def refuse_unreachable_hosts(
     """Two of three hosts with the old data are a quorum of the old cluster when they return."""
     # The configuration has no place for the new host keys of members that it does not have.
     if reinstalled := [name for name in desired.unconfigured if seen.has_other_host_key(name)]:
-        return _refuse_former_members(reinstalled, lost)
+        return _refuse_removed_members(reinstalled, lost)
     return refusal(
         "a restore needs the hosts of all members, "
         f"and these are unreachable: {seen.unreachable_text}. "
@@ -154,7 +154,7 @@ def _again_with_lost(names: Iterable[str], lost: Collection[str]) -> Again:
     return Again(remove=("--lost",) if lost else (), add=("--lost", all_lost))
 
 
-def _refuse_former_members(names: Iterable[str], lost: Collection[str]) -> Refusal:
+def _refuse_removed_members(names: Iterable[str], lost: Collection[str]) -> Refusal:
     members = tuple(sorted(names))
     return refusal(
         "the cluster has members that are unreachable, "

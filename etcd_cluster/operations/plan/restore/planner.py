@@ -99,7 +99,7 @@ def skipped_revisions(newest: int, revision: int, clusters: int = 1) -> int:
     """How many revisions etcd skips after the restore of a snapshot with this revision.
 
     `newest` is the newest revision of the cluster that is known. A client that has seen it must
-    find only newer ones. If no member answers, the snapshot can be older than all former restores
+    find only newer ones. If no member answers, the snapshot can be older than all previous restores
     of these `clusters`, which skipped some too.
     """
     return LEAST_BUMP * max(1, clusters) + max(0, newest - revision)

@@ -24,8 +24,8 @@ def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
     """The lowest quota of all members, because the alarm of one stops all writes; 0 if unknown."""
     quotas = []
     for member in restored.members:
-        former = last_good.get(member.name)
-        kept = former.configuration if former and former.revision == member.revision else ""
+        previous = last_good.get(member.name)
+        kept = previous.configuration if previous and previous.revision == member.revision else ""
         line = QUOTA_LINE.search(kept)
         quotas.append(int(line[1]) if line else restored.preflight.quota)
     return min(quotas)

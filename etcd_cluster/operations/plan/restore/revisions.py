@@ -25,27 +25,27 @@ def with_healthy_revisions(
     members = []
     for target in desired.members:
         host = seen[target.name]
-        former = last_good.get(target.name)
+        previous = last_good.get(target.name)
         if (
-            former
-            and _can_work(former, host, desired.member(target.name), snapshot_minor)
+            previous
+            and _can_work(previous, host, desired.member(target.name), snapshot_minor)
             and not _is_serving_desired(host, target)
         ):
-            members.append(copy_with(target, revision=former.revision))
+            members.append(copy_with(target, revision=previous.revision))
         else:
             members.append(target)
     restored = copy_with(desired, members=tuple(members))
-    return _with_former_tools(restored, last_good)
+    return _with_previous_tools(restored, last_good)
 
 
-def _with_former_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> Desired:
+def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> Desired:
     """A last good revision can be from before the tools became root. `pulumi up` ends this."""
     if not restored.authentication:
         return restored
     tools = []
     for member in restored.members:
-        former = last_good.get(member.name)
-        if former and former.revision == member.revision and not former.has_root_tools:
+        previous = last_good.get(member.name)
+        if previous and previous.revision == member.revision and not previous.has_root_tools:
             tools.append(DesiredUser(name=tools_user(member.name), has_all=True))
     return copy_with(restored, users=(*restored.users, *tools))
 
@@ -69,10 +69,12 @@ def _is_serving_desired(host: ObservedHost, target: DesiredMember) -> bool:
     return not is_outdated(host, target) and host.status is not None and host.has_quorum
 
 
-def _can_work(former: LastGood, host: ObservedHost, member: Member, snapshot_minor: str) -> bool:
-    has_same_urls = all(url in former.configuration for url in (member.peer_url, member.client_url))
-    has_expired = former.expires <= host.clock
-    return has_same_urls and can_read(former.revision, snapshot_minor) and not has_expired
+def _can_work(previous: LastGood, host: ObservedHost, member: Member, snapshot_minor: str) -> bool:
+    has_same_urls = all(
+        url in previous.configuration for url in (member.peer_url, member.client_url)
+    )
+    has_expired = previous.expires <= host.clock
+    return has_same_urls and can_read(previous.revision, snapshot_minor) and not has_expired
 
 
 def _version_numbers(version: str) -> list[int]:

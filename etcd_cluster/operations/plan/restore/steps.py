@@ -69,13 +69,13 @@ class BeginAbort(Step):
     template = "give up the restore and stop etcd on {names}"
 
 
-class ReturnFormerData(Step):
+class ReturnPreviousData(Step):
     """Deletes the restored data of each member, and returns its data, identity and revision."""
 
-    template = "move the former data of {names} back"
+    template = "move the previous data of {names} back"
 
 
 class FinishAbort(Step):
-    """Loads the former firewall, starts etcd if it ran before, and deletes the restore's files."""
+    """Loads the previous firewall, starts etcd where it ran, and deletes the restore's files."""
 
     template = "open the client port on {names}, and start the members that ran before"

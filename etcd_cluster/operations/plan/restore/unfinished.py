@@ -44,7 +44,7 @@ def ways_to_end_restore(seen: Observation, desired: Desired) -> Fix:
     abort = restore_command(desired, "--abort")
     return (
         way(finish, when="you want to finish it"),
-        way(abort, when="you want to give it up and get the former data back"),
+        way(abort, when="you want to give it up and get the previous data back"),
     )
 
 
@@ -66,12 +66,12 @@ def abort_obstacle(seen: Observation) -> str:
     if not all(undo_state(seen[name]) for name in begun_members(seen)):
         return (
             "an earlier version of this program began it, "
-            "and did not keep the former identities of the members"
+            "and did not keep the previous identities of the members"
         )
     lost = names_of(host for host in seen.hosts if host.restore and host.restore.former_data_lost)
-    # If the restore cannot be finished either, only the former data of the other hosts are left.
+    # If the restore cannot be finished either, only the previous data of the other hosts are left.
     if lost and not _is_aborting(seen) and has_restored_majority(seen, begun):
-        return f"the former data of {comma_list(lost)} do not exist any more"
+        return f"the previous data of {comma_list(lost)} do not exist any more"
     return ""
 
 
@@ -86,16 +86,16 @@ def begun_members(seen: Observation) -> tuple[str, ...]:
 
 
 def members_still_restoring(
-    seen: Observation, former: Iterable[DesiredMember]
+    seen: Observation, removed: Iterable[DesiredMember]
 ) -> tuple[DesiredMember, ...]:
-    """Those of the former members with which an unfinished restore has begun.
+    """Those of the removed members with which an unfinished restore has begun.
 
     They cannot leave before its end.
     """
     begun = begun_restore(seen)
     if begun is None:
         return ()
-    return tuple(target for target in former if target.name in original_members(begun))
+    return tuple(target for target in removed if target.name in original_members(begun))
 
 
 def original_members(begun: RestoreRecord) -> set[str]:

@@ -10,7 +10,7 @@ def paused_members(desired: Desired, restarts: Sequence[str]) -> set[str]:
     """The members that wait for `pause_after`. `restarts` has all that must restart, in order.
 
     If a majority runs the desired revision, no member waits.
-    So a pause never delays a return to the former revision.
+    So a pause never delays a return to the previous revision.
     """
     size = len(desired.members)
     changed = size - len(restarts)

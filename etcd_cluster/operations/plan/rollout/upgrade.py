@@ -46,9 +46,9 @@ def refuse_release(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def _ways_around(obstacle: Obstacle, wanted: Version, running: Collection[Version]) -> Fix:
-    former = max(set(running) - {wanted}, default=wanted)
+    previous = max(set(running) - {wanted}, default=wanted)
     revert = RevertKeys(
-        keys=("release",), values=(SetKey(key="release.version", value=str(former)),)
+        keys=("release",), values=(SetKey(key="release.version", value=str(previous)),)
     )
     afterwards = f"Change to {wanted} after that."
     if obstacle.first:
@@ -129,14 +129,14 @@ def first_of_minor(seen: Observation, target: DesiredMember) -> str:
     return ""
 
 
-def rollback_obstacle(seen: Observation, name: str, former: str | None) -> str:
-    """Why a member cannot go back from a later release to the former one; empty if it can.
+def rollback_obstacle(seen: Observation, name: str, previous: str | None) -> str:
+    """Why a member cannot go back from a later release to the previous one; empty if it can.
 
     Seconds after the last member runs another minor version, etcd changes the cluster and all data
-    to this version. It does not wait for our health check. The former binary cannot read either
+    to this version. It does not wait for our health check. The previous binary cannot read either
     (etcd: etcdserver/version/monitor.go, api/membership/downgrade.go).
     """
-    before = _release_version(former)
+    before = _release_version(previous)
     if before is None:
         return ""
     hosts = _member_hosts(seen)
@@ -153,9 +153,9 @@ def rollback_obstacle(seen: Observation, name: str, former: str | None) -> str:
     return ""
 
 
-def is_minor_upgrade(former: str | None, wanted: str) -> bool:
-    """Whether the desired release has a later minor version than the former one."""
-    return _is_later_minor(_parse_version(wanted), _release_version(former))
+def is_minor_upgrade(previous: str | None, wanted: str) -> bool:
+    """Whether the desired release has a later minor version than the previous one."""
+    return _is_later_minor(_parse_version(wanted), _release_version(previous))
 
 
 def _is_later_minor(version: Version | None, other: Version | None) -> bool:

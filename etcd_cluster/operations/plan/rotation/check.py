@@ -1,6 +1,6 @@
 """Judges the phase `check` of a rotation. Pure.
 
-In this phase, one member after the other runs without the former authority.
+In this phase, one member after the other runs without the previous authority.
 """
 
 from collections.abc import Collection, Iterable, Sequence
@@ -13,7 +13,7 @@ RefusedClient = tuple[str, str]  # a client, and the reason
 
 @dataclass(kw_only=True)
 class Trial:
-    """What one member has reported while it ran without the former authority."""
+    """What one member has reported while it ran without the previous authority."""
 
     member: str
     expected: set[str]  # clients that were connected to it before
@@ -22,11 +22,11 @@ class Trial:
     has_journal: bool = True
     accepted: set[str] = field(default_factory=set)
     rejections: set[Rejection] = field(default_factory=set)
-    # Clients that it refused, but accepted with the chain to the former authority.
+    # Clients that it refused, but accepted with the chain to the previous authority.
     with_certificate: set[str] = field(default_factory=set)
 
     def rejections_by_client(self) -> dict[str, list[Rejection]]:
-        """The rejections that the former authority can have caused, by client.
+        """The rejections that the previous authority can have caused, by client.
 
         A client that was refused before does not count. But if its address also had a connection,
         that address has several clients, and the journal does not show which one is refused now.
@@ -47,12 +47,12 @@ def refused_clients(member: str, rejections: Iterable[Rejection]) -> set[Refused
 
 
 def accepted_clients(trials: Iterable[Trial]) -> set[str]:
-    """The clients that have kept a connection to a member without the former authority."""
+    """The clients that have kept a connection to a member without the previous authority."""
     return {client for trial in trials for client in trial.accepted}
 
 
 def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
-    """Whether the member with these clients runs without the former authority too.
+    """Whether the member with these clients runs without the previous authority too.
 
     The check passes only after all members, because a client may know only one of them, and share
     its address with others.
@@ -65,7 +65,7 @@ def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
 
 
 def obstacles(trials: Sequence[Trial], generation: int) -> list[str]:
-    """Why members must keep the former authority: a line for each client or member."""
+    """Why members must keep the previous authority: a line for each client or member."""
     lines: dict[str, str] = {}
     for trial in trials:
         for client, rejections in trial.rejections_by_client().items():
@@ -136,7 +136,7 @@ def postponed_text(cluster: str, problems: Iterable[str]) -> str:
     """The result if hosts of clients lack their new files. Then no member is tried."""
     lines = "".join(f"\n{problem}" for problem in problems)
     return (
-        f"the check has not begun, and all members of {cluster} keep the former authorities, "
+        f"the check has not begun, and all members of {cluster} keep the previous authorities, "
         f"because these clients would be locked out:{lines}\n"
         "If they may be locked out, set certificates.authority.revoke_former to now: "
         "the next run then needs no check"

@@ -34,8 +34,8 @@ def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
     """The completed phase `trust`, or the state before it if a run has begun to cancel it.
 
     `begun` is the phase that the last run has begun. After a run that cancels and does not finish,
-    some members may trust only the former authority. The new attempt has another number. So `trust`
-    counts again only after this attempt was completed.
+    some members may trust only the previous authority. The new attempt has another number. So
+    `trust` counts again only after this attempt was completed.
     """
     if begun == last or begun.phase == "sign":
         return last
@@ -73,33 +73,34 @@ def describe_phase(last: Rotation, now: Rotation, quiet: str, *, by_hand: bool =
 
 
 def _effect_of_phase(last: Rotation, now: Rotation, quiet: str) -> str:
-    former = f"generation {now.generation - 1}"
+    previous = f"generation {now.generation - 1}"
     new = f"generation {now.generation}"
     match now.phase:
         case "trust" if now.revoked:
             return (
-                f"each member restarts once, and then refuses all clients with files of {former}. "
-                f"Members still accept {former} from each other, "
+                f"each member restarts once, "
+                f"and then refuses all clients with files of {previous}. "
+                f"Members still accept {previous} from each other, "
                 "because the cluster would lose its quorum without it"
             )
         case "trust":
-            return f"each member restarts once, and then trusts {former} and {new}"
+            return f"each member restarts once, and then trusts {previous} and {new}"
         case "sign" if now.revoked:
             restart = "" if last.revoked else "Each member restarts once. "
             return (
                 f"all members get new keys, and certificates of {new}. "
-                f"{restart}Clients with files of {former} are refused"
+                f"{restart}Clients with files of {previous} are refused"
             )
         case "sign":
             return (
                 f"all members and clients get new keys, and certificates of {new}. "
-                f"No member restarts. Clients with files of {former} can still connect"
+                f"No member restarts. Clients with files of {previous} can still connect"
             )
         case "check":
             return (
                 f"one member after the other trusts only {new}, the first one for {quiet}, "
-                f"to find clients that still use {former}. Each restarts before and after that. "
-                f"All members keep {former} in this run"
+                f"to find clients that still use {previous}. Each restarts before and after that. "
+                f"All members keep {previous} in this run"
             )
         case "done" if now.generation < last.generation:
             return (
@@ -108,5 +109,5 @@ def _effect_of_phase(last: Rotation, now: Rotation, quiet: str) -> str:
         case _:
             return (
                 f"each member restarts once, and then trusts only {new}. "
-                f"Clients with files of {former} are refused"
+                f"Clients with files of {previous} are refused"
             )

@@ -65,7 +65,9 @@ class BackupAttempt(HostReport):
     ended: Literal["done", "skipped", "failed"]
     reason: str = ""
     newest: Backup | None = None  # in the store; other members may have made it
-    awaits_restore: bool = False  # the cluster is empty, and the store has backups of a former one
+    awaits_restore: bool = (
+        False  # the cluster is empty, and the store has backups of a previous one
+    )
 
     @property
     def has_problem(self) -> bool:

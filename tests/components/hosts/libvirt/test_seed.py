@@ -7,7 +7,7 @@ import pytest
 
 from etcd_cluster.components.hosts.libvirt import seed
 from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError
-from tests.components.stacks import FORMER, VIRTUAL, virtual
+from tests.components.stacks import PREVIOUS, VIRTUAL, virtual
 from tests.program import run
 
 CLOUD_INIT_DISK = "libvirt:index/cloudInitDisk:CloudInitDisk"
@@ -34,7 +34,7 @@ def test_a_new_vm_reads_an_ordinary_volume(on_vms) -> None:
 
 @pytest.mark.slow
 def test_a_vm_of_the_first_release_keeps_its_seed() -> None:
-    program = run(VIRTUAL | {"members": virtual("m1")}, FORMER)
+    program = run(VIRTUAL | {"members": virtual("m1")}, PREVIOUS)
     assert program["c-m1-seed"].type == CLOUD_INIT_DISK
     assert "c-login-key" not in program
 
@@ -42,8 +42,8 @@ def test_a_vm_of_the_first_release_keeps_its_seed() -> None:
 @pytest.mark.slow
 def test_only_a_new_member_gets_keys_for_fips_and_a_name_for_its_interface() -> None:
     ecdsa = {"public_key_openssh": "ecdsa-sha2-nistp256 AAAA", "private_key_openssh": "for FIPS"}
-    # With FORMER, the documents of every VM are inputs.
-    program = run(VIRTUAL | {"members": virtual("m1", "m2", "m4")}, FORMER | {"c-login-key": ecdsa})
+    # With PREVIOUS, the documents of every VM are inputs.
+    program = run(VIRTUAL | {"members": virtual("m1", "m2", "m4")}, PREVIOUS | {"c-login-key": ecdsa})
     assert [program[f"c-{name}-host-key"].inputs["algorithm"] for name in ("m1", "m4")] == ["ED25519", "ECDSA"]
     for resource, text in [
         ("seed", "set-name: eth0"),
@@ -84,6 +84,6 @@ def test_the_warning_of_a_refresh_has_the_vms_and_a_safe_command(capsys) -> None
 
 @pytest.mark.slow
 def test_a_refused_destroy_keeps_the_seed_of_an_earlier_release_which_the_vm_needs_at_each_boot() -> None:
-    program = run(VIRTUAL | {"members": virtual("m1", "m2", "m3")}, FORMER)
+    program = run(VIRTUAL | {"members": virtual("m1", "m2", "m3")}, PREVIOUS)
     # The volume and the CloudInitDisk have the same name.
     assert program["c-client-files"].depends_on.count("c-m3-seed") == 2

@@ -1,4 +1,4 @@
-"""Returns to the former minor version, before and after the data of all members have the later one."""
+"""Returns to the previous minor version, before and after the data of all members have the later one."""
 
 import asyncio
 
@@ -11,7 +11,7 @@ from tests.operations.targets import desired, revision
 from tests.operations.world import world
 
 
-def test_while_one_member_runs_the_former_minor_the_others_can_return_to_it() -> None:
+def test_while_one_member_runs_the_previous_minor_the_others_can_return_to_it() -> None:
     place = at("3.6.16")
     place.bad_settings = {("m3", "plain")}
     with pytest.raises(NotHealthyError, match="m3 was not healthy with its new revision"):
@@ -41,7 +41,7 @@ def test_the_last_member_does_not_return_to_a_minor_that_cannot_read_its_data(si
     assert {machine.running for machine in place.machines.values()} == {place.wanted.members[0].revision.id}
 
 
-def test_an_only_member_tries_the_former_minor_and_gets_the_later_one_again_if_that_fails() -> None:
+def test_an_only_member_tries_the_previous_minor_and_gets_the_later_one_again_if_that_fails() -> None:
     place = world(1, revision(release="3.6.16"))
     asyncio.run(converge(place.wanted, place))
     place.bad_settings = {("m1", "odd")}
@@ -55,7 +55,7 @@ def test_an_only_member_tries_the_former_minor_and_gets_the_later_one_again_if_t
     assert place.machines["m1"].running == place.wanted.members[0].revision.id
 
 
-def test_an_only_member_keeps_its_former_settings_even_if_they_are_unhealthy_too() -> None:
+def test_an_only_member_keeps_its_previous_settings_even_if_they_are_unhealthy_too() -> None:
     place = world(1)
     asyncio.run(converge(place.wanted, place))
     place.wanted, place.bad_settings = desired(1, revision("odd")), {("m1", "odd"), ("m1", "plain")}
@@ -64,7 +64,7 @@ def test_an_only_member_keeps_its_former_settings_even_if_they_are_unhealthy_too
     assert place.machines["m1"].current == revision().id
 
 
-def test_an_only_member_keeps_the_former_minor_while_it_reads_a_long_log() -> None:
+def test_an_only_member_keeps_the_previous_minor_while_it_reads_a_long_log() -> None:
     place = world(1, revision(release="3.6.16"))
     asyncio.run(converge(place.wanted, place))
     place.wanted, place.bad_settings = desired(1, revision("odd", release="3.7.3")), {("m1", "odd")}

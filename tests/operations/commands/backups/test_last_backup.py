@@ -171,9 +171,9 @@ def test_a_snapshot_that_was_damaged_on_the_way_leaves_no_file(damage: Damage, t
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("etcdctl")
-def test_the_page_of_a_renamed_stack_does_not_stay_under_the_former_name(end) -> None:
+def test_the_page_of_a_renamed_stack_does_not_stay_under_the_previous_name(end) -> None:
     own = Folders(WANTED.stack).recovery.name
-    for stack, text in {own: "the password", "former": "the password", "other": "another password"}.items():
+    for stack, text in {own: "the password", "previous": "the password", "other": "another password"}.items():
         Path(".recovery", stack).mkdir(parents=True)
         Path(".recovery", stack, "recovery.md").write_text(text)
     assert {path.parent.name for path in end(hosts()) if path.name == "recovery.md"} == {own, "other"}

@@ -101,11 +101,11 @@ def test_one_of_two_members_can_be_stopped_because_a_restart_would_interrupt_the
     assert not place.machines["m1"].wanted
 
 
-def test_the_former_name_of_a_member_does_not_stop_the_renamed_member(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_previous_name_of_a_member_does_not_stop_the_renamed_member(capsys: pytest.CaptureFixture[str]) -> None:
     place = running(3)
     place.machines["a"] = place.machines["m1"]
-    former = copy_with(place.wanted.target("m1"), name="a")
-    stop(place, "a", copy_with(place.wanted, members=(former, *place.wanted.members[1:])))
+    previous = copy_with(place.wanted.target("m1"), name="a")
+    stop(place, "a", copy_with(place.wanted, members=(previous, *place.wanted.members[1:])))
     assert place.machines["m1"].wanted
     assert "a: the member at https://192.0.2.1:2380 is m1 now, so it was not stopped" in capsys.readouterr().err
 

@@ -169,12 +169,12 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
     asked = options_of("restore", "--stack", "prod")
     revision = 700
     for number in range(1, 41):
-        former = tuple(f"c{one}" for one in range(number))
+        previous = tuple(f"c{one}" for one in range(number))
         hosts = tuple(
             copy_with(
                 one,
                 status=copy_with(one.status, revision=revision),
-                identity=copy_with(one.identity, origin=Origin(former=former, sha256="aa")),
+                identity=copy_with(one.identity, origin=Origin(former=previous, sha256="aa")),
             )
             for one in seen.hosts
         )

@@ -201,8 +201,8 @@ def test_the_certificates_of_clients_are_read_from_the_stack() -> None:
             f"urn:pulumi:s::p::{parent}$etcd:pki:Leaf$tls:index/locallySignedCert:LocallySignedCert::{name}-certificate"
         )
         state["deployment"]["resources"].append({"urn": urn, "outputs": {"validityEndTime": end}})
-        former = {"urn": urn, "outputs": {"validityEndTime": "2026-05-01T00:00:00Z"}, "delete": True}
-        state["deployment"]["resources"].append(former)
+        previous = {"urn": urn, "outputs": {"validityEndTime": "2026-05-01T00:00:00Z"}, "delete": True}
+        state["deployment"]["resources"].append(previous)
     assert newest(state).clients == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
 
 

@@ -72,7 +72,7 @@ def test_without_a_terminal_the_error_names_the_command_for_scripts() -> None:
     assert NO_TERMINAL in done.stderr
 
 
-def test_a_frame_overwrites_the_former_one_without_clearing_it_first() -> None:
+def test_a_frame_overwrites_the_previous_one_without_clearing_it_first() -> None:
     drawn = frame("c: healthy\n\nplan: nothing", 40, 10, NOON)
     assert drawn.startswith("\x1b[Hc: healthy\x1b[K\r\n")
     assert drawn.endswith("12:00:00  Ctrl-C ends\x1b[J")

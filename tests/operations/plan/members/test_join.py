@@ -80,7 +80,7 @@ def test_data_that_this_stack_did_not_create_are_not_changed() -> None:
     assert "the data on m2 are from another bootstrap" in preview.words
 
 
-def test_data_on_a_data_volume_are_from_the_former_machine_and_are_archived() -> None:
+def test_data_on_a_data_volume_are_from_the_previous_machine_and_are_archived() -> None:
     _, wanted = confirmed()
     own = copy_with(wanted, members=tuple(copy_with(w, data_volume=True) for w in wanted.members))
     steps = plan_join(changed(newcomer(), "m2", data=True), own, "m2")

@@ -164,14 +164,14 @@ def test_the_data_of_a_removed_member_are_archived_after_a_killed_run() -> None:
     assert kinds(plan_leave(removed(seen, "m1"), wanted, "m1")) == [ArchiveData]
 
 
-def test_a_former_name_does_not_remove_the_member_that_now_has_its_peer_url() -> None:
+def test_a_previous_name_does_not_remove_the_member_that_now_has_its_peer_url() -> None:
     seen, wanted = confirmed()
     renamed = copy_with(wanted.target("m2"), name="n2")
-    former = copy_with(wanted, members=(wanted.target("m1"), renamed, wanted.target("m3")))
-    there = changed(seen, "m2", name="n2")  # the same host, under the former name
+    previous = copy_with(wanted, members=(wanted.target("m1"), renamed, wanted.target("m3")))
+    there = changed(seen, "m2", name="n2")  # the same host, under the previous name
     for told in (there, changed(there, "n2", **DOWN), without(there, "n2")):
-        assert plan_leave(told, former, "n2") == ()
-        assert why_nothing_to_leave(told, former, "n2") == (
+        assert plan_leave(told, previous, "n2") == ()
+        assert why_nothing_to_leave(told, previous, "n2") == (
             "n2 is not a member of the cluster: the member at https://192.0.2.2:2380 is m2"
         )
 

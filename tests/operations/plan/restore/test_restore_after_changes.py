@@ -59,7 +59,7 @@ def test_every_member_keeps_the_revision_with_which_it_was_healthy(revision: str
 
 @pytest.mark.slow
 @CHANGES
-def test_until_the_ports_open_the_refusal_names_the_way_back_and_it_leads_to_the_former_hosts(
+def test_until_the_ports_open_the_refusal_names_the_way_back_and_it_leads_to_the_previous_hosts(
     revision: str, pause: int
 ) -> None:
     start = changed(revision, pause)
@@ -91,12 +91,12 @@ def test_a_reinstalled_host_gets_the_configured_revision_and_then_the_corrected_
     stuck = as_far_as_possible(changed("refused").put(3, **Host()._asdict()))
     assert revisions(stuck) == ["plain", "plain", None]
     assert revisions(finished(asking(stuck, "plain"))) == ["plain"] * 3
-    former = aborted(stuck)
-    assert former.quorum
-    assert (former.hosts[2].data, former.hosts[2].identity, former.hosts[2].wanted) == (None, None, False)
+    previous = aborted(stuck)
+    assert previous.quorum
+    assert (previous.hosts[2].data, previous.hosts[2].identity, previous.hosts[2].wanted) == (None, None, False)
 
 
-def test_a_restore_is_not_given_up_if_former_data_were_deleted() -> None:
+def test_a_restore_is_not_given_up_if_previous_data_were_deleted() -> None:
     stuck = as_far_as_possible(changed("refused").put(3, **Host()._asdict()))
     stuck = stuck.put(1, restore=stuck.hosts[0].restore._replace(aside=None))
-    assert "cannot be given up: the former data of m1 do not exist any more. Run:" in aborting(stuck).words
+    assert "cannot be given up: the previous data of m1 do not exist any more. Run:" in aborting(stuck).words

@@ -81,8 +81,8 @@ def test_the_consent_stays_in_the_configuration_without_any_effect() -> None:
     assert "another cluster, c1" in words(seen, consent(copy_with(wanted, known_cluster="c3")))
 
 
-def test_a_lost_host_that_returns_with_its_former_data_is_named_in_every_refusal() -> None:
-    """The others were restored by this program, which recorded the former ID on them."""
+def test_a_lost_host_that_returns_with_its_previous_data_is_named_in_every_refusal() -> None:
+    """The others were restored by this program, which recorded the previous ID on them."""
     seen, wanted = restored("m1")
     identity, status = seen["m1"].identity, seen["m1"].status
     assert identity

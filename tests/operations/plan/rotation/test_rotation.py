@@ -53,7 +53,7 @@ def test_clients_have_time_for_their_new_files_unless_a_key_was_stolen() -> None
             assert now.trust("client") == Trust(signs=now.generation, trusted=(now.generation,))
 
 
-def test_the_former_authority_is_dropped_only_after_a_search_that_found_no_client() -> None:
+def test_the_previous_authority_is_dropped_only_after_a_search_that_found_no_client() -> None:
     for last in {last for last, _ in states() if not last.revoked}:
         now = next_phase(last, last.generation, revoked=False)
         assert isinstance(now, Rotation)

@@ -30,12 +30,12 @@ def test_only_the_complete_snapshot_stays_and_files_of_a_killed_run_are_deleted(
 
 
 @pytest.mark.parametrize("damage", DAMAGES)
-def test_a_damaged_snapshot_is_refused_and_the_former_one_stays(place: Place, damage: Damage) -> None:
-    place.upload("snapshots/before.db", "former")
+def test_a_damaged_snapshot_is_refused_and_the_previous_one_stays(place: Place, damage: Damage) -> None:
+    place.upload("snapshots/before.db", "previous")
     done = kept(place, damage(snapshot_file()))
     assert done.returncode == 66
     assert "the checksum of the new snapshot is wrong" in done.stderr
-    assert [path.read_text() for path in (place.root / "snapshots").iterdir()] == ["former"]
+    assert [path.read_text() for path in (place.root / "snapshots").iterdir()] == ["previous"]
 
 
 def test_the_space_that_a_killed_run_uses_counts_as_free_because_the_next_snapshot_deletes_its_files(

@@ -45,11 +45,11 @@ class Place:
 
     def __init__(self, root: Path) -> None:
         self.root = root
-        for credentials in ("former", "current"):
+        for credentials in ("previous", "current"):
             (self.credentials(credentials)).mkdir(parents=True)
             (root / "revisions" / credentials).mkdir(parents=True)
             (root / "revisions" / credentials / "ssl").symlink_to(f"../../credentials/{credentials}")
-        (root / "proved").symlink_to("revisions/former")
+        (root / "proved").symlink_to("revisions/previous")
         (root / "current").symlink_to("revisions/current")
 
     def credentials(self, which: str) -> Path:
@@ -91,7 +91,7 @@ class Place:
 def place(tmp_path: Path) -> Place:
     """A member with good renewed certificates."""
     made = Place(tmp_path)
-    for which in ("former", "current"):
+    for which in ("previous", "current"):
         for name in FILES:
             made.write(which, name, AUTHORITIES)
     return made
@@ -101,8 +101,8 @@ def test_served_renewed_certificates_are_recognised(place: Place) -> None:
     assert place.told() == [("client", True, ""), ("peer", True, "")]
 
 
-def test_served_former_certificates_are_recognised(place: Place) -> None:
-    assert place.told(served="former") == [("client", False, ""), ("peer", False, "")]
+def test_served_previous_certificates_are_recognised(place: Place) -> None:
+    assert place.told(served="previous") == [("client", False, ""), ("peer", False, "")]
 
 
 def test_expired_and_untrusted_certificates_have_an_error_text(place: Place) -> None:

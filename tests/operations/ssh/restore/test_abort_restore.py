@@ -47,7 +47,7 @@ class Member(Place):
         self.run("mark_last_good", REVISION="one")
         self.upload("identity.json", json.dumps({"token": "t1"}))
         if data:
-            self.upload("data/member/wal/0.wal", "former")
+            self.upload("data/member/wal/0.wal", "previous")
         self.before = self.files()
         self.upload("restore/prepared.json", json.dumps({"token": "t2"}))
         self.upload("data/restored-t2/member/wal/0.wal", "restored")
@@ -78,7 +78,7 @@ class Member(Place):
     def abort(self) -> Iterator[subprocess.CompletedProcess[str]]:
         if (self.root / "restore/begun.json").exists():
             yield self.run("begin_abort", TOKEN="t2")
-            yield self.run("return_former_data", TOKEN="t2")
+            yield self.run("return_previous_data", TOKEN="t2")
             yield self.run("finish_abort", **CLOSED)
 
 
@@ -117,7 +117,7 @@ def test_giving_up_is_killed_anywhere_and_goes_on(tmp_path: Path) -> None:
     assert call > 5
 
 
-def test_restored_data_never_get_the_former_identity(tmp_path: Path) -> None:
+def test_restored_data_never_get_the_previous_identity(tmp_path: Path) -> None:
     member = Member(tmp_path / "host")
     assert succeeds(member.restore())
     shutil.rmtree(member.root / "data/before-t2")

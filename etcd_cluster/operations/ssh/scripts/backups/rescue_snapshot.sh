@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Saves a snapshot of a member that does not answer, and prints its path. Starts a copy of the data
-# as a cluster of one member, in a sandbox without network: the last writes of the former cluster
+# as a cluster of one member, in a sandbox without network: the last writes of the previous cluster
 # can be missing. The data of the member do not change, and its etcd stops only while they are
 # copied. Needs NAME of the member, and SECONDS_EACH.
 source "$LIBRARY/checksums.sh"

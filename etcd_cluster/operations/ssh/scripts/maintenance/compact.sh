@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Removes the former values of all keys, and waits until this member has freed their space. etcd
+# Removes the previous values of all keys, and waits until this member has freed their space. etcd
 # also waits if another member has asked for the same compaction before. Needs ENDPOINT, REVISION,
 # SECONDS_EACH.
 source "$LIBRARY/etcdctl.sh"

@@ -48,7 +48,7 @@ ask_member() {
   if compgen -G "$ROOT/data/member/snap/db.tmp.*" >/dev/null; then report defragmenting yes; fi
   ask status endpoint status &
   ask members member list &
-  if [[ -n "$former" && "$certificates" != "$former" ]]; then served_certificates >"$scratch/served" & fi
+  if [[ -n "$previous" && "$certificates" != "$previous" ]]; then served_certificates >"$scratch/served" & fi
   wait
   # If etcdctl gets no connection, it reports only a timeout. So look for the reason here.
   if [[ ! -s "$scratch/status" ]]; then
@@ -139,7 +139,7 @@ if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
 fi
 process=0 running="" stage="" has_wrong_owner="" missing=""
 current="" release="" certificates=""
-last_good="" last_good_release="" former=""
+last_good="" last_good_release="" previous=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
 links=("$ROOT"/{current,proved}{,/bin,/ssl})
 directories=("$ROOT"/{data,data/member,current/ssl}/.)
@@ -151,7 +151,7 @@ while read -r place owner target; do
     "$ROOT/current/ssl") certificates=$target ;;
     "$ROOT/proved") last_good=$target ;;
     "$ROOT/proved/bin") last_good_release=$target ;;
-    "$ROOT/proved/ssl") former=$target ;;
+    "$ROOT/proved/ssl") previous=$target ;;
     # A process that was just forked still has another working directory.
     *) if [[ "$target" == "$REAL/revisions/"* ]]; then running=${target##*/}; fi ;;
   esac

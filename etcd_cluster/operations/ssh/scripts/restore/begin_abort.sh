@@ -11,7 +11,7 @@ lock
 grep -qsxE 'possible|begun|returned' "$undo/state" || fault 65 abort_impossible
 if [[ "$(<"$undo/state")" == possible ]]; then
   mount_data
-  # Somebody has deleted the former data. The restored ones must not start with the former identity.
+  # Somebody has deleted the previous data. The restored ones must not start with the previous identity.
   if has_lost_former_data "$TOKEN"; then rm "$undo/had_data"; fi
   put_file "$undo/state" <<<begun
   sync_files "$undo"

@@ -10,7 +10,7 @@ source "$LIBRARY/sync.sh"
 
 undo="$ROOT/restore/undo"
 
-save_former_state() { # everything that the restore changes, except the data
+save_previous_state() { # everything that the restore changes, except the data
   local file
   rm -rf "$undo"
   mkdir "$undo"
@@ -27,7 +27,7 @@ save_former_state() { # everything that the restore changes, except the data
 
 lock
 if [[ -e "$ROOT/restore/prepared.json" ]]; then
-  [[ -e "$ROOT/restore/begun.json" ]] || save_former_state
+  [[ -e "$ROOT/restore/begun.json" ]] || save_previous_state
   mv -fT "$ROOT/restore/prepared.json" "$ROOT/restore/begun.json"
   sync_files "$ROOT/restore"
 fi

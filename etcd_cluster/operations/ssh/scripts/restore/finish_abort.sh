@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Loads the former firewall, starts etcd if it ran before the restore, and deletes the files of the
+# Loads the previous firewall, starts etcd if it ran before the restore, and deletes the files of the
 # restore. Needs what firewall.sh needs, for a host that had no firewall.
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/locks.sh"
@@ -8,7 +8,7 @@ source "$LIBRARY/units.sh"
 
 undo="$ROOT/restore/undo"
 lock
-grep -qsx returned "$undo/state" || fault 65 former_data_not_back
+grep -qsx returned "$undo/state" || fault 65 previous_data_not_back
 # shellcheck disable=SC2034  # used by update_firewall
 if [[ -e "$undo/firewall.nft" && -e "$undo/endpoints" ]]; then
   FIREWALL=$(<"$undo/firewall.nft")

@@ -28,7 +28,7 @@ require_revision() {
   done
 }
 
-# `auth disable` sets the same byte, but needs the user root of the former cluster.
+# `auth disable` sets the same byte, but needs the user root of the previous cluster.
 switch_authentication() { # 0 or 1
   ((AUTH_SWITCH)) && [[ -e "$snapshot" ]] || return 0
   printf %b "\\0$1" | dd of="$snapshot" bs=1 seek="$AUTH_SWITCH" conv=notrunc status=none

@@ -10,15 +10,15 @@ source "$LIBRARY/revisions.sh"
 source "$LIBRARY/sync.sh"
 
 lock
-restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
+restored="$ROOT/data/restored-$TOKEN" previous="$ROOT/data/before-$TOKEN"
 [[ -e "$ROOT/restore/begun.json" ]] || fault 65 restore_not_begun
 ! systemctl is-active --quiet etcd.service || fault 65 started_during_restore
 [[ -e "$restored" ]] || fault 65 restored_data_deleted path="$restored"
 if [[ -e "$restored/member" ]]; then
   open_directory PREPARED "$(realpath "$ROOT/data")/${restored##*/}"
   if [[ -e "$ROOT/data/member" ]]; then
-    [[ ! -e "$former" ]] || fault 66 former_data_exist path="$former"
-    mv -T "$ROOT/data/member" "$former"
+    [[ ! -e "$previous" ]] || fault 66 previous_data_exist path="$previous"
+    mv -T "$ROOT/data/member" "$previous"
   fi
   mv -T "$PREPARED/member" "$ROOT/data/member"
 fi

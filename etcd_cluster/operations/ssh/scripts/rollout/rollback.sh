@@ -6,7 +6,7 @@ source "$LIBRARY/revisions.sh"
 source "$LIBRARY/service.sh"
 
 lock
-former="$ROOT/revisions/$REVISION"
-[[ -d "$former" ]] || fault 66 revision_deleted revision="$REVISION"
+previous="$ROOT/revisions/$REVISION"
+[[ -d "$previous" ]] || fault 66 revision_deleted revision="$REVISION"
 activate_existing "$REVISION"
 [[ "$RESTARTED" != yes ]] || restart_etcd

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# After drop_former.sh: the member sends the chain to the former authority again, and still accepts
-# only certificates of the new one. etcd reads this file at each handshake. Needs FORMER and
-# CREDENTIALS, like drop_former.sh.
+# After drop_previous.sh: the member sends the chain to the previous authority again, and still accepts
+# only certificates of the new one. etcd reads this file at each handshake. Needs PREVIOUS and
+# CREDENTIALS, like drop_previous.sh.
 source "$LIBRARY/credentials.sh"
 source "$LIBRARY/locks.sh"
 
@@ -10,7 +10,7 @@ made="$ROOT/credentials/$CREDENTIALS"
 stage=$(mktemp -d "$ROOT/credentials/.incoming.XXXXXX")
 trap 'rm -rf "$stage"' EXIT
 for file in server.key server.crt; do # an adopted member has no chain, and serves its former pair
-  copy_credential "$ROOT/credentials/$FORMER/$file" "$stage/$file"
+  copy_credential "$ROOT/credentials/$PREVIOUS/$file" "$stage/$file"
 done
 mv -f -t "$made" "$stage"/server.{key,crt}
 write_sums "$made"

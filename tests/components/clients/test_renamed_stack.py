@@ -12,7 +12,7 @@ import pytest
 
 from etcd_cluster.components import operation
 from etcd_cluster.components.clients import files as client_files
-from etcd_cluster.components.clients import renamed_stack as former_names
+from etcd_cluster.components.clients import renamed_stack as previous_names
 from etcd_cluster.components.outputs import recovery_sheet
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.config.parse import parse
@@ -65,10 +65,10 @@ def pages() -> dict[str, str]:
 
 
 def clear(cluster: str = "") -> None:
-    former_names.clear_folders("new", own_files(cluster), SPEC, "own")
+    previous_names.clear_folders("new", own_files(cluster), SPEC, "own")
 
 
-def test_nothing_stays_under_the_former_name() -> None:
+def test_nothing_stays_under_the_previous_name() -> None:
     for stack in ("old", "new"):
         write_client(f".clients/{stack}/admin")
         write(f".recovery/{stack}/recovery.md", page())
@@ -95,7 +95,7 @@ def test_the_only_copy_of_a_password_is_kept_and_replaces_no_other_page() -> Non
 
 
 @pytest.mark.parametrize("theirs", [page("another"), page(address="192.0.2.99")], ids=["password", "hosts"])
-def test_a_new_stack_with_the_former_name_keeps_its_files_but_not_those_that_it_has_moved_away(theirs: str) -> None:
+def test_a_new_stack_with_the_previous_name_keeps_its_files_but_not_those_that_it_has_moved_away(theirs: str) -> None:
     write_client(".clients/old/admin", "theirs")
     write(".recovery/old/recovery.md", theirs)
     write_client(".recovery/old/clients-20260101T000000Z/admin")
@@ -115,7 +115,7 @@ def test_snapshots_stay_with_a_warning_because_nothing_shows_whose_they_are(monk
     assert [warning.startswith(".recovery/old still has snapshots") for warning in warnings] == [True]
 
 
-def test_a_former_name_that_is_the_same_folder_loses_nothing() -> None:
+def test_a_previous_name_that_is_the_same_folder_loses_nothing() -> None:
     write_client(".clients/new/admin")
     write(".recovery/new/recovery.md", page())
     for folder in (".clients", ".recovery"):
@@ -138,7 +138,7 @@ def after_run(stack: str, ca: str, **recorded: Any) -> ClientFiles:
     return asyncio.run(resolve())
 
 
-def test_the_stack_keeps_its_former_names_and_authorities_for_the_files_of_colleagues() -> None:
+def test_the_stack_keeps_its_previous_names_and_authorities_for_the_files_of_colleagues() -> None:
     released = {"client_files": "", "rollout": json.dumps({"stack": "acme/etcd/first"})}
     second = after_run("second", "g1", **released)
     third = after_run("third", "g2", client_files=second.model_dump_json())

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Deletes the restored data, and gives the member its former data, identity and revision. Each line
+# Deletes the restored data, and gives the member its previous data, identity and revision. Each line
 # can be done already. Starts nothing. Needs TOKEN.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
@@ -7,14 +7,14 @@ source "$LIBRARY/locks.sh"
 source "$LIBRARY/revisions.sh"
 source "$LIBRARY/sync.sh"
 
-undo="$ROOT/restore/undo" restored="$ROOT/data/restored-$TOKEN" former="$ROOT/data/before-$TOKEN"
+undo="$ROOT/restore/undo" restored="$ROOT/data/restored-$TOKEN" previous="$ROOT/data/before-$TOKEN"
 
 return_data() {
-  # If the host had data and they are not in $former, they were never moved, or they are back
+  # If the host had data and they are not in $previous, they were never moved, or they are back
   # already.
-  [[ -e "$former" || ! -e "$undo/had_data" ]] || return 0
+  [[ -e "$previous" || ! -e "$undo/had_data" ]] || return 0
   [[ -e "$restored/member" ]] || rm -rf "$ROOT/data/member"
-  [[ ! -e "$former" ]] || mv -T "$former" "$ROOT/data/member"
+  [[ ! -e "$previous" ]] || mv -T "$previous" "$ROOT/data/member"
   sync_files "$ROOT/data"
 }
 

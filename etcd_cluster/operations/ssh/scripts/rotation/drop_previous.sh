@@ -1,13 +1,13 @@
 # shellcheck shell=bash
-# Restarts the member without the former certificate authorities, with a copy of its credentials.
-# Needs FORMER, the credentials to copy, and REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART.
+# Restarts the member without the previous certificate authorities, with a copy of its credentials.
+# Needs PREVIOUS, the credentials to copy, and REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART.
 source "$LIBRARY/credentials.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/revisions.sh"
 source "$LIBRARY/service.sh"
 
 lock
-from="$ROOT/credentials/$FORMER" made="$ROOT/credentials/$CREDENTIALS"
+from="$ROOT/credentials/$PREVIOUS" made="$ROOT/credentials/$CREDENTIALS"
 [[ -d "$from" ]] || fault 66 not_uploaded path="$from"
 copy_credentials "$from" "$made"
 bundles=(peer-ca.crt client-ca.crt)

@@ -1,4 +1,4 @@
-"""The search for clients that still need the former authority, before all members drop it."""
+"""The search for clients that still need the previous authority, before all members drop it."""
 
 import asyncio
 import json
@@ -13,7 +13,7 @@ from cryptography import x509
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
-from etcd_cluster.operations.commands.converge.former_clients import with_former_clients
+from etcd_cluster.operations.commands.converge.previous_clients import with_previous_clients
 from etcd_cluster.operations.errors import NotHealthyError, RefusalError, StoppedError, UnreachableError
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.rejections import OWN_TEST
@@ -26,12 +26,12 @@ from tests.operations.world import KilledError, World, world
 UNKNOWN = "tls: failed to verify certificate: x509: certificate signed by unknown authority"
 NONE, DISTRUST = "tls: client didn't provide a certificate", "remote error: tls: bad certificate"
 ALL = ("m1", "m2", "m3")  # m1 is the leader
-ALWAYS, FORMER, OTHER = "192.0.2.7", "192.0.2.8", "192.0.2.9"
+ALWAYS, PREVIOUS, OTHER = "192.0.2.7", "192.0.2.8", "192.0.2.9"
 
 
 @dataclass(frozen=True)
 class Client:
-    """A client, and the errors that a member without the former authority logs about it; empty: it is accepted."""
+    """A client, and the errors that a member without the previous authority logs about it; empty: it is accepted."""
 
     address: str
     error: str = ""
@@ -42,17 +42,17 @@ class Client:
 
 @dataclass
 class Trusting(World):
-    """Its members always refuse ALWAYS. Clients reach a member without the former authority 20 s after its start."""
+    """Its members always refuse ALWAYS. Clients reach a member without the previous authority 20 s after its start."""
 
     clients: tuple[Client, ...] = ()
     always: str = "x509: certificate has expired"
-    without: list[str] = field(default_factory=list)  # members that ran without the former authority
+    without: list[str] = field(default_factory=list)  # members that ran without the previous authority
     chained: set[str] = field(default_factory=set)
     handshakes: int = 0
     logged_handshakes: int = 1000  # after them, the journal gets no new lines
     unread: int = 0  # how often the journal cannot be read, after it has shown the first handshake
 
-    def _drop_former(self, name: str, machine: Machine, values: dict[str, str]) -> None:
+    def _drop_previous(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         assert {one.current for one in self.machines.values()} == {revision().id}, "a member had other changes"
         assert self.leader() != name or len(self.machines) == 1, "the leader restarts"
         self.without.append(name)
@@ -100,7 +100,7 @@ def checked(place: Trusting) -> dict[str, Any]:
     place.wanted = copy_with(place.wanted, renewal=Rotation(generation=2, phase="check", quiet=60))
 
     async def rollout() -> str:
-        return await with_former_clients(await converge(place.wanted, place), place.wanted, place)
+        return await with_previous_clients(await converge(place.wanted, place), place.wanted, place)
 
     result: dict[str, Any] = json.loads(asyncio.run(rollout()))
     return result
@@ -117,7 +117,7 @@ def as_before(place: Trusting) -> bool:
     return all(one.running == one.current == one.last_good == revision().id for one in place.machines.values())
 
 
-def test_the_check_passes_after_each_member_has_run_without_the_former_authority(
+def test_the_check_passes_after_each_member_has_run_without_the_previous_authority(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     place = cluster(Client(OTHER), Client("127.0.0.1", members=("m3",)))
@@ -128,7 +128,7 @@ def test_the_check_passes_after_each_member_has_run_without_the_former_authority
     assert as_before(place)
 
 
-@pytest.mark.parametrize("address", [FORMER, ALWAYS])
+@pytest.mark.parametrize("address", [PREVIOUS, ALWAYS])
 @pytest.mark.parametrize(("error", "reason"), [(UNKNOWN, "unknown authority"), (NONE, "sends no certificate")])
 def test_a_client_of_all_members_is_named_after_only_one_of_them_has_refused_it(
     address: str, error: str, reason: str, capsys: pytest.CaptureFixture[str]
@@ -144,11 +144,11 @@ def test_a_client_of_all_members_is_named_after_only_one_of_them_has_refused_it(
 
 
 @pytest.mark.parametrize("member", ALL)
-@pytest.mark.parametrize("neighbour", [FORMER, OTHER])
+@pytest.mark.parametrize("neighbour", [PREVIOUS, OTHER])
 def test_a_client_that_knows_only_one_member_is_named_also_beside_a_good_one(member: str, neighbour: str) -> None:
-    place = cluster(Client(FORMER, UNKNOWN, members=(member,)), Client(neighbour))
+    place = cluster(Client(PREVIOUS, UNKNOWN, members=(member,)), Client(neighbour))
     [line] = checked(place)["refused"]
-    assert line.startswith(f"{FORMER}, at {member}: ")
+    assert line.startswith(f"{PREVIOUS}, at {member}: ")
     assert as_before(place)
 
 
@@ -160,14 +160,14 @@ def test_one_check_names_the_clients_of_all_members() -> None:
 
 @pytest.mark.parametrize(("with_chain", "advice"), [("", "it has its new certificate"), (UNKNOWN, "Give it its new")])
 def test_a_client_that_lacks_only_a_restart_is_told_from_one_without_its_files(with_chain: str, advice: str) -> None:
-    [line] = checked(cluster(Client(FORMER, DISTRUST, with_chain)))["refused"]
+    [line] = checked(cluster(Client(PREVIOUS, DISTRUST, with_chain)))["refused"]
     assert advice in line
     assert "restart it" in line.lower()
 
 
 def test_a_client_that_does_not_come_back_fails_the_check_without_a_line_in_the_journal() -> None:
-    [line] = checked(cluster(Client(FORMER, "EOF", members=("m3",), is_logged=False)))["refused"]
-    assert line.startswith(f"{FORMER}, at m3: it was connected before the check, and did not connect again")
+    [line] = checked(cluster(Client(PREVIOUS, "EOF", members=("m3",), is_logged=False)))["refused"]
+    assert line.startswith(f"{PREVIOUS}, at m3: it was connected before the check, and did not connect again")
 
 
 def test_a_probe_without_a_certificate_does_not_fail_the_check_and_hides_no_client_at_its_address() -> None:
@@ -191,7 +191,7 @@ def test_a_journal_that_does_not_show_a_refused_handshake_before_and_after_fails
 
 
 @pytest.mark.parametrize("size", [1, 3])
-def test_pause_after_leaves_no_member_without_the_former_authority(size: int) -> None:
+def test_pause_after_leaves_no_member_without_the_previous_authority(size: int) -> None:
     place = cluster(size=size)
     place.wanted = copy_with(place.wanted, pause_after=1)
     assert checked(place)["refused"] == []
@@ -201,7 +201,7 @@ def test_pause_after_leaves_no_member_without_the_former_authority(size: int) ->
 @pytest.mark.slow
 def test_the_next_run_brings_the_member_back_after_a_killed_one() -> None:
     for cut in range(1, 200, 3):
-        place = cluster(Client(FORMER, UNKNOWN))
+        place = cluster(Client(PREVIOUS, UNKNOWN))
         place.cut = 2 * place.changes + cut
         try:
             checked(place)
@@ -214,7 +214,7 @@ def test_the_next_run_brings_the_member_back_after_a_killed_one() -> None:
     assert cut > 4, "no run was killed in the middle of the search"
 
 
-def test_a_member_that_is_not_healthy_without_the_former_authority_gets_it_back() -> None:
+def test_a_member_that_is_not_healthy_without_the_previous_authority_gets_it_back() -> None:
     place = cluster()
     place.expired = {f"{revision().credentials}-new"}
     with pytest.raises(NotHealthyError):
@@ -223,14 +223,14 @@ def test_a_member_that_is_not_healthy_without_the_former_authority_gets_it_back(
 
 
 def test_the_search_goes_on_after_a_broken_connection() -> None:
-    place = cluster(Client(FORMER, UNKNOWN))
+    place = cluster(Client(PREVIOUS, UNKNOWN))
     place.unread = 2
     [line] = checked(place)["refused"]
-    assert line.startswith(f"{FORMER}, at m2: certificate signed by unknown authority")
+    assert line.startswith(f"{PREVIOUS}, at m2: certificate signed by unknown authority")
     assert as_before(place)
 
 
-def test_a_member_whose_journal_cannot_be_read_gets_the_former_authority_back() -> None:
+def test_a_member_whose_journal_cannot_be_read_gets_the_previous_authority_back() -> None:
     place = cluster()
     place.unread = 1000
     with pytest.raises(UnreachableError):
@@ -258,7 +258,7 @@ def test_a_member_that_cannot_refuse_clients_does_not_end_the_search(
     assert place.without[1:] == ["broken"]
 
 
-def test_an_interrupt_ends_the_search_and_the_member_gets_the_former_authority_back(
+def test_an_interrupt_ends_the_search_and_the_member_gets_the_previous_authority_back(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     place, sleep = cluster(), World.sleep
@@ -289,7 +289,7 @@ def test_the_copy_of_the_credentials_has_only_the_new_authority_and_no_chain(tmp
     place.bootstrap("one", "s")
     made = {"REVISION": "two", "SETTINGS": "s", "CREDENTIALS": "c-new", "RELEASE": "1", "RESTART": "r-new"}
     for _ in range(2):
-        assert place.run("drop_former", FORMER="c", **made).stderr == ""
+        assert place.run("drop_previous", PREVIOUS="c", **made).stderr == ""
     copy = place.root / "current/ssl"
     assert (copy / "peer-ca.crt").read_text() == (copy / "client-ca.crt").read_text() == new
     assert (copy / "server.crt").read_text() == leaf
@@ -298,6 +298,6 @@ def test_the_copy_of_the_credentials_has_only_the_new_authority_and_no_chain(tmp
     assert (place.root / "cfg/etcd.yml").read_text().startswith('log-level: "warn"\n')
     assert (place.root / "revisions/one/cfg/etcd.yml").read_text().startswith('log-level: "error"\n')
 
-    assert place.run("serve_chain", FORMER="c", **made).stderr == ""
+    assert place.run("serve_chain", PREVIOUS="c", **made).stderr == ""
     assert (copy / "server.crt").read_text() == leaf + new
     assert (copy / "client-ca.crt").read_text() == new

@@ -1,4 +1,4 @@
-"""Finds clients that still need the former certificate authority, before all members drop it.
+"""Finds clients that still need the previous certificate authority, before all members drop it.
 
 One member after the other runs without it for some time. Its journal names the clients that it
 refuses, and its connections those that it accepts. After that, the plan finds that the revision of
@@ -60,7 +60,7 @@ JOURNAL = 10.0  # until the journal must have a line
 EVERY = 60.0  # between two progress lines
 
 
-async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> str:
+async def with_previous_clients(result: str, desired: Desired, hosts: Hosts) -> str:
     """The result of `converge`; in the phase `check` with the lists `refused` and `accepted`."""
     outcome = json.loads(result)
     rotation = desired.renewal
@@ -88,7 +88,7 @@ async def with_former_clients(result: str, desired: Desired, hosts: Hosts) -> st
 async def _try_members(
     seen: Observation, desired: Desired, quiet: float, hosts: Hosts
 ) -> list[Trial]:
-    """Runs one member after the other without the former authority, the leader last."""
+    """Runs one member after the other without the previous authority, the leader last."""
     names = sorted(seen.reached, key=lambda name: (seen[name].is_leader, name))
     names += sorted(seen.why_unreachable)  # their trial fails: a check without them must not pass
     interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))
@@ -125,14 +125,14 @@ async def _read_refused_clients(
 async def _try_member(
     trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> None:
-    """Restarts the member without the former authority, and writes what it reports into `trial`."""
+    """Restarts the member without the previous authority, and writes its reports into `trial`."""
     name = trial.member
     await _move_leadership(name, desired, hosts)
     print_progress(
-        f"restart {name} without the former authority, "
+        f"restart {name} without the previous authority, "
         f"then wait {seconds:.0f} s for clients that it refuses"
     )
-    await hosts.run(name, _trial_script("drop_former", desired.target(name).revision))
+    await hosts.run(name, _trial_script("drop_previous", desired.target(name).revision))
     await wait_healthy(desired, hosts, "step")
     await _test_journal(trial, desired, hosts)
     if not trial.has_journal:
@@ -255,4 +255,4 @@ def _trial_script(name: str, revision: Revision) -> Script:
     trial = copy_with(
         revision, credentials=f"{revision.credentials}-new", restart=f"{revision.restart}-new"
     )
-    return Script(name, {"FORMER": revision.credentials, **trial.variables})
+    return Script(name, {"PREVIOUS": revision.credentials, **trial.variables})
