@@ -70,7 +70,7 @@ class AccessInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class RevisionInput(InputRecord):
-    """Becomes a `Revision`."""
+    """Becomes a `FileSet`."""
 
     release: str
     settings: pulumi.Input[str]
@@ -282,7 +282,7 @@ def _backup_programs(spec: ClusterSpec) -> list[str]:
 
 
 def member_input(host: SshTarget) -> MemberInput:
-    """The member on this host, without its revision. It has the same login as uploads."""
+    """The member on this host, without its file set. It has the same login as uploads."""
     return MemberInput(
         name=host.name,
         address=host.address if host.member_address is None else host.member_address,

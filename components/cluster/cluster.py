@@ -258,11 +258,11 @@ def _rollout_input(
 
 def _member_input(files: MemberFiles, rotation: Rotation) -> MemberInput:
     """The host of an adopted member adds the former certificates to the installed credentials."""
-    revision = files.desired.revision
-    if revision is None or not rotation.serves_adopted:
+    file_set = files.desired.revision
+    if file_set is None or not rotation.serves_adopted:
         return files.desired
-    credentials = pulumi.Output.concat(revision.credentials, WITH_FORMER)
-    return replace(files.desired, revision=replace(revision, credentials=credentials))
+    credentials = pulumi.Output.concat(file_set.credentials, WITH_FORMER)
+    return replace(files.desired, revision=replace(file_set, credentials=credentials))
 
 
 def _with_names(member: MemberInput, spec: ClusterSpec) -> MemberInput:

@@ -175,7 +175,7 @@ def print_preview(
     """
     desired = copy_with(result.desired, known_cluster=known_cluster)
     print_warnings(result)
-    # Pulumi installs the desired revisions before the plan starts.
+    # Pulumi installs the desired file sets before the plan starts.
     complete_hosts = [copy_with(host, missing=()) for host in result.observation.hosts]
     seen = result.observation.with_hosts(*complete_hosts)
     with own_advice(desired):

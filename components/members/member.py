@@ -37,9 +37,9 @@ class SharedInputs:
 
 
 class MemberFiles(Component):
-    """The release, settings and credentials of a member, which together are a revision."""
+    """The release, settings and credentials of a member, which together are a file set."""
 
-    desired: MemberInput  # with this revision
+    desired: MemberInput  # with this file set
     not_after: dict[str, pulumi.Output[str]]
     resources: list[pulumi.Input[pulumi.Resource]]
     installed: HostInstallation
@@ -115,15 +115,15 @@ class MemberFiles(Component):
             )
 
         install = installed.register(f"{name}-install", register)
-        revision = _revision(spec, host.name, settings, credentials)
-        self.desired = replace(member_input(host), revision=revision)
+        file_set = _file_set(spec, host.name, settings, credentials)
+        self.desired = replace(member_input(host), revision=file_set)
         self.not_after = credentials.not_after
         self.resources = [*uploads, install]
         self.installed = installed
         self.register_outputs({})
 
 
-def _revision(
+def _file_set(
     spec: ClusterSpec, member: str, settings: SettingsFiles, credentials: Credentials
 ) -> RevisionInput:
     release = spec.release.store

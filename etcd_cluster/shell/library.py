@@ -2,7 +2,7 @@
 
 A script names each part that it uses in a line `source "$LIBRARY/PART.sh"`. No host has such a
 folder: the line is replaced with the part before the script leaves this machine. So an installed
-program needs no file of another revision, and still works after a rollback.
+program needs no file of another file set, and still works after a rollback.
 """
 
 import re

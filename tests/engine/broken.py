@@ -1,4 +1,4 @@
-"""Rolls broken revisions out to a running cluster, with the command that `pulumi up` uses for the rollout."""
+"""Rolls broken file sets out to a running cluster, with the command that `pulumi up` uses for the rollout."""
 
 import json
 import re
@@ -52,7 +52,7 @@ class Breakable:
     def with_changed_copy(
         self, desired: DesiredState, part: str, name: str, change: Change, *, restarts: bool = False
     ) -> DesiredState:
-        """The same desired state with another revision: a changed copy of one part of the current revision."""
+        """The same desired state with another file set: a changed copy of one part of the current file set."""
         store = f"/opt/etcd/{STORES[part]}"
         members = []
         for member in desired["members"]:
@@ -60,8 +60,8 @@ class Breakable:
             copy = f"rm -rf {store}/{name} && cp -a {current} {store}/{name} && cd {store}/{name}"
             commands = change if isinstance(change, str) else change(member["address"])
             self.machines.run(member["name"], f"{copy} && {commands}")
-            revision = member["revision"] | {part: name} | ({"restart": name} if restarts else {})
-            members.append(member | {"revision": revision})
+            file_set = member["revision"] | {part: name} | ({"restart": name} if restarts else {})
+            members.append(member | {"revision": file_set})
         return desired | {"members": members}
 
     def with_credentials(
@@ -109,7 +109,7 @@ class Breakable:
         return {name: self.machines.run(name, command).strip() for name in names or self.names}
 
     def current(self) -> dict[str, str]:
-        """The revision that each member uses at its next start."""
+        """The file set that each member uses at its next start."""
         return {name: self.machines.run(name, "readlink /opt/etcd/current").strip() for name in self.names}
 
 

@@ -44,17 +44,17 @@ def wanted(cluster: Breakable) -> DesiredState:
 
 
 def expect_rollback(cluster: Breakable, bad: DesiredState, *, restarted: bool = True) -> str:
-    """Rolls out a bad revision, and returns the output. The first member must be rolled back, the others unchanged."""
-    before, revisions = cluster.starts(), cluster.current()
+    """Rolls out a bad file set, and returns the output. The first member must be rolled back, the others unchanged."""
+    before, file_sets = cluster.starts(), cluster.current()
     code, output = cluster.converge(bad)
     assert code == 1, output
     [name] = re.findall(r"\ds  (?:restart|update) (m\d)", output)
-    previous = revisions[name].removeprefix("revisions/")
-    assert f"{name} was not healthy with its new revision:\n" in output, output
-    assert f"{name} was rolled back to revision {previous} and is healthy again." in output, output
+    previous = file_sets[name].removeprefix("revisions/")
+    assert f"{name} was not healthy with its new file set:\n" in output, output
+    assert f"{name} was rolled back to file set {previous} and is healthy again." in output, output
     assert "The remaining members were not changed.\nRemove the cause in the configuration" in output, output
     assert "Traceback" not in output
-    assert cluster.current() == revisions
+    assert cluster.current() == file_sets
     restarted_members = {one for one, start in cluster.starts().items() if start != before[one]}
     assert restarted_members == ({name} if restarted else set())
     return output
@@ -67,7 +67,7 @@ def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(c
         cluster.drop_in(name, REFUSES)
     failed = cluster.stack.run("up", "--yes")
     assert failed.code != 0
-    assert "was rolled back to revision" in failed.text
+    assert "was rolled back to file set" in failed.text
     assert "and is healthy again" in failed.text
     assert "result exit-code" in failed.text
     assert "Traceback" not in failed.text
@@ -80,7 +80,7 @@ def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(c
 
 def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     bad = cluster.with_changed_copy(wanted, "release", "3.6.18-torn", "truncate -s 1M etcd", restarts=True)
-    for name in cluster.names:  # as after a run that was killed before it recorded the revision
+    for name in cluster.names:  # as after a run that was killed before it recorded the file set
         cluster.machines.run(name, "cd /opt/etcd && cp -a current/. revisions/older && ln -sfT revisions/older proved")
     output = expect_rollback(cluster, bad)
     assert "etcd does not answer clients (unit activating/auto-restart" in output

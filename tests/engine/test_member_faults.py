@@ -67,7 +67,7 @@ def join_a_member_that_cannot_reach_its_peers_at_first(cluster: Stack, machines:
         assert {one["name"] for one in listed(machines) if not one.get("isLearner")} == {"m1", "m2", "m3"}
         # If etcd on m4 keeps running, m4 may join without the next run: it tries again every ten seconds.
         machines.run("m4", "systemctl stop etcd; nft delete table inet partition")
-        # With another revision, m4 starts again without data. The data of its first start are archived.
+        # With another file set, m4 starts again without data. The data of its first start are archived.
         cluster.set_key("settings.heartbeat_interval", "150ms")
         cluster.up()
         print(writer.finish())  # noqa: T201  the effect on clients

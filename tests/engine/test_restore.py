@@ -130,10 +130,10 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
 
     kill_restore(stack, machines, crashes, *spread)
     on_all(machines, "rm -r /opt/etcd/restore/undo")  # as the second release has left it
-    assert "The last good revision runs on m1, m2, m3" in restore(stack).stdout
+    assert "The last good file set runs on m1, m2, m3" in restore(stack).stdout
     assert value(machines, "later") == ""
 
-    assert "The last good revision starts on m1, m2, m3" in restore(stack, "--again").stderr
+    assert "The last good file set starts on m1, m2, m3" in restore(stack, "--again").stderr
     on_all(machines, "rm /run/systemd/system/etcd.service.d/refuses.conf; systemctl daemon-reload")
     stack.configure({"settings": {}})
     stack.up()

@@ -75,12 +75,12 @@ class Place:
         done.stderr = with_sentences(done.stderr.removeprefix(BEGUN))
         return done
 
-    def bootstrap(self, revision: str, settings: str, release: str = "1") -> subprocess.CompletedProcess[str]:
-        made = {"REVISION": revision, "SETTINGS": settings, "CREDENTIALS": "c", "RELEASE": release, "RESTART": "r"}
+    def bootstrap(self, file_set: str, settings: str, release: str = "1") -> subprocess.CompletedProcess[str]:
+        made = {"REVISION": file_set, "SETTINGS": settings, "CREDENTIALS": "c", "RELEASE": release, "RESTART": "r"}
         return self.run("bootstrap", INITIAL="initial: it's new\n", **CLUSTER_FILES, **made)
 
-    def start_learner(self, revision: str, settings: str) -> subprocess.CompletedProcess[str]:
-        made = {"REVISION": revision, "SETTINGS": settings, "CREDENTIALS": "c", "RELEASE": "1", "RESTART": "r"}
+    def start_learner(self, file_set: str, settings: str) -> subprocess.CompletedProcess[str]:
+        made = {"REVISION": file_set, "SETTINGS": settings, "CREDENTIALS": "c", "RELEASE": "1", "RESTART": "r"}
         return self.run("start_learner", INITIAL="initial: existing\n", **made)
 
     def update_firewall(self, **values: str) -> subprocess.CompletedProcess[str]:

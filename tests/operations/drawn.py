@@ -29,7 +29,7 @@ UNITS = [
         ("failed", "failed"),
     ]
 ]
-REVISIONS = [None, revision().id, revision("other").id]
+FILE_SETS = [None, revision().id, revision("other").id]
 
 
 class Draw:
@@ -84,9 +84,9 @@ def drawn_host(draw: Draw, wanted: Desired, name: str) -> ObservedHost | Unreach
         name=name,
         unit=draw.of(UNITS),
         journal="",
-        current=draw.of(REVISIONS),
-        last_good=draw.of(REVISIONS),
-        running=draw.of(REVISIONS),
+        current=draw.of(FILE_SETS),
+        last_good=draw.of(FILE_SETS),
+        running=draw.of(FILE_SETS),
         restart=draw.of([None, "3.6.16-plain", "3.6.16-other"]),
         identity=draw.maybe(lambda: Identity(cluster_id=draw.of(CLUSTERS), member_id=member_id, token=draw.of(TOKENS))),
         initial=draw.maybe(lambda: InitialSettings(state=state, token=draw.of(TOKENS), cluster=cluster)),

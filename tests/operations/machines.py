@@ -24,7 +24,7 @@ class Machine:
     """The files on one host, and the state of its etcd."""
 
     reachable: bool = True
-    stored: dict[str, dict[str, str]] = field(default_factory=dict)  # revisions, by id
+    stored: dict[str, dict[str, str]] = field(default_factory=dict)  # file sets, by id
     current: str | None = None
     last_good: str | None = None
     initial: str | None = None
@@ -33,7 +33,7 @@ class Machine:
     data: str | None = None  # the token of its cluster
     member: int | None = None  # its member ID
     wanted: bool = False  # systemd keeps it running
-    running: str | None = None  # the revision of the process
+    running: str | None = None  # the file set of the process
     since: float = 0.0
     restarts: int = 0
 
@@ -41,13 +41,13 @@ class Machine:
     def links(self) -> dict[str, str]:
         """The targets of the links `current` and `proved`, and of the binaries in them."""
         return {
-            name: self._link(revision or "")
-            for name, revision in (("current", self.current), ("last_good", self.last_good))
+            name: self._link(file_set or "")
+            for name, file_set in (("current", self.current), ("last_good", self.last_good))
         }
 
-    def _link(self, revision: str) -> str:
-        made = self.stored.get(revision)
-        return f"revisions/{revision}\n../../releases/{made['RELEASE']}" if made else ""
+    def _link(self, file_set: str) -> str:
+        made = self.stored.get(file_set)
+        return f"revisions/{file_set}\n../../releases/{made['RELEASE']}" if made else ""
 
     def rebuild(self) -> None:
         """Replaces the machine. The uploads are on the new one, too."""

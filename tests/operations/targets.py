@@ -2,15 +2,15 @@
 
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan import steps
-from etcd_cluster.operations.state.desired import Desired, DesiredLimits, DesiredMember, Revision, SshAccess
+from etcd_cluster.operations.state.desired import Desired, DesiredLimits, DesiredMember, FileSet, SshAccess
 
 COME_IN = (steps.StartLearner, steps.PromoteLearner, steps.RecordNewMember)  # the steps of a member that was added
 JOIN = (steps.AddLearner, *COME_IN)
 HOST_KEY = "ssh-ed25519 AAAA"
 
 
-def revision(settings: str = "plain", release: str = "3.6.16", credentials: str = "leaf") -> Revision:
-    return Revision(release=release, settings=settings, credentials=credentials, restart=f"{release}-{settings}")
+def revision(settings: str = "plain", release: str = "3.6.16", credentials: str = "leaf") -> FileSet:
+    return FileSet(release=release, settings=settings, credentials=credentials, restart=f"{release}-{settings}")
 
 
 def etcd(name: str) -> Member:
@@ -18,7 +18,7 @@ def etcd(name: str) -> Member:
     return Member(name=name, address=f"192.0.2.{name[1:]}")
 
 
-def desired(size: int, wanted: Revision | None = None) -> Desired:
+def desired(size: int, wanted: FileSet | None = None) -> Desired:
     members = tuple(
         DesiredMember(
             name=f"m{number}",

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.script import CHANGED, Script
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import FileSet
 from tests.operations.machines import Machine, hexadecimal, printed
 from tests.operations.minors import Minors
 from tests.operations.targets import desired, etcd
@@ -89,7 +89,7 @@ class World(Minors):
         machine.stored[values["REVISION"]] = values
         machine.current = values["REVISION"]
 
-    def _switch_revision(self, name: str, machine: Machine, values: dict[str, str]) -> None:
+    def _switch_file_set(self, name: str, machine: Machine, values: dict[str, str]) -> None:
         if values["RESTARTED"] == "yes":
             self.may_stop(name)
         self._activate(machine, values)
@@ -97,7 +97,7 @@ class World(Minors):
             self.launch(name, machine)
 
     def _rollback(self, name: str, machine: Machine, values: dict[str, str]) -> None:
-        assert values["REVISION"] == machine.last_good, "rollback to a revision that was never healthy"
+        assert values["REVISION"] == machine.last_good, "rollback to a file set that was never healthy"
         machine.current = values["REVISION"]
         if values["RESTARTED"] == "yes":
             self.launch(name, machine)
@@ -202,7 +202,7 @@ class World(Minors):
         return json.dumps([{"endpoint": etcd(name).client_url, "health": self.healthy(name)} for name in self.listed])
 
 
-def world(size: int, wanted: Revision | None = None) -> World:
+def world(size: int, wanted: FileSet | None = None) -> World:
     """New machines: everything is uploaded, and nothing runs."""
     target = desired(size, wanted)
     return World(wanted=target, machines={member.name: Machine() for member in target.members})

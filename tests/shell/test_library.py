@@ -24,7 +24,7 @@ PROGRAMS = [
 ]
 FROM_ELSEWHERE = {
     "etcd/backup/drill-inside": {"etcdctl"},  # the program, in the PATH of the sandbox
-    "etcd/check/snapshot": {"undamaged"},  # from checksum.sh of the same revision
+    "etcd/check/snapshot": {"undamaged"},  # from checksum.sh of the same file set
 }
 REPLACED = {
     "etcd/backup/backup": {"fail"},  # also records the failure

@@ -138,7 +138,7 @@ async def _with_fix_of_next_run(
     """If no member has a fix, the cause may be in the whole cluster.
 
     Then the next run is refused, and its refusal has the fix. With damaged data, it would only try
-    the new revision again.
+    the new file set again.
     """
     if not error.issues or any(issue.fix for issue in error.issues):
         return error

@@ -23,10 +23,10 @@ def firewall_variables(files: ClusterFiles) -> dict[str, str]:
 
 
 def switch_script(desired: Desired, name: str, *, restarted: bool) -> Script:
-    """The script that switches the member to its desired revision."""
-    revision = desired.target(name).revision
-    variables = {"RESTARTED": "yes" if restarted else "no", **revision.variables}
-    return Script("switch_revision", variables)
+    """The script that switches the member to its desired file set."""
+    file_set = desired.target(name).revision
+    variables = {"RESTARTED": "yes" if restarted else "no", **file_set.variables}
+    return Script("switch_file_set", variables)
 
 
 def start_and_wait_script(desired: Desired) -> Script:

@@ -41,7 +41,7 @@ from etcd_cluster.operations.plan.steps import (
     Start,
     StartLearner,
     Step,
-    SwitchRevision,
+    SwitchFileSet,
     UpdateFirewall,
     WaitHealthy,
 )
@@ -112,7 +112,7 @@ def _is_adoption_step(step: Step, seen: Observation) -> bool:
 def _starts_etcd(step: Step) -> bool:
     if isinstance(step, Roll):
         return step.restarted
-    return isinstance(step, Start | StartLearner | SwitchRevision | StartRestored | FinishAbort)
+    return isinstance(step, Start | StartLearner | SwitchFileSet | StartRestored | FinishAbort)
 
 
 async def _raise_if_packets_are_lost(
@@ -136,7 +136,7 @@ async def _apply_converge_step(  # noqa: C901
             firewall = firewall_variables(desired_firewall(seen, desired))
             update = Script("update_firewall", firewall)
             await run_on_hosts(hosts, step.members, lambda _: update)
-        case SwitchRevision() | RenewCertificates():
+        case SwitchFileSet() | RenewCertificates():
             return await _switch_members(step, seen, desired, hosts)
         case Start():
             await _start_members(step, seen, desired, hosts)
@@ -197,9 +197,9 @@ async def _check_and_record(
 
 
 async def _switch_members(
-    step: SwitchRevision | RenewCertificates, seen: Observation, desired: Desired, hosts: Hosts
+    step: SwitchFileSet | RenewCertificates, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    restarts = isinstance(step, SwitchRevision)
+    restarts = isinstance(step, SwitchFileSet)
 
     def script_for(name: str) -> Script:
         return switch_script(desired, name, restarted=restarts and seen[name].unit.is_started)

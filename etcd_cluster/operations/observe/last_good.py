@@ -1,4 +1,4 @@
-"""Reads the last good revisions from the hosts."""
+"""Reads the last good file sets from the hosts."""
 
 import asyncio
 import base64
@@ -10,16 +10,16 @@ from etcd_cluster.operations.observe.adoption.certificates import common_name
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import ROOT
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import FileSet
 from etcd_cluster.operations.state.restores import LastGood
 
 
 async def read_last_good(names: Iterable[str], hosts: Hosts) -> dict[str, LastGood]:
-    """The last good revisions, by the names of the members that have one."""
+    """The last good file sets, by the names of the members that have one."""
     members = list(names)
     outputs = await asyncio.gather(*(hosts.run(name, Script("last_good")) for name in members))
-    revisions = zip(members, map(_parse_last_good, outputs), strict=True)
-    return {name: revision for name, revision in revisions if revision}
+    file_sets = zip(members, map(_parse_last_good, outputs), strict=True)
+    return {name: file_set for name, file_set in file_sets if file_set}
 
 
 def _parse_last_good(printed: str) -> LastGood | None:
@@ -30,7 +30,7 @@ def _parse_last_good(printed: str) -> LastGood | None:
         configuration = base64.b64decode(values.pop("configuration")).decode()
         first_expiry = min(certificate.not_valid_after_utc for certificate in certificates)
         return LastGood(
-            revision=Revision.model_validate(values),
+            file_set=FileSet.model_validate(values),
             configuration=configuration,
             expires=first_expiry.timestamp(),
             has_root_tools=common_name(certificates[-1]) == ROOT,

@@ -134,11 +134,11 @@ def _number_or_zero(text: str) -> int:
 
 
 def _parse_links(links: str) -> tuple[str | None, str | None]:
-    """The names of a revision and of its release."""
-    revision_path, release_path = [*links.splitlines(), "", ""][:2]
-    revision = revision_path.rpartition("/")[2]
+    """The names of a file set and of its release."""
+    file_set_path, release_path = [*links.splitlines(), "", ""][:2]
+    file_set = file_set_path.rpartition("/")[2]
     release = release_path.rpartition("/")[2]
-    return revision or None, release or None
+    return file_set or None, release or None
 
 
 def _shorten_journal_line(line: str) -> str:

@@ -13,7 +13,7 @@ from etcd_cluster.operations.plan.steps import (
     RecordMembers,
     Refusal,
     Start,
-    SwitchRevision,
+    SwitchFileSet,
 )
 from etcd_cluster.operations.state.causes import damage_cause, has_lost_first_data
 from etcd_cluster.operations.state.desired import Desired
@@ -63,7 +63,7 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     outdated = tuple(name for name in outdated_members(seen, desired) if name not in serving)
     can_start = any(host.current and not host.unit.is_started for host in seen.hosts)
     if outdated and not (serving and can_start):
-        switch = SwitchRevision(members=outdated, reason="the bootstrap was interrupted")
+        switch = SwitchFileSet(members=outdated, reason="the bootstrap was interrupted")
         return (switch, *_start_and_record(seen, names))
     if seen.unreachable and not can_start:
         fix = _ways_to_reach_all(seen, desired)
@@ -89,7 +89,7 @@ def _has_foreign_etcd(host: ObservedHost) -> bool:
 
 
 def _has_bootstrap_settings(seen: Observation, desired: Desired) -> bool:
-    """Whether all hosts have the same bootstrap, with these members and the desired revision."""
+    """Whether all hosts have the same bootstrap, with these members and the desired file set."""
     [initial, *others] = {host.initial for host in seen.hosts}
     if others or initial is None:
         return False

@@ -18,7 +18,7 @@ from etcd_cluster.operations.plan.steps import (
     Roll,
     Start,
     Step,
-    SwitchRevision,
+    SwitchFileSet,
     UpdateFirewall,
     WaitHealthy,
 )
@@ -99,7 +99,7 @@ def refuse_interruption(
 def _is_repair(step: Step, seen: Observation) -> bool:
     """Whether the step may be urgent, and stops no member that serves."""
     if not isinstance(step, Interruption):
-        return isinstance(step, UpdateFirewall | Start | SwitchRevision | RenewCertificates)
+        return isinstance(step, UpdateFirewall | Start | SwitchFileSet | RenewCertificates)
     if isinstance(step, Roll) and not step.restarted:
         return True
     if isinstance(step, RemoveMember) and step.peer_url in seen.failed:

@@ -27,7 +27,7 @@ def reached_members(seen: Observation, desired: Desired) -> list[DesiredMember]:
 
 
 def outdated_members(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The members whose hosts answer, and that have another revision than the desired one."""
+    """The members whose hosts answer, and that have another file set than the desired one."""
     reached = reached_members(seen, desired)
     return names_of(target for target in reached if is_outdated(seen[target.name], target))
 

@@ -35,7 +35,7 @@ class UpdateFirewall(Step):
 
 
 class Bootstrap(Step):
-    """Writes the firewall, the initial-* settings of a new cluster and the first revision.
+    """Writes the firewall, the initial-* settings of a new cluster and the first file set.
 
     Starts no member.
     """
@@ -43,8 +43,8 @@ class Bootstrap(Step):
     template = "bootstrap a new cluster on {names}"
 
 
-class SwitchRevision(Step):
-    """Switches members that were never healthy to another revision, all at the same time.
+class SwitchFileSet(Step):
+    """Switches members that were never healthy to another file set, all at the same time.
 
     Restarts those that run.
     """
@@ -113,7 +113,7 @@ class Pause(Step):
 
 
 class Roll(Step):
-    """Switches one member to another revision, and rolls it back if its health check fails."""
+    """Switches one member to another file set, and rolls it back if its health check fails."""
 
     restarted: bool
     first_of_minor: str = ""  # the new minor version, if this member is the first to run it
@@ -174,7 +174,7 @@ class AddLearner(Step):
 
 
 class StartLearner(Step):
-    """Writes the initial-* settings of the running cluster and the revision, and starts etcd."""
+    """Writes the initial-* settings of the running cluster and the file set, and starts etcd."""
 
     template = "start {names} as a learner"
 

@@ -175,7 +175,7 @@ def _lost_files_cause(host: ObservedHost) -> Cause | None:
     if host.missing and host.data:
         return Cause(words=f"its host lacks {describe_missing(host.missing)}", fix=INSTALL_AGAIN)
     if host.current is None and host.identity and host.data and not host.restore:
-        problem = f"its host lacks etcd.service, or a part of its revision in {paths.ROOT}"
+        problem = f"its host lacks etcd.service, or a part of its file set in {paths.ROOT}"
         return Cause(words=problem)
     return None
 

@@ -56,7 +56,7 @@ class SshAccess(Record):
         return (self, *self.jump.with_jump_hosts) if self.jump else (self,)
 
 
-class Revision(Record):
+class FileSet(Record):
     """The release, settings and credentials of a member, by the names of their directories."""
 
     release: str  # "3.6.16-0c5e1f2a": version and digest of its checksums
@@ -66,12 +66,12 @@ class Revision(Record):
 
     @property
     def version(self) -> str:
-        """The version of etcd in this revision."""
+        """The version of etcd in this file set."""
         return self.release.partition("-")[0]
 
     @property
     def stores(self) -> tuple[str, ...]:
-        """Its three directories, relative to /opt/etcd; none if the revision is not decided."""
+        """Its three directories, relative to /opt/etcd; none if the file set is not decided."""
         names = {
             "releases": self.release,
             "settings": self.settings,
@@ -81,7 +81,7 @@ class Revision(Record):
 
     @property
     def variables(self) -> dict[str, str]:
-        """The variables for the scripts that activate this revision."""
+        """The variables for the scripts that activate this file set."""
         return {
             "REVISION": self.id,
             "RELEASE": self.release,
@@ -92,12 +92,12 @@ class Revision(Record):
 
     @cached_property
     def id(self) -> str:
-        """The name of the revision's directory."""
+        """The name of the file set's directory."""
         text = "\n".join([self.release, self.settings, self.credentials])
         return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
-UNDECIDED = Revision(release="", settings="", credentials="", restart="")
+UNDECIDED = FileSet(release="", settings="", credentials="", restart="")
 
 
 class DesiredMember(Record):
@@ -108,7 +108,8 @@ class DesiredMember(Record):
     host: SshAccess
     host_identity: str  # changes when the machine was rebuilt
     data_volume: bool = False  # its data are on a volume of their own, which outlives the VM
-    revision: Revision = UNDECIDED  # `shutdown` and `guard` get none
+    # Stacks have recorded the file set under this key. `shutdown` and `guard` get none.
+    revision: FileSet = UNDECIDED
     # Only on existing hosts: its `rebuild` now, and when its membership was created.
     rebuild: int = 0
     first_rebuild: int = 0

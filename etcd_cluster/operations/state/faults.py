@@ -48,8 +48,8 @@ SENTENCES = {
     # Files
     "not_uploaded": Sentence("{path} does not exist", "Run 'pulumi up', which uploads it"),
     "not_installed": Sentence("{path} does not exist", "Run 'pulumi up', which installs it"),
-    "revision_deleted": Sentence(
-        "revision {revision} does not exist any more",
+    "file_set_deleted": Sentence(
+        "file set {file_set} does not exist any more",
         "Restore the previous configuration, then run 'pulumi up'",
     ),
     "foreign_file": Sentence(

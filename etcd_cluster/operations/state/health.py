@@ -174,9 +174,9 @@ def is_down(host: ObservedHost) -> bool:
 
 
 def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the member needs a restart to run the desired revision.
+    """Whether the member needs a restart to run the desired file set.
 
-    This is also true if etcd answers, but its running revision cannot be read.
+    This is also true if etcd answers, but its running file set cannot be read.
     """
     if host.running is None:
         return host.status is not None
@@ -184,12 +184,12 @@ def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
 
 
 def is_outdated(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the current or the running revision of the member is not the desired one."""
+    """Whether the current or the running file set of the member is not the desired one."""
     return host.current != target.revision.id or is_restart_needed(host, target)
 
 
-def has_unrecorded_revision(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the member has the desired revision, but it is not recorded as the last good one.
+def has_unrecorded_file_set(host: ObservedHost, target: DesiredMember) -> bool:
+    """Whether the member has the desired file set, but it is not recorded as the last good one.
 
     An interrupted run leaves this state.
     """
@@ -234,7 +234,7 @@ def _silence_cause(host: ObservedHost, seen: Observation, desired: Desired) -> C
 
 
 def _has_failed_first_start(host: ObservedHost, seen: Observation, desired: Desired) -> bool:
-    """Whether etcd of a new member ends with the desired revision: it has none to roll back to."""
+    """Whether etcd of a new member ends with the desired file set: it has none to roll back to."""
     entry = listed_entry(seen, desired, host.name)
     was_member = host.identity is not None or (entry and has_lost_data(seen, host, entry))
     if was_member:
@@ -291,7 +291,7 @@ def _list_text(members: set[_ListedMember]) -> str:
 
 
 def _version_problem(host: ObservedHost, status: EndpointStatus, target: DesiredMember) -> str:
-    """The desired revision runs, but its release directory has another version than its name."""
+    """The desired file set runs, but its release directory has another version than its name."""
     if host.running != target.revision.id or status.version == target.revision.version:
         return ""
     return f"etcd {status.version} runs instead of etcd {target.revision.version}"

@@ -140,15 +140,15 @@ class ObservedHost(Record):
     journal: str  # its last lines, if the unit is not running
 
     installed: bool = True  # the host has a release of etcd
-    # What only `pulumi up` installs: directories of the desired revision, the user etcd.
+    # What only `pulumi up` installs: directories of the desired file set, the user etcd.
     missing: tuple[str, ...] = ()
-    # The revision for the next start. None also if its unit or one of its links is missing.
+    # The file set for the next start. None also if its unit or one of its links is missing.
     current: str | None
-    release: str | None = None  # the release of the current revision
-    last_good: str | None = None  # the last good revision: the member was healthy with it
-    last_good_release: str | None = None  # the release of the last good revision
-    running: str | None  # the revision of the running process
-    restart: str | None  # the restart digest of the running revision
+    release: str | None = None  # the release of the current file set
+    last_good: str | None = None  # the last good file set: the member was healthy with it
+    last_good_release: str | None = None  # the release of the last good file set
+    running: str | None  # the file set of the running process
+    restart: str | None  # the restart digest of the running file set
 
     identity: Identity | None
     initial: InitialSettings | None

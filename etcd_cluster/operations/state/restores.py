@@ -5,7 +5,7 @@ from typing import Literal, Self
 
 from pydantic import Field
 
-from etcd_cluster.operations.state.desired import Record, Revision
+from etcd_cluster.operations.state.desired import FileSet, Record
 
 # Whether the restore can be given up on a host, and how far that is.
 # Empty: an earlier version of this program began the restore, and kept no previous identity.
@@ -13,9 +13,9 @@ Undo = Literal["", "possible", "impossible", "begun", "returned"]
 
 
 class LastGood(Record):
-    """The revision with which a member was last healthy."""
+    """The file set with which a member was last healthy."""
 
-    revision: Revision
+    file_set: FileSet
     configuration: str  # the text of its etcd.yml
     expires: float  # the first of its certificates, in seconds since 1970
     has_root_tools: bool = False  # its tools certificate has the common name root

@@ -62,10 +62,10 @@ def test_a_member_with_the_name_of_a_user_serves_another_one_and_restarts_for_it
     program = run(CONFIG | {"members": existing("admin", "m2", "root"), "clients": CLIENTS})
     found = {}
     for member in rollout_input(program)["members"]:
-        name, revision = member["name"], member["revision"]
+        name, file_set = member["name"], member["revision"]
         plain = {files.CONFIG: program[f"c-{name}-files"].inputs[files.CONFIG]}
         plain[files.UNIT] = (files.HERE / files.UNIT).read_text()
         trust = dict.fromkeys(("peer-ca.crt", "client-ca.crt"), "authority\n")
         served = program[f"c-{name}-credentials-server-request"].inputs["subject"]["commonName"]
-        found[served] = revision["restart"] != files.restart_digest(revision["release"], plain, trust)
+        found[served] = file_set["restart"] != files.restart_digest(file_set["release"], plain, trust)
     assert found == {"member admin": True, "m2": False, "member root": True}

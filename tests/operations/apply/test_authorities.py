@@ -54,7 +54,7 @@ class Trusting(World):
         return output
 
     def _drop_previous(self, name: str, machine: Machine, values: dict[str, str]) -> None:
-        self._switch_revision(name, machine, values | {"RESTARTED": "yes"})
+        self._switch_file_set(name, machine, values | {"RESTARTED": "yes"})
 
     def _connections(self, *_: object) -> None:
         """No client is connected."""

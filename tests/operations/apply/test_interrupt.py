@@ -32,7 +32,7 @@ def test_after_an_interrupt_the_current_step_and_its_health_check_are_finished(
     run = World.run
 
     async def signalled(self: World, name: str, script: Script, seconds: float | None = None) -> str:
-        if script.name == "switch_revision":
+        if script.name == "switch_file_set":
             os.kill(os.getpid(), number)
             await asyncio.sleep(0.05)
         return await run(self, name, script, seconds)
@@ -41,7 +41,7 @@ def test_after_an_interrupt_the_current_step_and_its_health_check_are_finished(
     before = len(place.done)
     with pytest.raises(StoppedError, match="between two steps"):
         asyncio.run(converge(place.wanted, place))
-    assert place.done[before:] == [("switch_revision", "m2"), ("mark_last_good", "m2")]
+    assert place.done[before:] == [("switch_file_set", "m2"), ("mark_last_good", "m2")]
 
 
 def test_after_a_run_a_signal_does_the_same_as_before() -> None:
@@ -81,7 +81,7 @@ def test_the_second_signal_interrupts_the_step(monkeypatch: pytest.MonkeyPatch) 
     before = len(place.done)
     with pytest.raises(StoppedError, match="interrupted in the middle of a step"):
         asyncio.run(converge(place.wanted, place))
-    assert place.done[before:] == [("switch_revision", "m2")]
+    assert place.done[before:] == [("switch_file_set", "m2")]
 
 
 DETACHED = """

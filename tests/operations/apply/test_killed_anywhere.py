@@ -116,7 +116,7 @@ def test_a_bootstrap_that_failed_on_a_bad_setting_is_finished_by_the_next_run() 
     assert {machine.data for machine in place.machines.values()} == tokens
 
 
-def test_an_unhealthy_new_revision_is_rolled_back_and_no_other_member_is_changed() -> None:
+def test_an_unhealthy_new_file_set_is_rolled_back_and_no_other_member_is_changed() -> None:
     place = world(3)
     run(place)
     place.wanted = desired(3, revision("odd"))
@@ -128,7 +128,7 @@ def test_an_unhealthy_new_revision_is_rolled_back_and_no_other_member_is_changed
     assert len({name for _, name in place.done[before:]}) == 1
 
 
-def test_an_unhealthy_revision_of_a_killed_run_is_rolled_back_by_the_next_run() -> None:
+def test_an_unhealthy_file_set_of_a_killed_run_is_rolled_back_by_the_next_run() -> None:
     for cut in (1, 2, 3):
         place = world(3)
         run(place)
@@ -141,7 +141,7 @@ def test_an_unhealthy_revision_of_a_killed_run_is_rolled_back_by_the_next_run() 
         assert {machine.running for machine in place.machines.values()} == {revision().id}
 
 
-def test_a_rollback_uses_the_last_good_revision_and_not_the_previous_one() -> None:
+def test_a_rollback_uses_the_last_good_file_set_and_not_the_previous_one() -> None:
     place = world(3)
     run(place)
     place.bad_settings = {(name, settings) for name in place.machines for settings in ("odd", "odder")}
@@ -149,7 +149,7 @@ def test_a_rollback_uses_the_last_good_revision_and_not_the_previous_one() -> No
     with pytest.raises(KilledError):
         run(place, 1)
     place.wanted = desired(3, revision("odder"))
-    with pytest.raises(NotHealthyError, match=f"rolled back to revision {revision().id}"):
+    with pytest.raises(NotHealthyError, match=f"rolled back to file set {revision().id}"):
         run(place)
 
 
@@ -159,7 +159,7 @@ def test_the_leader_is_rolled_last_and_leadership_moves_before() -> None:
     place.wanted = desired(3, revision("faster"))
     before = len(place.done)
     run(place)
-    rolled = [("switch_revision", "m2"), ("switch_revision", "m3"), ("etcdctl", "m1"), ("switch_revision", "m1")]
+    rolled = [("switch_file_set", "m2"), ("switch_file_set", "m3"), ("etcdctl", "m1"), ("switch_file_set", "m1")]
     assert [done for done in place.done[before:] if done[0] != "mark_last_good"] == rolled
 
 

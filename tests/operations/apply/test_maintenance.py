@@ -131,7 +131,7 @@ def test_a_host_that_did_not_reboot_is_not_reported_as_rebooted(monkeypatch):
         place.command("reboot")
 
 
-def test_a_host_does_not_boot_into_a_revision_that_has_passed_no_health_check():
+def test_a_host_does_not_boot_into_a_file_set_that_has_passed_no_health_check():
     place = maintained()
     place.machines["m2"].last_good = None
     with pytest.raises(RefusalError, match="the last change of m2 is not finished"):

@@ -6,7 +6,7 @@ It uses no code and no rule of the planner. Everything is hashable, so that stat
 from functools import cache
 from typing import Any, NamedTuple
 
-from tests.operations.model.revisions import MINOR, REFUSED
+from tests.operations.model.file_sets import MINOR, REFUSED
 
 
 class Data(NamedTuple):
@@ -48,7 +48,7 @@ class Host(NamedTuple):
     current: str | None = None
     last_good: str | None = None
     wanted: bool = False  # systemd keeps it running
-    running: str | None = None  # the revision of the process
+    running: str | None = None  # the file set of the process
     opened: bool = False  # the process has had a quorum, and answers clients since then
     behind: bool = False  # it applies more slowly than the others
     closed: bool = False  # the firewall keeps clients out
@@ -79,7 +79,7 @@ class DesiredMember(NamedTuple):
     members: tuple[int, ...]
     revision: str = "plain"
     known_cluster: int = 0  # the cluster that a successful run bootstrapped
-    downgrade: bool = False  # `release.downgrade` allows the downgrade to that revision
+    downgrade: bool = False  # `release.downgrade` allows the downgrade to that file set
     pause: int = 0  # a change that restarts members pauses after this number of them
 
 
@@ -153,14 +153,14 @@ def _settled(one: Cluster) -> Cluster:
 
 
 def _can_run(one: Cluster, number: int, host: Host) -> bool:
-    revision = host.running or host.current
-    if host.power == "off" or not host.wanted or revision in {None, REFUSED}:
+    file_set = host.running or host.current
+    if host.power == "off" or not host.wanted or file_set in {None, REFUSED}:
         return False
     entry = one.entry(number)
     if host.data is None:
         return _can_begin(one, host, entry)
     ours = host.data.token == one.token and entry is not None and entry.member == host.data.member
-    return ours and MINOR[revision] >= one.storage  # type: ignore[index]
+    return ours and MINOR[file_set] >= one.storage  # type: ignore[index]
 
 
 def _can_begin(one: Cluster, host: Host, entry: Entry | None) -> bool:

@@ -6,9 +6,9 @@ from tests.operations.model.cluster import Cluster, DesiredMember, Host
 from tests.operations.model.verdicts import matches_configuration
 
 
-def bare(size: int, revision: str = "plain") -> Cluster:
+def bare(size: int, file_set: str = "plain") -> Cluster:
     """Empty hosts, and a configuration with all of them as members."""
-    return Cluster(hosts=(Host(),) * size, target=DesiredMember(tuple(range(1, size + 1)), revision))
+    return Cluster(hosts=(Host(),) * size, target=DesiredMember(tuple(range(1, size + 1)), file_set))
 
 
 def powered(one: Cluster) -> Iterator[Cluster]:
@@ -48,11 +48,11 @@ def alarmed(one: Cluster) -> Iterator[Cluster]:
         yield one._replace(alarm=True)
 
 
-def asked(one: Cluster, *revisions: str) -> Iterator[Cluster]:
-    """The configuration changes to another revision."""
-    for revision in revisions:
-        if revision != one.target.revision:
-            yield one._replace(target=one.target._replace(revision=revision))
+def asked(one: Cluster, *file_sets: str) -> Iterator[Cluster]:
+    """The configuration changes to another file set."""
+    for file_set in file_sets:
+        if file_set != one.target.revision:
+            yield one._replace(target=one.target._replace(revision=file_set))
 
 
 def paused(one: Cluster) -> Iterator[Cluster]:

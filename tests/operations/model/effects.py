@@ -20,7 +20,7 @@ def doing(step: Step, one: Cluster) -> Doing:  # noqa: C901
         case planned.Bootstrap():
             bootstrapped = side_by_side(one, numbers, _bootstrapped(one))
             return Doing(tuple(map(renumbered, bootstrapped.cut)), bootstrapped.done and renumbered(bootstrapped.done))
-        case planned.SwitchRevision():
+        case planned.SwitchFileSet():
             return side_by_side(one, numbers, lambda n: lambda c: _activated(c, n))
         case planned.RenewCertificates():
             cut, done = side_by_side(one, numbers, lambda n: lambda c: c.put(n, current=one.target.revision))
@@ -130,7 +130,7 @@ def _started(one: Cluster, number: int) -> Cluster:
 
 
 def _rolled(one: Cluster, number: int, *, restarted: bool) -> Doing:
-    """The member switches its revision, which is recorded as the last good one or rolled back."""
+    """The member switches its file set, which is recorded as the last good one or rolled back."""
     reached(one, number)
     before, wanted = one.hosts[number - 1], one.target.revision
     switched = one.launch(number, current=wanted) if restarted else one.put(number, current=wanted)

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from tests.operations.model.cluster import Cluster
+from tests.operations.model.file_sets import FILE_SETS, MINOR, REFUSED
 from tests.operations.model.invariants import FLOOR
 from tests.operations.model.judged import healthy, lost
-from tests.operations.model.revisions import MINOR, REFUSED, REVISIONS
 
 
 def healed(one: Cluster) -> Cluster:
@@ -67,7 +67,7 @@ def _illegal(one: Cluster) -> Iterator[str]:
     behind = {name for name in runs if MINOR[name] < wanted}
     if any(abs(MINOR[name] - wanted) > 1 for name in runs):
         yield "a release that skips a minor version"
-    if any(tuple(map(int, REVISIONS[name].version.split("."))) < floor for name in behind):
+    if any(tuple(map(int, FILE_SETS[name].version.split("."))) < floor for name in behind):
         yield "a release for members that are too old"
     comes_or_goes = {entry.host for entry in one.listed} != set(one.target.members)
     unhealthy = any(not healthy(one, number) for number in one.target.members)

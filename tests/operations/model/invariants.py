@@ -18,11 +18,11 @@ from etcd_cluster.operations.plan.steps import (
     Start,
     StartLearner,
     Step,
-    SwitchRevision,
+    SwitchFileSet,
 )
 from tests.operations.model.cluster import Cluster
+from tests.operations.model.file_sets import FILE_SETS, MINOR, revised
 from tests.operations.model.judged import healthy, lost, needed
-from tests.operations.model.revisions import MINOR, REVISIONS, revised
 from tests.operations.model.seen import number_of
 
 FLOOR = {6: "3.5.32", 7: "3.6.11"}  # the least release of the minor before, on every member
@@ -32,7 +32,7 @@ def broken(one: Cluster, step: Step, leaves: int = 0) -> Iterator[str]:
     """The invariants that this step breaks in this state. `leaves` is the number of a member that must leave."""
     numbers = [int(name[1:]) for name in step.members if re.fullmatch(r"m\d+", name)]
     match step:
-        case Bootstrap() | Start() | SwitchRevision():
+        case Bootstrap() | Start() | SwitchFileSet():
             yield from _side_by_side(one, step, numbers)
         case Roll():
             yield from _roll(one, step, numbers)
@@ -59,7 +59,7 @@ def _side_by_side(one: Cluster, step: Step, numbers: list[int]) -> Iterator[str]
             yield from _bootstrap(one, numbers)
         case Start() if any(host.identity and not host.data for host in hosts):
             yield f"5: one of {numbers} is started on an empty directory"
-        case SwitchRevision() if any(one.hosts[n - 1].identity and healthy(one, n) for n in numbers):
+        case SwitchFileSet() if any(one.hosts[n - 1].identity and healthy(one, n) for n in numbers):
             yield f"2: {numbers} are changed at the same time, although one is recorded and healthy"
         case _:
             pass
@@ -104,7 +104,7 @@ def _roll(one: Cluster, step: Roll, numbers: list[int]) -> Iterator[str]:
         if one.leader == number and len(one.voters) > 1:
             yield f"3: m{number} restarts while it leads"
     if not one.quorum and host.opened and host.current == host.last_good:
-        yield f"1: m{number} changes without quorum, although it has its last good revision"
+        yield f"1: m{number} changes without quorum, although it has its last good file set"
     yield from _release(one, number)
 
 
@@ -118,7 +118,7 @@ def _release(one: Cluster, number: int) -> Iterator[str]:
             continue
         if abs(MINOR[name] - wanted) > 1:
             yield f"6: m{number} goes to 3.{wanted} and m{other} is at 3.{MINOR[name]}"
-        version = tuple(map(int, REVISIONS[name].version.split(".")))
+        version = tuple(map(int, FILE_SETS[name].version.split(".")))
         if MINOR[name] < wanted and version < tuple(map(int, FLOOR[wanted].split("."))):
             yield f"6: m{other} is below the floor"
     if wanted < one.storage:

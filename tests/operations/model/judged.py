@@ -1,7 +1,7 @@
 """Judges the true state of a cluster."""
 
 from tests.operations.model.cluster import Cluster, Data
-from tests.operations.model.revisions import revised
+from tests.operations.model.file_sets import revised
 
 
 def needed(one: Cluster) -> tuple[tuple[int, bool], ...]:
@@ -38,7 +38,7 @@ def whole(one: Cluster, members: tuple[int, ...], *, leaving_urls: bool = False)
 
 
 def is_outdated(one: Cluster, number: int) -> bool:
-    """Whether its current or running revision is not the desired one."""
+    """Whether its current or running file set is not the desired one."""
     host, wanted = one.hosts[number - 1], one.target.revision
     runs = host.running or wanted
     return host.current != wanted or revised(runs).restart != revised(wanted).restart

@@ -7,9 +7,9 @@ from itertools import count
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.restore import steps as planned
 from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
+from etcd_cluster.operations.plan.restore.file_sets import with_healthy_file_sets
 from etcd_cluster.operations.plan.restore.participants import participants
 from etcd_cluster.operations.plan.restore.planner import plan_restore
-from etcd_cluster.operations.plan.restore.revisions import with_healthy_revisions
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.desired import Desired
@@ -18,9 +18,9 @@ from etcd_cluster.operations.state.restores import LastGood, Origin
 from tests.operations.model.cluster import Cluster, Data, Entry, Host, Initial, Restore
 from tests.operations.model.comings import Change, Doing, reached
 from tests.operations.model.effects import side_by_side
+from tests.operations.model.file_sets import FILE_SETS, revised
 from tests.operations.model.judged import whole
 from tests.operations.model.records import SNAPSHOT
-from tests.operations.model.revisions import REVISIONS, revised
 from tests.operations.model.seen import look, observation, wanted
 
 RETURNED = ("identity", "initial", "current", "last_good", "previous")
@@ -41,7 +41,7 @@ def restoring(one: Cluster, token: int) -> Plan | Refusal:
     if isinstance(members, Refusal):
         return members
     seen = _only(seen, members)
-    members = _with_revisions(one, seen, members)
+    members = _with_file_sets(one, seen, members)
     if refuse_during_restore(seen, members):
         return plan_restore(seen, members)
     origin = Origin(former=(f"c{one.token}",), sha256=SNAPSHOT)
@@ -62,25 +62,25 @@ def _only(seen: Observation, members: Desired) -> Observation:
     return copy_with(seen, hosts=tuple(host for host in seen.hosts if host.name in names))
 
 
-def _with_revisions(one: Cluster, seen: Observation, members: Desired) -> Desired:
+def _with_file_sets(one: Cluster, seen: Observation, members: Desired) -> Desired:
     everybody = " ".join(f"{member.peer_url} {member.client_url}" for member in members.voters)
     last_good = {
-        f"m{number}": LastGood(revision=revised(host.last_good), configuration=everybody, expires=1)
+        f"m{number}": LastGood(file_set=revised(host.last_good), configuration=everybody, expires=1)
         for number, host in enumerate(one.hosts, 1)
         if host.last_good and host.last_good != one.target.revision
     }
-    return with_healthy_revisions(seen, members, last_good, "") if last_good else members
+    return with_healthy_file_sets(seen, members, last_good, "") if last_good else members
 
 
 @cache
-def _revision(one: Cluster, number: int) -> str:
-    """The name of the revision that the restore gives this member."""
+def _file_set(one: Cluster, number: int) -> str:
+    """The name of the file set that the restore gives this member."""
     if one.hosts[number - 1].last_good in {None, one.target.revision}:
         return one.target.revision
     everybody = wanted(one.target)
     alone = copy_with(everybody, members=(everybody.target(f"m{number}"),))
-    [target] = _with_revisions(one, observation(look(one)), alone).members
-    return next(name for name, revision in REVISIONS.items() if revision == target.revision)
+    [target] = _with_file_sets(one, observation(look(one)), alone).members
+    return next(name for name, file_set in FILE_SETS.items() if file_set == target.revision)
 
 
 def doing(step: Step, one: Cluster) -> Doing:
@@ -137,7 +137,7 @@ def _stopped(number: int) -> Change:
 
 
 def _switched(number: int) -> Change:
-    return lambda one: one.put(number, current=_revision(one, number))
+    return lambda one: one.put(number, current=_file_set(one, number))
 
 
 def _recorded(number: int) -> Change:
@@ -222,7 +222,7 @@ def _replaced(one: Cluster, number: int) -> Cluster:
         data=known,
         identity=known,
         initial=Initial("existing", token, ()),
-        current=_revision(one, number),
+        current=_file_set(one, number),
         previous=one.target.known_cluster,
     )
 

@@ -10,8 +10,8 @@ from etcd_cluster.operations.state import observed
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import EndpointStatus, Entry, Observation, ObservedHost, Unit
 from tests.operations.model import cluster as real
+from tests.operations.model.file_sets import MINOR, revised
 from tests.operations.model.records import identity_of, initial_of, restore_of
-from tests.operations.model.revisions import MINOR, revised
 from tests.operations.targets import desired, etcd
 
 NO_LEADER = ("etcdserver: no leader",)

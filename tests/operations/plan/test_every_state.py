@@ -64,9 +64,9 @@ CASES: list[Case] = [
 
 def searched(case: Case) -> set[int]:
     kind, size, times = case
-    disturbed, revision = KINDS[kind]
+    disturbed, file_set = KINDS[kind]
     search = Search()
-    search.everywhere([may.bare(size, revision)], disturbed, times)
+    search.everywhere([may.bare(size, file_set)], disturbed, times)
     return search.states
 
 

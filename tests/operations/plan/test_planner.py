@@ -19,7 +19,7 @@ from etcd_cluster.operations.plan.steps import (
     Roll,
     Start,
     Step,
-    SwitchRevision,
+    SwitchFileSet,
     UpdateFirewall,
     WaitHealthy,
 )
@@ -54,7 +54,7 @@ def assert_safe(step: Step, seen: Observation, wanted: Desired) -> None:
             assert not seen.unreachable
             assert not any(host.has_member_files for host in seen.hosts)
             assert len(seen.hosts) == len(wanted.members)
-        case SwitchRevision():
+        case SwitchFileSet():
             assert not any(seen[name].identity and seen[name].status for name in step.members)
         case Start():
             assert not any(seen[name].identity and not seen[name].data for name in step.members)

@@ -11,7 +11,7 @@ from tests.operations.model.search import Search
 
 NUMBERS = st.integers(0, 1_000)
 SEARCH = Search()
-REVISIONS = ("plain", "faster", "renewed", "refused", "old", "older", "new")
+FILE_SETS = ("plain", "faster", "renewed", "refused", "old", "older", "new")
 
 
 class Disturbed(RuleBasedStateMachine):
@@ -67,9 +67,9 @@ class Disturbed(RuleBasedStateMachine):
     def the_database_is_full(self) -> None:
         self._some(list(may.alarmed(self.one)), 0)
 
-    @rule(revision=st.sampled_from(REVISIONS))
-    def another_revision_is_configured(self, revision: str) -> None:
-        self._some(list(may.asked(self.one, revision)), 0)
+    @rule(file_set=st.sampled_from(FILE_SETS))
+    def another_file_set_is_configured(self, file_set: str) -> None:
+        self._some(list(may.asked(self.one, file_set)), 0)
 
     @rule()
     def release_downgrade_is_set_or_removed(self) -> None:

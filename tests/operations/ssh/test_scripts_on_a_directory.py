@@ -12,7 +12,7 @@ from tests.operations.directory import Place
 from tests.operations.targets import etcd
 
 
-def test_a_revision_is_three_links_and_one_composed_file(place: Place) -> None:
+def test_a_file_set_is_three_links_and_one_composed_file(place: Place) -> None:
     place.settings("s")
     assert place.bootstrap("one", "s").stderr == ""
     assert (place.root / "cfg/etcd.yml").read_text().startswith("settings: s\ninitial: it's new\n")
@@ -22,14 +22,14 @@ def test_a_revision_is_three_links_and_one_composed_file(place: Place) -> None:
     assert not [line for line in asked if "start" in line and line.endswith(" etcd.service")]
 
 
-def test_the_last_three_revisions_are_kept(place: Place) -> None:
+def test_the_last_three_file_sets_are_kept(place: Place) -> None:
     for number in range(5):
         place.settings(f"s{number}")
         assert place.bootstrap(f"r{number}", f"s{number}").returncode == 0
     assert {path.name for path in (place.root / "revisions").iterdir()} == {"r2", "r3", "r4"}
 
 
-def test_the_running_revision_is_kept_after_many_certificate_renewals(place: Place) -> None:
+def test_the_running_file_set_is_kept_after_many_certificate_renewals(place: Place) -> None:
     place.settings("s")
     place.bootstrap("r0", "s")
     with subprocess.Popen(["sleep", "60"], cwd=place.root / "current") as process:
@@ -40,7 +40,7 @@ def test_the_running_revision_is_kept_after_many_certificate_renewals(place: Pla
     assert {path.name for path in (place.root / "revisions").iterdir()} == {"r0", "r3", "r4", "r5"}
 
 
-def test_a_missing_upload_is_named_and_the_revision_is_not_switched(place: Place) -> None:
+def test_a_missing_upload_is_named_and_the_file_set_is_not_switched(place: Place) -> None:
     place.settings("s")
     place.bootstrap("one", "s")
     done = place.bootstrap("two", "s", release="2")
@@ -49,7 +49,7 @@ def test_a_missing_upload_is_named_and_the_revision_is_not_switched(place: Place
     assert (place.root / "current").readlink() == Path("revisions/one")
 
 
-def test_a_foreign_file_is_named_and_the_revision_is_not_switched(place: Place) -> None:
+def test_a_foreign_file_is_named_and_the_file_set_is_not_switched(place: Place) -> None:
     place.settings("s")
     place.upload("cfg/etcd.yaml", "of a cluster that was installed by hand")
     done = place.bootstrap("one", "s")
@@ -100,7 +100,7 @@ def test_a_recorded_member_keeps_its_settings(place: Place) -> None:
     assert (place.root / "proved").readlink() == Path("revisions/one")
 
 
-def test_the_last_good_revision_is_always_kept(place: Place) -> None:
+def test_the_last_good_file_set_is_always_kept(place: Place) -> None:
     for number in range(5):
         place.settings(f"s{number}")
         assert place.bootstrap(f"r{number}", f"s{number}").returncode == 0

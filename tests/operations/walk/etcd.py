@@ -6,7 +6,7 @@ from typing import NamedTuple
 import yaml
 
 from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import FileSet
 from tests.operations.walk.stack import GIB, address
 from tests.operations.walk.world import Cluster, Data, Entry, Machine, World
 
@@ -35,8 +35,8 @@ def names_in(members: str) -> frozenset[str]:
     return frozenset(f"m{one.rpartition(':')[0].rpartition('.')[2]}" for one in members.split(","))
 
 
-def minor(revision: Revision) -> int:
-    return int(revision.release.split(".")[1])
+def minor(file_set: FileSet) -> int:
+    return int(file_set.release.split(".")[1])
 
 
 def cluster_with(world: World, token: str, names: frozenset[str], version: int) -> Cluster:
@@ -175,7 +175,7 @@ def _govern(world: World, cluster: Cluster) -> None:
         minors = set(map(minor, running))
         cluster.minor = cluster.downgrade or max(cluster.minor, min(minors))
         cluster.downgrade = 0 if minors == {cluster.downgrade} else cluster.downgrade
-    quota = min(int(revision.settings.rpartition("-")[2]) for revision in running) * GIB
+    quota = min(int(file_set.settings.rpartition("-")[2]) for file_set in running) * GIB
     cluster.alarm = cluster.alarm or cluster.size >= quota
     _replicate(world, cluster)
 

@@ -8,7 +8,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ed25519
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import FileSet
 from etcd_cluster.operations.state.inventory import MISSING_USER
 from tests.operations.machines import printed
 from tests.operations.targets import etcd
@@ -106,8 +106,8 @@ def _unit(machine: Machine) -> str:
     return f"LoadState={load}\nActiveState={active}\nSubState={sub}\nResult={result}\nNRestarts={restarts}"
 
 
-def _links(revision: Revision | None) -> str:
-    return f"revisions/{revision.id}\n../../releases/{revision.release}" if revision else ""
+def _links(file_set: FileSet | None) -> str:
+    return f"revisions/{file_set.id}\n../../releases/{file_set.release}" if file_set else ""
 
 
 def status_json(cluster: Cluster, name: str, machine: Machine) -> str:

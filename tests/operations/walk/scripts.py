@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.ssh.script import CHANGED, Script
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import FileSet
 from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.targets import etcd
@@ -103,12 +103,12 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def require_no_data(self) -> None:
         self.check(not (self.machine.data or self.machine.identity), "unexpected_data", CHANGED, path="/opt/etcd")
 
-    def require_revision(self) -> Revision:
-        revision = Revision(**{part: self[part.upper()] for part in Revision.model_fields})
-        missing = {*revision.stores} - self.machine.installed
+    def require_revision(self) -> FileSet:
+        file_set = FileSet(**{part: self[part.upper()] for part in FileSet.model_fields})
+        missing = {*file_set.stores} - self.machine.installed
         self.check(not missing, "not_uploaded", path=f"/opt/etcd/{min(missing, default='')}")
-        assert self.machine.kept or "-former" not in revision.credentials, f"{self.name} has no former certificates"
-        return revision
+        assert self.machine.kept or "-former" not in file_set.credentials, f"{self.name} has no former certificates"
+        return file_set
 
     def write_firewall(self, *, closed: bool = False) -> None:
         self.machine.files, self.machine.closed = "\n".join(self[text] for text in TEXTS), closed
@@ -185,7 +185,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _stop(self) -> None:
         self.machine.stop()
 
-    def _switch_revision(self) -> None:
+    def _switch_file_set(self) -> None:
         self.machine.current = self.require_revision()
         if self["RESTARTED"] == "yes":
             self.machine.start()
@@ -197,7 +197,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     def _rollback(self) -> None:
         previous = self.machine.last_good
-        self.check(previous and previous.id == self["REVISION"], "revision_deleted", revision=self["REVISION"])
+        self.check(previous and previous.id == self["REVISION"], "file_set_deleted", file_set=self["REVISION"])
         self.machine.current = previous
         if self["RESTARTED"] == "yes":
             self.machine.start()

@@ -12,7 +12,7 @@ from etcd_cluster.operations.stack.export import COMMAND
 from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.client_hosts.texts import authority_digests
-from etcd_cluster.operations.state.desired import WITH_FORMER, Revision
+from etcd_cluster.operations.state.desired import WITH_FORMER, FileSet
 from tests.operations.walk.users import CLIENT, CLIENT_PREFIX
 from tests.operations.walk.vm_state import Hardware, RecordedVm, exported_vms, written_vms
 
@@ -149,7 +149,7 @@ def host_key(name: str, number: int) -> str:
     return f"ssh-ed25519 {base64.b64encode(blob).decode()}"
 
 
-def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> Revision:
+def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> FileSet:
     """The name of the credentials has the authority that signs them, and then the trusted ones."""
     trust = renewal.trust("peer")
     adopted = stack.adopted.authorities["peer"] if stack.adopted and renewal.trusts_adopted("peer") else ()
@@ -158,7 +158,7 @@ def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> R
     settings = f"{configuration.settings}-{configuration.quota}"
     leaves = "-root" * stack.root_tools + f"-leaf{configuration.renewals}" * bool(configuration.renewals)
     leaves += "".join(f"-in.{domain}" for domain in configuration.domains)
-    return Revision(
+    return FileSet(
         release=configuration.version,
         settings=settings,
         credentials=f"{stack.number}g{trust.signs}-{trusted}{leaves}{WITH_FORMER * renewal.serves_adopted}",
@@ -167,7 +167,7 @@ def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> R
 
 
 def target(member: Declared, *, is_vm: bool = False) -> dict[str, Any]:
-    """A member in the input of operations, without its revision."""
+    """A member in the input of operations, without its file set."""
     login = {"address": address(member.name), "user": "root", "host_key": host_key(member.name, member.key)}
     machine = {"host_identity": "", "data_volume": True} if is_vm else {"host_identity": login["host_key"]}
     return {"name": member.name, "address": login["address"], "host": login, **machine}
@@ -212,9 +212,9 @@ def _names(member: Declared, configuration: Configuration) -> dict[str, Any]:
     return {"names": names, "endpoint_name": configuration.domain and f"{member.name}.{configuration.domain}"}
 
 
-def served_names(member: str, revision: Revision) -> tuple[str, ...]:
-    domains = re.findall(r"-in\.(\w+)", revision.credentials)
-    return (member, *(f"{member}.{domain}" for domain in domains if WITH_FORMER not in revision.credentials))
+def served_names(member: str, file_set: FileSet) -> tuple[str, ...]:
+    domains = re.findall(r"-in\.(\w+)", file_set.credentials)
+    return (member, *(f"{member}.{domain}" for domain in domains if WITH_FORMER not in file_set.credentials))
 
 
 def _rebuilds(member: Declared, stack: Stack) -> dict[str, int]:

@@ -21,7 +21,7 @@ def state_of(world: World) -> int:
 
     def host_of(name: str, machine: Machine) -> Hashable:
         restore, cluster = machine.restore, world.cluster_of(name)
-        revisions = (one and one.id for one in (machine.current, machine.last_good, machine.running))
+        file_sets = (one and one.id for one in (machine.current, machine.last_good, machine.running))
         return (
             *(
                 machine.power,
@@ -33,7 +33,7 @@ def state_of(world: World) -> int:
                 bool(machine.installed),
             ),
             *(data_of(machine.data), bool(machine.identity), '"new"' in machine.initial, machine.files),
-            *(*revisions, machine.started, machine.opened, machine.error, machine.kept and machine.kept.stage),
+            *(*file_sets, machine.started, machine.opened, machine.error, machine.kept and machine.kept.stage),
             *(bool(restore.prepared), bool(restore.begun), bool(restore.beside), restore.undo),
             cluster and tuple((other, entry.learner, entry.started) for other, entry in cluster.entries.items()),
             cluster and (cluster.leader == name, cluster.alarm, cluster.downgrade),

@@ -85,7 +85,7 @@ def test_a_restore_deletes_the_users_that_only_the_snapshot_has() -> None:
     assert users_of(world).passwords == {"root": "", "admin": "", "app": "", "other": "secret"}
 
 
-def test_a_restore_after_a_failed_change_gives_rights_to_the_tools_of_the_last_good_revision() -> None:
+def test_a_restore_after_a_failed_change_gives_rights_to_the_tools_of_the_last_good_file_set() -> None:
     world = cluster()
     assert command(world, "backup").code == 0
     configure(world, authentication=True, settings="refused")

@@ -1,10 +1,10 @@
-"""The revision that a member goes back to."""
+"""The file set that a member goes back to."""
 
 from tests.operations.walk.commands import UP, command
 from tests.operations.walk.histories import cluster, configure, killed_when
 
 
-def test_after_a_killed_upgrade_a_member_goes_back_to_the_revision_with_which_it_has_served() -> None:
+def test_after_a_killed_upgrade_a_member_goes_back_to_the_file_set_with_which_it_has_served() -> None:
     world = cluster(2)
     configure(world, version="3.7.3")
     world = killed_when(lambda later: {later.machines[one].current.release for one in ("m1", "m2")} == {"3.7.3"}, world)

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from textwrap import shorten
 from typing import NamedTuple
 
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import FileSet
 from tests.operations.walk.stack import NAMES, Configuration, Stack, pem_names
 from tests.operations.walk.users import CLIENT, CLIENT_PREFIX, Users
 
@@ -51,7 +51,7 @@ class Kept:
     trusted: tuple[str, ...]
     identity: str
     initial: str
-    revision: Revision
+    revision: FileSet
 
 
 @dataclass
@@ -73,11 +73,11 @@ class Machine:
     rebuild: str = ""
     files: str = ""  # the texts of the firewall
     closed: bool = False  # the firewall keeps clients out
-    current: Revision | None = None
-    last_good: Revision | None = None
+    current: FileSet | None = None
+    last_good: FileSet | None = None
     enabled: bool = False  # etcd starts at boot
     started: bool = False  # systemd keeps etcd running
-    running: Revision | None = None
+    running: FileSet | None = None
     opened: bool = False  # the process has had a quorum, and answers clients since then
     frozen: bool = False  # the process exists, but does nothing
     error: str = ""  # with which etcd ends again and again

@@ -61,7 +61,7 @@ def _prepare_recording(
         minor=host.identity.minor if host.identity else host.status.minor,
         origin=host.origin or origin,
     )
-    last_good = _last_good_revision(host, desired)
+    last_good = _last_good_file_set(host, desired)
     member = desired.member(host.name)
     variables = {
         "INITIAL": render_initial(desired.voters, member, state="existing", token=token),
@@ -74,7 +74,7 @@ def _prepare_recording(
     return _Recording(Script("record_member", variables), recorded)
 
 
-def _last_good_revision(host: ObservedHost, desired: Desired) -> str | None:
+def _last_good_file_set(host: ObservedHost, desired: Desired) -> str | None:
     """Of a healthy member. An outdated one needs it too: its next change may have to roll back."""
     is_current_running = host.running == host.current
     if is_current_running or not is_outdated(host, desired.target(host.name)):

@@ -1,4 +1,4 @@
-"""Switches a member to its desired revision, and rolls it back if it is not healthy with it."""
+"""Switches a member to its desired file set, and rolls it back if it is not healthy with it."""
 
 from functools import partial
 from typing import NoReturn
@@ -26,7 +26,7 @@ from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
 
 ABOUT_OTHERS = (
-    "Members that were changed before keep their new revision. "
+    "Members that were changed before keep their new file set. "
     "The remaining members were not changed."
 )
 
@@ -34,14 +34,14 @@ ABOUT_OTHERS = (
 async def roll_member(
     step: Roll, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """Switches the member to its new revision and checks the cluster.
+    """Switches the member to its new file set and checks the cluster.
 
     If the check fails, rolls the member back.
     """
     name = step.members[0]
     host = seen[name]
     target = desired.target(name)
-    # Other unhealthy members get their new revision next. They are not checked here, because this
+    # Other unhealthy members get their new file set next. They are not checked here, because this
     # member did not cause their problems, and they do not block its change.
     unhealthy = frozenset(issue.member for issue in health_issues(seen, desired))
     checked = without_members(seen, desired, unhealthy - {name})
@@ -50,7 +50,7 @@ async def roll_member(
         # The last observation is minutes old now.
         await wait_healthy(without_members(seen, desired, unhealthy), hosts, "step")
     if name not in unhealthy:
-        host = await _record_running_revision(host, hosts)
+        host = await _record_running_file_set(host, hosts)
     await hosts.run(name, switch_script(desired, name, restarted=step.restarted))
     try:
         healthy = await wait_healthy(checked, hosts, "step", partial(_issues_after_switch, target))
@@ -64,8 +64,8 @@ async def roll_member(
     return healthy.with_hosts(copy_with(healthy[name], last_good=target.revision.id))
 
 
-async def _record_running_revision(host: ObservedHost, hosts: Hosts) -> ObservedHost:
-    """A killed run leaves an older last good revision, whose release may not read the data."""
+async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> ObservedHost:
+    """A killed run leaves an older last good file set, whose release may not read the data."""
     if host.current is None or host.running != host.current or host.last_good == host.current:
         return host
     await hosts.run(host.name, Script("mark_last_good", {"REVISION": host.current}))
@@ -75,10 +75,10 @@ async def _record_running_revision(host: ObservedHost, hosts: Hosts) -> Observed
 def _issues_after_switch(
     target: DesiredMember, seen: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    """The member must also run its new revision: the previous process may still be healthy."""
+    """The member must also run its new file set: the previous process may still be healthy."""
     issues = health_issues(seen, desired)
     if not issues and is_restart_needed(seen[target.name], target):
-        return (HealthIssue(member=target.name, words="it still runs its previous revision"),)
+        return (HealthIssue(member=target.name, words="it still runs its previous file set"),)
     return issues
 
 
@@ -93,9 +93,9 @@ async def _roll_back(
 ) -> NoReturn:
     """Raises `failure`, with the result of the rollback."""
     name = host.name
-    revision = host.last_good or host.current
+    file_set = host.last_good or host.current
     release = host.last_good_release if host.last_good else host.release
-    if revision is None or name not in failure.unhealthy:
+    if file_set is None or name not in failure.unhealthy:
         raise failure
     if obstacle := rollback_obstacle(await observe(desired, hosts), name, release):
         problem = f"{failure.problem}{obstacle}"
@@ -104,14 +104,14 @@ async def _roll_back(
         ) from None
 
     print_progress(
-        f"{name}: not healthy with its new revision, rolling back to revision {revision}"
+        f"{name}: not healthy with its new file set, rolling back to file set {file_set}"
     )
-    variables = {"REVISION": revision, "RESTARTED": "yes" if step.restarted else "no"}
+    variables = {"REVISION": file_set, "RESTARTED": "yes" if step.restarted else "no"}
     await hosts.run(name, Script("rollback", variables))
 
     report = (
-        f"{name} was not healthy with its new revision:\n{failure.problem}"
-        f"{name} was rolled back to revision {revision} and"
+        f"{name} was not healthy with its new file set:\n{failure.problem}"
+        f"{name} was rolled back to file set {file_set} and"
     )
     about_others = "" if is_alone else ABOUT_OTHERS
     try:

@@ -1,7 +1,7 @@
 """Finds clients that still need the previous certificate authority, before all members drop it.
 
 One member after the other runs without it for some time. Its journal names the clients that it
-refuses, and its connections those that it accepts. After that, the plan finds that the revision of
+refuses, and its connections those that it accepts. After that, the plan finds that the file set of
 this member is not the desired one, and brings it back. So the next run repairs one that was killed.
 """
 
@@ -46,7 +46,7 @@ from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.client_hosts.hosts import client_targets
-from etcd_cluster.operations.state.desired import Desired, Revision
+from etcd_cluster.operations.state.desired import Desired, FileSet
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.rejections import Rejection, client_name, parse_rejections
 
@@ -250,9 +250,9 @@ async def _read_journal(name: str, desired: Desired, hosts: Hosts) -> set[Reject
     return parse_rejections(await hosts.run(name, WHOLE_JOURNAL, desired.limits.observe))
 
 
-def _trial_script(name: str, revision: Revision) -> Script:
-    """A script for the copy of this revision that only this phase uses."""
+def _trial_script(name: str, file_set: FileSet) -> Script:
+    """A script for the copy of this file set that only this phase uses."""
     trial = copy_with(
-        revision, credentials=f"{revision.credentials}-new", restart=f"{revision.restart}-new"
+        file_set, credentials=f"{file_set.credentials}-new", restart=f"{file_set.restart}-new"
     )
-    return Script(name, {"PREVIOUS": revision.credentials, **trial.variables})
+    return Script(name, {"PREVIOUS": file_set.credentials, **trial.variables})

@@ -26,7 +26,7 @@ from etcd_cluster.operations.commands.restore.finish import (
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
 from etcd_cluster.operations.commands.restore.prepare import (
     abandon_restore,
-    choose_revisions,
+    choose_file_sets,
     prepare_restore,
 )
 from etcd_cluster.operations.commands.shared.declaration import (
@@ -118,7 +118,7 @@ async def _restore_until_question(
         print_progress(
             f"a restore of {desired.cluster} from {begun.source} is not finished. Continuing it"
         )
-        restored = await choose_revisions(options, taking_part, seen, begun.minor, hosts)
+        restored = await choose_file_sets(options, taking_part, seen, begun.minor, hosts)
         return await continue_restore(options, taking_part, restored, reinstalled, hosts)
     if not options.yes and is_unattended():
         raise no_terminal_refusal()

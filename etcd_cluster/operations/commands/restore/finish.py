@@ -15,9 +15,9 @@ from etcd_cluster.operations.errors import NotHealthyError, OperationError, Scri
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.client_hosts.restore import with_api_server_steps
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.restore.file_sets import not_as_configured
 from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.quota import larger_quota_actions
-from etcd_cluster.operations.plan.restore.revisions import not_as_configured
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
     begun_restore,
@@ -50,7 +50,7 @@ class PreparedRestore:
 
     seen: Observation  # before that
     desired: Desired  # with only the members that get the snapshot
-    restored: Desired  # the same, with the revision that each member starts with
+    restored: Desired  # the same, with the file set that each member starts with
     proposal: Proposal
 
 
@@ -101,7 +101,7 @@ async def confirm_earlier_restore(
 
 
 def untried_members(seen: Observation, restored: Desired) -> tuple[str, ...]:
-    """The members that start with another revision than their last good one."""
+    """The members that start with another file set than their last good one."""
     return tuple(
         target.name
         for target in restored.members
@@ -116,7 +116,7 @@ async def _finish_restore(
     reinstalled: tuple[str, ...],
     hosts: Hosts,
 ) -> RestoreResult:
-    """`restored` is `desired` with the revisions that the members start with."""
+    """`restored` is `desired` with the file sets that the members start with."""
 
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
         return with_api_server_steps(planner(seen, desired), seen, desired)
@@ -158,27 +158,27 @@ def _unfinished_error(
     ways = list(error.fix)
     if isinstance(error, NotHealthyError) and error.unhealthy:
         untried = error.unhealthy.intersection(untried_members(seen, restored))
-        ways += _other_revision_ways(desired.stack, not_as_configured(restored, desired), untried)
+        ways += _other_file_set_ways(desired.stack, not_as_configured(restored, desired), untried)
     ways += ways_to_end_restore(seen, desired)
     return OperationError(problem, *ways, issues=error.issues)
 
 
-def _other_revision_ways(
+def _other_file_set_ways(
     stack: str, kept: Collection[str], untried: Collection[str]
 ) -> Iterator[Way]:
-    """How unhealthy members get another revision. `untried` were never healthy with theirs."""
+    """How unhealthy members get another file set. `untried` were never healthy with theirs."""
     if untried:
         yield way(
             ByHand(task="correct_configuration", words="correct the configuration"),
             UP_WITHOUT_PREVIEW,
-            when="the cause is the configured revision, "
+            when="the cause is the configured file set, "
             f"with which {comma_list(untried)} never became healthy",
             note="It uploads the files, and then refuses to go on.",
         )
     if kept:
         yield way(
             Command(arguments=("restore", "--as-configured"), stack=stack),
-            when=f"the last good revision of {comma_list(kept)} cannot work any more",
+            when=f"the last good file set of {comma_list(kept)} cannot work any more",
         )
 
 

@@ -17,7 +17,7 @@ SWITCHES = {
     ),
     "--as-configured": (
         "start all members as the last `pulumi up` asked for, "
-        "and not with their last good revisions"
+        "and not with their last good file sets"
     ),
     "--abort": "give up a restore that is not finished, and get the previous data back",
 }

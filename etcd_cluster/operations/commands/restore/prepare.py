@@ -28,6 +28,7 @@ from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.last_good import read_last_good
 from etcd_cluster.operations.plan.installation import refuse_restore_without_files
 from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.restore.file_sets import not_as_configured, with_healthy_file_sets
 from etcd_cluster.operations.plan.restore.obstacles import (
     refuse_expired_certificates,
     refuse_masked_units,
@@ -43,7 +44,6 @@ from etcd_cluster.operations.plan.restore.quota import (
     refuse_full_database,
     starting_quota,
 )
-from etcd_cluster.operations.plan.restore.revisions import not_as_configured, with_healthy_revisions
 from etcd_cluster.operations.plan.restore.snapshot import (
     refuse_authentication,
     refuse_disabling,
@@ -85,10 +85,10 @@ async def prepare_restore(
     try:
         await deliver_snapshot(source, desired.names, hosts)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
-        restored = await choose_revisions(options, desired, seen, contents.minor, hosts)
+        restored = await choose_file_sets(options, desired, seen, contents.minor, hosts)
         accounts = None if _starts_without_authentication(options, desired) else contents.accounts
         _check_snapshot(contents.minor, accounts, seen, desired, restored)
-        quota = await _check_revisions(contents.size, seen, restored, hosts)
+        quota = await _check_file_sets(contents.size, seen, restored, hosts)
         snapshot = describe_snapshot(options, desired, seen, source, contents)
         ready = await follow_plan(
             lambda seen, desired: plan_preparation(seen, desired, snapshot),
@@ -137,16 +137,16 @@ async def prepare_restore(
     return PreparedRestore(seen=seen, desired=desired, restored=restored, proposal=proposal)
 
 
-async def choose_revisions(
+async def choose_file_sets(
     options: RestoreOptions, desired: Desired, seen: Observation, snapshot_minor: str, hosts: Hosts
 ) -> Desired:
-    """The desired state with the revision that each member starts with."""
+    """The desired state with the file set that each member starts with."""
     if options.as_configured:
         return desired
-    # For a removed member, even the desired revision can be from before the tools became root.
+    # For a removed member, even the desired file set can be from before the tools became root.
     names = desired.names if desired.authentication else untried_members(seen, desired)
     last_good = await read_last_good(names, hosts)
-    return with_healthy_revisions(seen, desired, last_good, snapshot_minor)
+    return with_healthy_file_sets(seen, desired, last_good, snapshot_minor)
 
 
 async def abandon_restore(desired: Desired, hosts: Hosts) -> None:
@@ -211,7 +211,7 @@ def _check_snapshot(
         raise refusal.error()
 
 
-async def _check_revisions(size: int, seen: Observation, restored: Desired, hosts: Hosts) -> int:
+async def _check_file_sets(size: int, seen: Observation, restored: Desired, hosts: Hosts) -> int:
     """The quota that the members start with; RefusalError if clients cannot write to them."""
     last_good = await read_last_good(restored.names, hosts)
     quota = starting_quota(restored, last_good)

@@ -33,9 +33,9 @@ class Proposal:
     newer: Backup | None = None
     # An earlier backup with a higher revision, or a later one with a lower revision.
     disagreeing: Backup | None = None
-    # Members that start with their last good revision, which is not the configured one.
+    # Members that start with their last good file set, which is not the configured one.
     kept: tuple[str, ...] = ()
-    # Members that start with a revision with which they were never healthy.
+    # Members that start with a file set with which they were never healthy.
     untried: tuple[str, ...] = ()
     auth_limits: tuple[str, ...] | None = None  # what clients may do; None: authentication is off
     sets_users: bool = False  # the configuration has `authentication: true`
@@ -185,10 +185,10 @@ class Proposal:
         )
         if self.kept:
             names = ", ".join(self.kept)
-            line += f" The last good revision starts on {names}, not the configured one."
+            line += f" The last good file set starts on {names}, not the configured one."
         if self.untried:
             names = ", ".join(self.untried)
-            line += f" The configured revision starts on {names}, where it was never healthy."
+            line += f" The configured file set starts on {names}, where it was never healthy."
         if self.releases:
             changes = [
                 f"{name} starts etcd {new} instead of {now}"

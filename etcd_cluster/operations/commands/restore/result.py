@@ -27,7 +27,7 @@ class RestoreResult:
     previous: str  # the place of the previous data on each host
     lost: tuple[str, ...]
     reinstalled: tuple[str, ...] = ()
-    # Members with their last good revision, which is not the configured one.
+    # Members with their last good file set, which is not the configured one.
     kept: tuple[str, ...] = ()
     unconfigured: tuple[str, ...] = ()  # members that have left the configuration
     has_vms: bool = False
@@ -47,7 +47,7 @@ class RestoreResult:
         ]
         if self.kept:
             lines.append(
-                f"The last good revision runs on {', '.join(self.kept)}. "
+                f"The last good file set runs on {', '.join(self.kept)}. "
                 "The next 'pulumi up' continues the change to the configured one. "
                 "If that change failed, correct the configuration first."
             )

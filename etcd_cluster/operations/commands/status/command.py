@@ -34,7 +34,7 @@ class StatusOptions(CommandOptions):
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Declares the other views: --wide, and --watch or --html."""
-        wide = "also show the unit, the term, the lag and the revision, and break no line"
+        wide = "also show the unit, the term, the lag and the file set, and break no line"
         parser.add_argument("--wide", action="store_true", help=wide)
         views = parser.add_mutually_exclusive_group()
         watch = "keep the table up to date until Ctrl-C"

@@ -60,10 +60,10 @@ class MemberStatus(Record):
     db_size: int | None = None
     quota: int | None = None
     alarms: tuple[str, ...] = ()
-    revision: str = ""  # the revision that the next start uses
-    running: str = ""  # the revision that the process was started from
-    wanted: str  # the configured revision
-    outdated: bool | None = None  # whether one of these two revisions is not the configured one
+    revision: str = ""  # the file set that the next start uses
+    running: str = ""  # the file set that the process was started from
+    wanted: str  # the configured file set
+    outdated: bool | None = None  # whether one of these two file sets is not the configured one
     uptime: float | None = None  # seconds
     certificates: Mapping[str, datetime] = Field(default={})
     changed: tuple[str, ...] = ()

@@ -26,11 +26,11 @@ COLUMNS = (
     "term",
     "lag",
     "db / quota",
-    "revision",
+    "file set",
     "certificates until",
 )
 WIDTH = 100
-ONLY_WIDE = ("unit", "term", "lag", "revision")
+ONLY_WIDE = ("unit", "term", "lag", "file set")
 SPARE = ("up", "certificates until", "db / quota", "etcd", "host")  # left out in this order
 OUTDATED = "the release, settings or certificates are outdated"
 

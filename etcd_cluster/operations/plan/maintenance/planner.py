@@ -97,7 +97,7 @@ def plan_reboot(
     if untested := [name for name in remaining if seen[name].current != seen[name].last_good]:
         return refusals.refusal(
             f"the last change of {refusals.comma_list(untested)} is not finished. "
-            "After a reboot, etcd would start with a revision that has passed no health check.",
+            "After a reboot, etcd would start with a file set that has passed no health check.",
             way(UP, AGAIN),
         )
     return _one_at_a_time(Reboot, remaining, seen, tolerated)

@@ -23,7 +23,7 @@ from etcd_cluster.operations.plan.steps import (
     Start,
     StartLearner,
     Step,
-    SwitchRevision,
+    SwitchFileSet,
 )
 from etcd_cluster.operations.state.adoption.stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
@@ -200,13 +200,13 @@ def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
         return _newcomer_steps(host)
     if reason := _why_join_begins_again(seen, desired, host, entry):
         return rejoin_steps(host, entry, reason)
-    has_desired_revision = host.current == desired.target(name).revision.id
-    is_starting = has_desired_revision and has_started_to_join(seen, host)
+    has_desired_file_set = host.current == desired.target(name).revision.id
+    is_starting = has_desired_file_set and has_started_to_join(seen, host)
     steps: list[Step] = []
     if not host.data and not is_starting:
         steps.append(StartLearner(members=members))
-    elif not has_desired_revision and entry.learner and host.identity is None:
-        steps.append(SwitchRevision(members=members))
+    elif not has_desired_file_set and entry.learner and host.identity is None:
+        steps.append(SwitchFileSet(members=members))
     elif not host.unit.is_started:
         steps.append(Start(members=members, reason="it is stopped"))
     if entry.learner:

@@ -28,11 +28,11 @@ def refuse_masked_units(seen: Observation, desired: Desired) -> Refusal | None:
 def refuse_expired_certificates(
     seen: Observation, restored: Desired, last_good: Mapping[str, LastGood]
 ) -> Refusal | None:
-    """The configured revision has the expired certificates too, until `pulumi up` renews them."""
+    """The configured file set has the expired certificates too, until `pulumi up` renews them."""
     names = [
         name
         for name, previous in last_good.items()
-        if previous.revision.credentials == restored.target(name).revision.credentials
+        if previous.file_set.credentials == restored.target(name).revision.credentials
         and previous.expires <= seen[name].clock
     ]
     if not names:

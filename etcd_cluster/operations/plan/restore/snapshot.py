@@ -2,7 +2,7 @@
 
 from etcd_cluster.operations.plan.installation import upload_way
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
-from etcd_cluster.operations.plan.restore.revisions import can_read
+from etcd_cluster.operations.plan.restore.file_sets import can_read
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import Accounts, locked_out_users
 from etcd_cluster.operations.state.desired import Desired
@@ -39,7 +39,7 @@ def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool
 
 
 def refuse_distant_minors(desired: Desired) -> Refusal | None:
-    """Members without a last good revision start a release that no upgrade has checked."""
+    """Members without a last good file set start a release that no upgrade has checked."""
     versions = {target.revision.version for target in desired.members}
     minors = [int(version.split(".")[1]) for version in versions]
     if max(minors) - min(minors) <= 1:

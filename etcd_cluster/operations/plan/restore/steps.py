@@ -37,9 +37,9 @@ class ReplaceData(Step):
 
 
 class SwitchRestored(Step):
-    """Stops members with the restored data and a wrong revision, and switches the revision."""
+    """Stops members with the restored data and a wrong file set, and switches the file set."""
 
-    template = "stop {names}, and switch to another revision"
+    template = "stop {names}, and switch to another file set"
 
 
 class StartRestored(Step):
@@ -70,7 +70,7 @@ class BeginAbort(Step):
 
 
 class ReturnPreviousData(Step):
-    """Deletes the restored data of each member, and returns its data, identity and revision."""
+    """Deletes the restored data of each member, and returns its data, identity and file set."""
 
     template = "move the previous data of {names} back"
 

@@ -9,7 +9,7 @@ from etcd_cluster.operations.plan.questions import (
     outdated_members,
     reached_members,
 )
-from etcd_cluster.operations.plan.steps import Plan, RestartFrozen, Start, SwitchRevision
+from etcd_cluster.operations.plan.steps import Plan, RestartFrozen, Start, SwitchFileSet
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
@@ -18,7 +18,7 @@ from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 
 
 def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
-    """Whether a member of the cluster is stopped, and has the desired revision and its data."""
+    """Whether a member of the cluster is stopped, and has the desired file set and its data."""
     host = seen[target.name]
     if host.unit.is_started or is_outdated(host, target):
         return False
@@ -34,7 +34,7 @@ def plan_starts(seen: Observation, desired: Desired) -> Plan:
 
 
 def down_and_outdated(seen: Observation, desired: Desired) -> list[str]:
-    """The members of the cluster that are down and have another revision than the desired one."""
+    """The members of the cluster that are down and have another file set than the desired one."""
     return [
         name
         for name in outdated_members(seen, desired)
@@ -47,12 +47,12 @@ def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
 
     They cannot become healthy before the others are back.
 
-    An interrupted run may have left a member on a revision that was never healthy. This may be why
-    the member is down, so it switches to the desired revision. A stopped member starts with the
-    revision that it has, but only if the cluster has quorum: without quorum nothing is changed.
+    An interrupted run may have left a member on a file set that was never healthy. This may be why
+    the member is down, so it switches to the desired file set. A stopped member starts with the
+    file set that it has, but only if the cluster has quorum: without quorum nothing is changed.
     """
-    if untested := tuple(name for name in down if _has_untested_revision(seen[name])):
-        return (SwitchRevision(members=untested, reason="down since an interrupted change"),)
+    if untested := tuple(name for name in down if _has_untested_file_set(seen[name])):
+        return (SwitchFileSet(members=untested, reason="down since an interrupted change"),)
     stopped = tuple(name for name in down if not seen[name].unit.is_started)
     if stopped and seen.has_quorum:
         return (Start(members=stopped, reason="not running"),)
@@ -62,7 +62,7 @@ def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
 def plan_frozen_restart(seen: Observation, desired: Desired) -> Plan:
     """The step for frozen members. They do not vote, so it needs no quorum, and may bring it.
 
-    They keep their revision, as after a crash.
+    They keep their file set, as after a crash.
     """
     frozen = tuple(
         name
@@ -117,13 +117,13 @@ def _has_member_data(seen: Observation, desired: Desired, name: str) -> bool:
     return host.identity is None or matches_entry(host, entry)
 
 
-def _has_untested_revision(host: ObservedHost) -> bool:
-    """Whether neither its current nor its running revision is the last good one."""
+def _has_untested_file_set(host: ObservedHost) -> bool:
+    """Whether neither its current nor its running file set is the last good one."""
     return host.last_good is None or host.last_good not in {host.current, host.running}
 
 
 def _can_renew(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the member runs, and can switch to the desired revision without a restart."""
+    """Whether the member runs, and can switch to the desired file set without a restart."""
     return host.unit.is_started and host.restart == target.revision.restart
 
 

@@ -9,8 +9,8 @@ from etcd_cluster.operations.state.desired import Desired
 def paused_members(desired: Desired, restarts: Sequence[str]) -> set[str]:
     """The members that wait for `pause_after`. `restarts` has all that must restart, in order.
 
-    If a majority runs the desired revision, no member waits.
-    So a pause never delays a return to the previous revision.
+    If a majority runs the desired file set, no member waits.
+    So a pause never delays a return to the previous file set.
     """
     size = len(desired.members)
     changed = size - len(restarts)

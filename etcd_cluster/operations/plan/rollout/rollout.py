@@ -48,7 +48,7 @@ from etcd_cluster.operations.plan.unreachable import can_leave_out, refuse_unrea
 from etcd_cluster.operations.state.causes import damage_cause, failure_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import (
-    has_unrecorded_revision,
+    has_unrecorded_file_set,
     health_issues,
     is_restart_needed,
     issue_of,
@@ -81,10 +81,10 @@ def _plan_changes(seen: Observation, desired: Desired) -> Plan | Refusal:
         return refusal
 
     if restart := plan_frozen_restart(seen, desired):
-        return (*restart, *_plan_revisions(seen, desired))
+        return (*restart, *_plan_file_sets(seen, desired))
     reached = reached_members(seen, desired)
     if stopped := names_of(target for target in reached if can_start(seen, desired, target)):
-        return (Start(members=stopped, reason="not running"), *_plan_revisions(seen, desired))
+        return (Start(members=stopped, reason="not running"), *_plan_file_sets(seen, desired))
     if repair := plan_owner_repair(seen, desired):
         return repair
 
@@ -105,7 +105,7 @@ def _plan_changes(seen: Observation, desired: Desired) -> Plan | Refusal:
     # If several are down, none can become healthy before the others are back.
     is_rolled = len(down) == 1 and not _paused_members(seen, desired).issuperset(down)
     if start_down and not (seen.has_quorum and is_rolled):
-        return (*start_down, *_plan_revisions(seen, desired))
+        return (*start_down, *_plan_file_sets(seen, desired))
 
     # All members that can start were started. No step repairs what is refused here.
     if unreachable := refuse_unreachable(seen, desired):
@@ -114,10 +114,10 @@ def _plan_changes(seen: Observation, desired: Desired) -> Plan | Refusal:
         refuse_minority(seen, desired)
         or refuse_alarms(seen, desired)
         or _refuse_change_without_quorum(seen, desired)
-        # Another revision may read the data, for example after a downgrade that was not finished.
+        # Another file set may read the data, for example after a downgrade that was not finished.
         or refuse_damaged(seen, desired, besides=outdated_members(seen, desired))
         or _plan_new_ids(seen, desired)
-        or _plan_revisions(seen, desired)
+        or _plan_file_sets(seen, desired)
         or plan_disarm(seen, desired)
     )
 
@@ -132,7 +132,7 @@ def _plan_without_unreachable(
     others = copy_with(without_unreachable(seen, desired), pause_after=0)
     # Members are recorded only when all of them are healthy.
     steps = tuple(
-        one for one in _plan_revisions(seen, others) if not isinstance(one, RecordMembers)
+        one for one in _plan_file_sets(seen, others) if not isinstance(one, RecordMembers)
     )
     disarm = plan_disarm(seen, others)
     may_restart = desired.may_interrupt and bool(disarm)
@@ -180,8 +180,8 @@ def _plan_new_ids(seen: Observation, desired: Desired) -> Plan:
     return ()
 
 
-def _plan_revisions(seen: Observation, desired: Desired) -> Plan:
-    """The steps until all started members are healthy and recorded with the desired revision."""
+def _plan_file_sets(seen: Observation, desired: Desired) -> Plan:
+    """The steps until all started members are healthy and recorded with the desired file set."""
     all_members = desired.names
     reached = names_of(reached_members(seen, desired))
     unhealthy = unhealthy_members(seen, desired)
@@ -189,9 +189,9 @@ def _plan_revisions(seen: Observation, desired: Desired) -> Plan:
     paused = _paused_members(seen, desired)
     switching = outdated - paused
     unrecorded = [
-        name for name in reached if has_unrecorded_revision(seen[name], desired.target(name))
+        name for name in reached if has_unrecorded_file_set(seen[name], desired.target(name))
     ]
-    # An interrupted run left these members unhealthy on a new revision.
+    # An interrupted run left these members unhealthy on a new file set.
     # Only the step Roll can roll them back.
     interrupted = {name for name in unrecorded if name in unhealthy and seen[name].last_good}
     # The user may have removed the cause since the last attempt. Only a start shows this.
@@ -234,7 +234,7 @@ def _paused_members(seen: Observation, desired: Desired) -> set[str]:
 
 
 def _needs_restart(seen: Observation, desired: Desired, name: str) -> bool:
-    """Whether the member restarts when it switches to the desired revision."""
+    """Whether the member restarts when it switches to the desired file set."""
     host = seen[name]
     if not host.unit.is_started or host.status is None:
         return True

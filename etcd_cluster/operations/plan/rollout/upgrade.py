@@ -96,7 +96,7 @@ def refuse_other_minor(
     """The refusal if a new member has another minor version than the cluster.
 
     The cluster rejects an earlier version, and a later one needs the checks of an upgrade first.
-    Without `release`, the release of the member's revision counts.
+    Without `release`, the release of the member's file set counts.
     """
     running = [version for other, version in _running_versions(seen).items() if other != name]
     wanted = _parse_version(release or desired.target(name).revision.version)

@@ -14,7 +14,7 @@ from tests.operations.world import world
 def test_while_one_member_runs_the_previous_minor_the_others_can_return_to_it() -> None:
     place = at("3.6.16")
     place.bad_settings = {("m3", "plain")}
-    with pytest.raises(NotHealthyError, match="m3 was not healthy with its new revision"):
+    with pytest.raises(NotHealthyError, match="m3 was not healthy with its new file set"):
         go(place, "3.7.3")
     place.bad_settings = set()
     assert "snapshot" not in {verb for verb, _ in go(place, "3.6.16")}

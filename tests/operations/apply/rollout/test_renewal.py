@@ -48,7 +48,7 @@ def test_invalid_new_certificates_are_rolled_back_without_restarts() -> None:
     place.expired = {"bad"}
     place.wanted = desired(3, revision(credentials="bad"))
     started = {name: machine.since for name, machine in place.machines.items()}
-    with pytest.raises(NotHealthyError, match=f"rolled back to revision {revision().id}"):
+    with pytest.raises(NotHealthyError, match=f"rolled back to file set {revision().id}"):
         run(place)
     assert {name: machine.since for name, machine in place.machines.items()} == started
     assert {machine.current for machine in place.machines.values()} == {revision().id}

@@ -35,11 +35,11 @@ def unlucky(size: int, when: str, release: str = "3.6.16") -> Unlucky:
 
 
 def test_a_healthy_member_is_not_rolled_back_because_another_host_died() -> None:
-    place = unlucky(3, "switch_revision")
+    place = unlucky(3, "switch_file_set")
     place.wanted = desired(3, revision("faster"))
     with pytest.raises(NotHealthyError, match="m3: the host is unreachable"):
         run(place)
-    assert [script for script, _ in place.done if script in {"switch_revision", "rollback"}] == ["switch_revision"]
+    assert [script for script, _ in place.done if script in {"switch_file_set", "rollback"}] == ["switch_file_set"]
     assert place.machines["m2"].current == revision("faster").id
 
 
@@ -48,7 +48,7 @@ def test_no_member_restarts_on_a_later_minor_if_a_host_died_during_the_snapshot(
     place.wanted = desired(3, revision(release="3.6.16"))
     with pytest.raises(NotHealthyError, match="m3: the host is unreachable"):
         run(place)
-    assert "switch_revision" not in [script for script, _ in place.done]
+    assert "switch_file_set" not in [script for script, _ in place.done]
 
 
 def test_two_crashing_members_are_changed_one_at_a_time() -> None:

@@ -20,7 +20,7 @@ def test_each_minor_upgrade_takes_one_snapshot_and_the_one_to_3_6_checks_for_v2_
     place = at("3.5.35")
     done = go(place, "3.6.16")
     assert done[:4] == [("check_v2store", "m1"), ("check_v2store", "m2"), ("check_v2store", "m3"), ("snapshot", "m1")]
-    assert [verb for verb, _ in done].count("switch_revision") == 3
+    assert [verb for verb, _ in done].count("switch_file_set") == 3
     assert_at(place, "3.6.16")
     done = go(place, "3.7.3")
     assert [verb for verb, _ in done].count("snapshot") == 1
@@ -70,7 +70,7 @@ def test_all_hosts_are_checked_at_the_same_time(monkeypatch: pytest.MonkeyPatch,
 
 
 def test_a_patch_needs_no_snapshot() -> None:
-    assert {verb for verb, _ in go(at("3.6.14"), "3.6.16")} == {"switch_revision", "mark_last_good", "etcdctl"}
+    assert {verb for verb, _ in go(at("3.6.14"), "3.6.16")} == {"switch_file_set", "mark_last_good", "etcdctl"}
 
 
 def test_a_skipped_minor_and_v2_data_are_refused_before_any_change() -> None:
@@ -90,7 +90,7 @@ def test_an_earlier_minor_needs_release_downgrade_and_uses_the_downgrade_of_etcd
         go(place, below)
     done = go(place, below, downgrade=minor(below))
     assert [verb for verb, _ in done[:3]] == ["snapshot", "etcdctl", "etcdctl"], "snapshot, validate, enable"
-    assert [verb for verb, _ in done].count("switch_revision") == 3
+    assert [verb for verb, _ in done].count("switch_file_set") == 3
     assert_at(place, below)
 
 

@@ -57,7 +57,7 @@ class Trusting(World):
         assert self.leader() != name or len(self.machines) == 1, "the leader restarts"
         self.without.append(name)
         self.chained.discard(name)
-        self._switch_revision(name, machine, values | {"RESTARTED": "yes"})
+        self._switch_file_set(name, machine, values | {"RESTARTED": "yes"})
 
     def _serve_chain(self, name: str, *_: object) -> None:
         self.chained.add(name)

@@ -112,7 +112,7 @@ def test_the_table_fits_100_columns_with_long_names_and_problems(length: int) ->
     assert " ".join(told.split()).count("it has a long problem;") == 12
 
 
-def test_outdated_members_are_named_although_the_table_has_no_revision() -> None:
+def test_outdated_members_are_named_although_the_table_has_no_file_set() -> None:
     told = status_table(build_status(confirmed()[0], {}, desired(3, revision(settings="other"))))
     assert "\nm1, m2, m3: the release, settings or certificates are outdated\nplan: restart m2\n      then " in told
 

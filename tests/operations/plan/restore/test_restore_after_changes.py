@@ -14,14 +14,14 @@ from tests.operations.model.seen import look, observation, wanted
 MEMBERS = (1, 2, 3)
 
 
-def asking(one: Cluster, revision: str, pause: int = 0) -> Cluster:
-    return one._replace(target=one.target._replace(revision=revision, pause=pause))
+def asking(one: Cluster, file_set: str, pause: int = 0) -> Cluster:
+    return one._replace(target=one.target._replace(revision=file_set, pause=pause))
 
 
-def changed(revision: str, pause: int = 0) -> Cluster:
+def changed(file_set: str, pause: int = 0) -> Cluster:
     """A healthy cluster after `pulumi up` has rolled back, or has paused."""
     search = Search()
-    one = asking(running(search, 3), revision, pause)
+    one = asking(running(search, 3), file_set, pause)
     while following := search.after(one).done:
         one = following
     assert whole(one, MEMBERS)
@@ -36,33 +36,33 @@ def as_far_as_possible(one: Cluster) -> Cluster:
     return one
 
 
-def revisions(one: Cluster) -> list[str | None]:
+def file_sets(one: Cluster) -> list[str | None]:
     return [host.running for host in one.hosts]
 
 
 CHANGES = pytest.mark.parametrize(
-    ("revision", "pause"), [("refused", 0), ("faster", 1), ("new", 1)], ids=["failed", "paused", "paused upgrade"]
+    ("file_set", "pause"), [("refused", 0), ("faster", 1), ("new", 1)], ids=["failed", "paused", "paused upgrade"]
 )
 
 
 @pytest.mark.slow
 @CHANGES
-def test_every_member_keeps_the_revision_with_which_it_was_healthy(revision: str, pause: int) -> None:
-    start = changed(revision, pause)
-    assert revisions(start).count(revision) == pause
+def test_every_member_keeps_the_file_set_with_which_it_was_healthy(file_set: str, pause: int) -> None:
+    start = changed(file_set, pause)
+    assert file_sets(start).count(file_set) == pause
     for one in reachable(start, 0):
         ended = finished(aborted(one) if is_aborted(one) else one)
         assert whole(ended, MEMBERS)
         assert ended.token > start.token
-        assert revisions(ended) == revisions(start)
+        assert file_sets(ended) == file_sets(start)
 
 
 @pytest.mark.slow
 @CHANGES
 def test_until_the_ports_open_the_refusal_names_the_way_back_and_it_leads_to_the_previous_hosts(
-    revision: str, pause: int
+    file_set: str, pause: int
 ) -> None:
-    start = changed(revision, pause)
+    start = changed(file_set, pause)
     for one in filter(begun, reachable(start, 0)):
         opening = any(host.restore and host.restore.undo == "impossible" for host in one.hosts)
         refused = plan(observation(look(one)), wanted(one.target))
@@ -74,23 +74,23 @@ def test_until_the_ports_open_the_refusal_names_the_way_back_and_it_leads_to_the
             assert aborted(one).hosts == start.hosts
 
 
-def test_a_restore_that_the_second_release_left_with_the_failed_revision_is_finished() -> None:
+def test_a_restore_that_the_second_release_left_with_the_failed_file_set_is_finished() -> None:
     one = changed("refused")
     token = fresh(one)
     for _ in range(3):
         one = doing(restoring(one, token)[0], one).done
     for number, host in enumerate(one.hosts, 1):
         one = one.launch(number, current="refused", restore=host.restore._replace(undo="", saved=None))
-    assert revisions(one) == [None] * 3
+    assert file_sets(one) == [None] * 3
     assert "an earlier version of this program began it" in aborting(one).words
     for killed in reachable(one, 0):
-        assert revisions(finished(killed)) == ["plain"] * 3
+        assert file_sets(finished(killed)) == ["plain"] * 3
 
 
-def test_a_reinstalled_host_gets_the_configured_revision_and_then_the_corrected_one() -> None:
+def test_a_reinstalled_host_gets_the_configured_file_set_and_then_the_corrected_one() -> None:
     stuck = as_far_as_possible(changed("refused").put(3, **Host()._asdict()))
-    assert revisions(stuck) == ["plain", "plain", None]
-    assert revisions(finished(asking(stuck, "plain"))) == ["plain"] * 3
+    assert file_sets(stuck) == ["plain", "plain", None]
+    assert file_sets(finished(asking(stuck, "plain"))) == ["plain"] * 3
     previous = aborted(stuck)
     assert previous.quorum
     assert (previous.hosts[2].data, previous.hosts[2].identity, previous.hosts[2].wanted) == (None, None, False)

@@ -11,7 +11,7 @@ from etcd_cluster.operations.plan.steps import (
     Refusal,
     Roll,
     Start,
-    SwitchRevision,
+    SwitchFileSet,
 )
 from etcd_cluster.operations.state.observed import Entry, InitialSettings, Observation
 from tests.operations.drawn import UNITS, confirmed
@@ -26,20 +26,20 @@ def first(steps: Plan | Refusal) -> tuple[type, tuple[str, ...]]:
     return type(steps[0]), steps[0].members
 
 
-def test_a_crashing_revision_of_an_interrupted_run_is_replaced_without_quorum() -> None:
+def test_a_crashing_file_set_of_an_interrupted_run_is_replaced_without_quorum() -> None:
     seen, _ = confirmed(2)
     crashing = {"current": revision("bad").id, "running": None, "restart": None, "unit": UNITS[1]}
     seen = changed(changed(seen, "m1", **MUTE), "m2", **MUTE, **crashing)
-    assert first(plan(seen, desired(2, revision("faster")))) == (SwitchRevision, ("m2",))
+    assert first(plan(seen, desired(2, revision("faster")))) == (SwitchFileSet, ("m2",))
 
 
-def test_a_stopped_member_does_not_switch_its_revision_without_quorum() -> None:
+def test_a_stopped_member_does_not_switch_its_file_set_without_quorum() -> None:
     seen, _ = confirmed(2)
     seen = changed(changed(seen, "m1", **MUTE), "m2", **DOWN)
     assert "only 0 of 2 members are healthy, which is less than a quorum" in words(seen, desired(2, revision("faster")))
 
 
-def test_several_stopped_members_start_with_their_revision_before_one_is_changed() -> None:
+def test_several_stopped_members_start_with_their_file_set_before_one_is_changed() -> None:
     seen, _ = confirmed(5)
     seen = changed(changed(seen, "m2", **DOWN), "m4", **DOWN)
     assert first(plan(seen, desired(5, revision("faster")))) == (Start, ("m2", "m4"))

@@ -22,7 +22,7 @@ def configured(size: int, pause_after: int, wanted: str = "faster", credentials:
 
 
 def having(size: int, *names: str) -> Observation:
-    """A healthy cluster in which these members have the new revision."""
+    """A healthy cluster in which these members have the new file set."""
     seen, _ = confirmed(size)
     for name in names:
         seen = changed(seen, name, current=NEW.id, last_good=NEW.id, running=NEW.id, restart=NEW.restart)
@@ -52,10 +52,10 @@ def test_a_higher_number_changes_more_members_and_zero_changes_all() -> None:
     assert rolled(steps(having(5, "m2"), configured(5, 0))) == ["m3", "m4", "m5", "m1"]
 
 
-def test_no_member_waits_if_a_majority_has_the_desired_revision() -> None:
+def test_no_member_waits_if_a_majority_has_the_desired_file_set() -> None:
     assert rolled(steps(having(5, "m1", "m2", "m3"), configured(5, 1))) == ["m4", "m5"]
     assert rolled(steps(having(5, "m2"), configured(5, 1, wanted="plain"))) == ["m2"], (
-        "a return to the previous revision does not pause"
+        "a return to the previous file set does not pause"
     )
 
 
@@ -82,7 +82,7 @@ def test_a_change_pauses_until_pause_after_is_removed() -> None:
         assert '"waiting": ["m1", "m3"]' in asyncio.run(converge(paused, place))
         assert running() == 1
     asyncio.run(converge(copy_with(desired(3, revision(release="3.6.14")), pause_after=1), place))
-    assert running() == 0, "a return to the previous revision does not pause"
+    assert running() == 0, "a return to the previous file set does not pause"
     asyncio.run(converge(paused, place))
     assert '"waiting": []' in asyncio.run(converge(copy_with(paused, pause_after=0), place))
     assert running() == 3

@@ -56,7 +56,7 @@ def test_a_deleted_or_incomplete_store_is_missing_for_the_plan_and_for_pulumi(pl
 
 
 @pytest.mark.parametrize("lost", ["../etcd.service", "ssl", "revisions/one", "revisions/one/cfg/etcd.yml"])
-def test_a_revision_is_not_current_without_its_unit_and_its_links(place: Place, lost: str) -> None:
+def test_a_file_set_is_not_current_without_its_unit_and_its_links(place: Place, lost: str) -> None:
     assert observed(place).current == "one"
     delete(place.root / lost)
     assert observed(place).current is None

@@ -41,7 +41,7 @@ def serving(folder: Path, name: str) -> Iterator[int]:
 
 
 class Place:
-    """The directory of a member with its last good revision and its current one."""
+    """The directory of a member with its last good file set and its current one."""
 
     def __init__(self, root: Path) -> None:
         self.root = root

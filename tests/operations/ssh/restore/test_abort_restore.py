@@ -14,7 +14,7 @@ from tests.operations.directory import CLUSTER_FILES, Place
 pytestmark = pytest.mark.slow
 
 # Stands in for a program, and kills the script at the call with the number in the file `calls`. The files of the
-# firewall and of a revision are simply written again, so they do not count.
+# firewall and of a file set are simply written again, so they do not count.
 KILLER = """#!/bin/bash
 [[ "$*" =~ /(firewall|endpoints|hosts|nftables|etcd-firewall|revisions/) ]] && exec "/usr/bin/${0##*/}" "$@"
 calls=$(($(<"${0%/*}/calls") - 1))

@@ -198,6 +198,6 @@ def test_the_snapshot_has_to_be_that_of_the_restore_and_needs_space(place: Place
     assert not restored(place)
 
 
-def test_a_revision_that_is_not_on_the_host_is_found_before_the_restore_begins(place: Place) -> None:
+def test_a_file_set_that_is_not_on_the_host_is_found_before_the_restore_begins(place: Place) -> None:
     place.upload("releases/1/etcdutl", "")
     assert "credentials/other/server.crt does not exist" in prepare(place, b"snapshot", CREDENTIALS="other").stderr

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Prepares a host for a new cluster: firewall, initial-* settings and first revision. Starts
+# Prepares a host for a new cluster: firewall, initial-* settings and first file set. Starts
 # nothing.
 # Needs INITIAL, REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART, and what firewall.sh needs.
 source "$LIBRARY/data.sh"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Records a healthy member. The identity is written last: if it exists, everything before it is
-# complete. Needs ROOT, INITIAL, IDENTITY, and LAST_GOOD: the last good revision; empty if the
+# complete. Needs ROOT, INITIAL, IDENTITY, and LAST_GOOD: the last good file set; empty if the
 # member must switch to another one first.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"

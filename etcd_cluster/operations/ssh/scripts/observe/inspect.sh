@@ -9,28 +9,28 @@ source "$LIBRARY/stores.sh"
 inode=$(stat -c %i "$HELD" 2>/dev/null || echo none)
 if grep -q "FLOCK .*:$inode " /proc/locks; then echo "held $(<"$HELD")"; fi
 
-revision=$(readlink -f "$ROOT/current" || true)
-[[ -d "$revision" ]] || exit 0
+file_set=$(readlink -f "$ROOT/current" || true)
+[[ -d "$file_set" ]] || exit 0
 
 pid=$(systemctl show -p MainPID --value etcd.service)
 [[ "$pid" == 0 ]] || stat -c 'since %Y' "/proc/$pid" || true
-sed -n 's/^quota-backend-bytes: /quota /p' "$revision/cfg/etcd.yml" || true
-for file in "$(realpath -m "$revision/ssl")"/*.crt; do
+sed -n 's/^quota-backend-bytes: /quota /p' "$file_set/cfg/etcd.yml" || true
+for file in "$(realpath -m "$file_set/ssl")"/*.crt; do
   [[ ! -L "$file" ]] || continue
   printf 'certificate %s %s\n' "$(basename "$file" .crt)" "$(print_file "$file" | base64 -w0)"
 done
 
 for store in bin settings ssl; do
-  directory=$(readlink -f "$revision/$store" || echo "$revision/$store")
+  directory=$(readlink -f "$file_set/$store" || echo "$file_set/$store")
   if [[ -e "$directory/.sums" ]]; then
     changed_files "$directory" | while IFS= read -r file; do echo "changed $directory/$file"; done
   else
     echo "changed $directory/.sums"
   fi
 done
-cat "$revision/settings/etcd.yml" "$ROOT/initial.yml" 2>/dev/null | cmp -s - "$revision/cfg/etcd.yml" ||
-  echo "changed $revision/cfg/etcd.yml"
-cmp -s "$revision/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
+cat "$file_set/settings/etcd.yml" "$ROOT/initial.yml" 2>/dev/null | cmp -s - "$file_set/cfg/etcd.yml" ||
+  echo "changed $file_set/cfg/etcd.yml"
+cmp -s "$file_set/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
 find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n' 2>/dev/null || true
 
 # Health says nothing about rights. A read that needs no quorum shows whether authentication is on:
@@ -44,7 +44,7 @@ has_authentication() {
   local read=(get "$TEST_KEY" --consistency=s) answer
   answer=$(ask "${read[@]}" 2>&1) || { [[ "$answer" == *"permission denied"* ]] && return; } ||
     return 1
-  is_denied --cert="$revision/ssl/server.crt" --key="$revision/ssl/server.key" "${read[@]}"
+  is_denied --cert="$file_set/ssl/server.crt" --key="$file_set/ssl/server.key" "${read[@]}"
 }
 
 if [[ "$(systemctl show -p ActiveState --value etcd.service)" == active ]] &&

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Prints a mark, then each value behind a line of that mark and the value's name. Changes nothing;
-# needs ROOT, ENDPOINT, SECONDS_EACH, the STORES of the desired revision, and what
+# needs ROOT, ENDPOINT, SECONDS_EACH, the STORES of the desired file set, and what
 # served_certificates.sh needs. This script takes CPU time from the running member, so it starts no
 # program for work that the shell can do itself. In a subshell, `exec` saves a process.
 source "$LIBRARY/data.sh"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Restores the snapshot in restore/etcd.db into a directory beside the data of the member, which may
 # run meanwhile. When the directory is complete, writes restore/prepared.json: RECORD with the new
-# IDs of the cluster and the member. Needs RELEASE, SETTINGS and CREDENTIALS of the revision, SHA256
+# IDs of the cluster and the member. Needs RELEASE, SETTINGS and CREDENTIALS of the file set, SHA256
 # of the snapshot, TOKEN, NAME, PEER_URL, MEMBERS, BUMP, RECORD. AUTH_SWITCH is 0, or the offset of
 # the byte in the snapshot that turns authentication off.
 source "$LIBRARY/checksums.sh"
@@ -21,7 +21,7 @@ is_prepared() {
   [[ -d "$restored" && ("$(restore_token prepared.json)" == "$TOKEN" || "$(restore_token begun.json)" == "$TOKEN") ]]
 }
 
-require_revision() {
+require_file_set() {
   local file
   for file in "$etcdutl" "$ROOT/settings/$SETTINGS/etcd.yml" "$ROOT/credentials/$CREDENTIALS/server.crt"; do
     [[ -e "$file" ]] || fault 66 not_uploaded path="$file"
@@ -85,7 +85,7 @@ begun=$(restore_token begun.json)
 if is_prepared; then exit 0; fi
 mount_data
 umask 077
-require_revision
+require_file_set
 require_snapshot
 rm -f "$ROOT/restore/prepared.json"
 rm -rf "$ROOT"/data/restored-*

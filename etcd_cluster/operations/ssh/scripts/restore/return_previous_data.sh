@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Deletes the restored data, and gives the member its previous data, identity and revision. Each line
+# Deletes the restored data, and gives the member its previous data, identity and file set. Each line
 # can be done already. Starts nothing. Needs TOKEN.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
@@ -18,8 +18,8 @@ return_data() {
   sync_files "$ROOT/data"
 }
 
-# Prints the revision that it named; nothing if there was none, or if it is deleted.
-saved_revision() { # LINK
+# Prints the file set that it named; nothing if there was none, or if it is deleted.
+saved_file_set() { # LINK
   local target
   target=$(readlink "$undo/$1") || return 0
   [[ ! -d "$ROOT/$target" ]] || echo "${target##*/}"
@@ -34,8 +34,8 @@ return_files() {
       rm -f "$ROOT/$file"
     fi
   done
-  current=$(saved_revision current)
-  last_good=$(saved_revision proved)
+  current=$(saved_file_set current)
+  last_good=$(saved_file_set proved)
   if [[ -n "$last_good" ]]; then
     put_link "revisions/$last_good" "$ROOT/proved"
   else

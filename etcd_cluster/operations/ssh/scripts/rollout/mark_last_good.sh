@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Records the last good revision: a member that is not healthy with a later one is rolled back to
+# Records the last good file set: a member that is not healthy with a later one is rolled back to
 # it. Needs ROOT, REVISION.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/locks.sh"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Rolls back to a revision that still exists; restarts the member if RESTARTED is yes.
+# Rolls back to a file set that still exists; restarts the member if RESTARTED is yes.
 # Needs ROOT, UNIT, REVISION, RESTARTED.
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/revisions.sh"
@@ -7,6 +7,6 @@ source "$LIBRARY/service.sh"
 
 lock
 previous="$ROOT/revisions/$REVISION"
-[[ -d "$previous" ]] || fault 66 revision_deleted revision="$REVISION"
+[[ -d "$previous" ]] || fault 66 file_set_deleted file_set="$REVISION"
 activate_existing "$REVISION"
 [[ "$RESTARTED" != yes ]] || restart_etcd

@@ -23,7 +23,7 @@ copy_credential "$own/server.crt" "$made/server.crt" sed -n '1,/^-----END CERTIF
 copy_credential "$own/server.key" "$made/server.key"
 hand_over_credentials "$from" "$made"
 activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"
-# etcd logs refused clients as warnings, and the level debug would bury them. Only this revision
+# etcd logs refused clients as warnings, and the level debug would bury them. Only this file set
 # reads this file.
 sed -i -E 's/^log-level: "(error|debug)"$/log-level: "warn"/' "$ROOT/revisions/$REVISION/cfg/etcd.yml"
 restart_etcd

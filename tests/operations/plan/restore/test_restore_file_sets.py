@@ -1,11 +1,11 @@
-"""When a member of a restore cannot keep its last good revision."""
+"""When a member of a restore cannot keep its last good file set."""
 
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.restore.revisions import with_healthy_revisions
+from etcd_cluster.operations.plan.restore.file_sets import with_healthy_file_sets
 from etcd_cluster.operations.plan.restore.snapshot import refuse_later_data
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import FileSet
 from etcd_cluster.operations.state.restores import LastGood
 from tests.operations.drawn import confirmed
 from tests.operations.targets import desired, etcd, revision
@@ -14,9 +14,9 @@ CONFIGURED = revision("faster", release="3.7.3", credentials="of the next phase"
 URLS = f"{etcd('m1').peer_url} {etcd('m1').client_url}"
 
 
-def chosen(snapshot_minor: str = "3.6", **changes: object) -> Revision:
-    last_good = copy_with(LastGood(revision=revision(), configuration=URLS, expires=1e12), **changes)
-    [target] = with_healthy_revisions(confirmed()[0], desired(1, CONFIGURED), {"m1": last_good}, snapshot_minor).members
+def chosen(snapshot_minor: str = "3.6", **changes: object) -> FileSet:
+    last_good = copy_with(LastGood(file_set=revision(), configuration=URLS, expires=1e12), **changes)
+    [target] = with_healthy_file_sets(confirmed()[0], desired(1, CONFIGURED), {"m1": last_good}, snapshot_minor).members
     return target.revision
 
 
@@ -29,7 +29,7 @@ def test_expired_certificates_are_not_used() -> None:
     assert chosen(expires=-1) == CONFIGURED
 
 
-def test_a_revision_for_another_address_is_not_used() -> None:
+def test_a_file_set_for_another_address_is_not_used() -> None:
     assert chosen(configuration=URLS.replace("192.0.2.1", "192.0.2.11")) == CONFIGURED
 
 

@@ -1,9 +1,9 @@
-"""The revisions of members in the model, by name."""
+"""The file sets of members in the model, by name."""
 
-from etcd_cluster.operations.state.desired import Revision
+from etcd_cluster.operations.state.desired import FileSet
 from tests.operations.targets import revision
 
-REVISIONS = {
+FILE_SETS = {
     "plain": revision(),
     "faster": revision("faster"),
     "renewed": revision(credentials="renewed"),  # needs no restart from `plain`
@@ -13,9 +13,9 @@ REVISIONS = {
     "new": revision(release="3.7.3"),
 }
 REFUSED = "refused"
-MINOR = {name: int(made.version.split(".")[1]) for name, made in REVISIONS.items()}
+MINOR = {name: int(made.version.split(".")[1]) for name, made in FILE_SETS.items()}
 
 
-def revised(name: str) -> Revision:
-    """The revision of that name."""
-    return REVISIONS[name]
+def revised(name: str) -> FileSet:
+    """The file set of that name."""
+    return FILE_SETS[name]

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Switches to another revision; restarts the member if RESTARTED is yes.
+# Switches to another file set; restarts the member if RESTARTED is yes.
 # Needs REVISION, RELEASE, SETTINGS, CREDENTIALS, RESTART, RESTARTED.
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/revisions.sh"

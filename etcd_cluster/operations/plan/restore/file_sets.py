@@ -1,8 +1,8 @@
-"""The revision with which each member starts after a restore. Pure.
+"""The file set with which each member starts after a restore. Pure.
 
-A restore stops all members at once, so it cannot try a revision on one of them first. The desired
-revision can be that of a change that failed, or that is paused. So each member keeps the revision
-with which it was last healthy: these revisions have worked together, also in a rotation of
+A restore stops all members at once, so it cannot try a file set on one of them first. The desired
+file set can be that of a change that failed, or that is paused. So each member keeps the file set
+with which it was last healthy: these file sets have worked together, also in a rotation of
 authorities and between two minor versions.
 """
 
@@ -12,16 +12,16 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan.questions import names_of
 from etcd_cluster.operations.state.accounts import tools_user
-from etcd_cluster.operations.state.desired import Desired, DesiredMember, DesiredUser, Revision
+from etcd_cluster.operations.state.desired import Desired, DesiredMember, DesiredUser, FileSet
 from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
 from etcd_cluster.operations.state.restores import LastGood
 
 
-def with_healthy_revisions(
+def with_healthy_file_sets(
     seen: Observation, desired: Desired, last_good: Mapping[str, LastGood], snapshot_minor: str
 ) -> Desired:
-    """The desired state, with the last good revision of each member if that can still work."""
+    """The desired state, with the last good file set of each member if that can still work."""
     members = []
     for target in desired.members:
         host = seen[target.name]
@@ -31,7 +31,7 @@ def with_healthy_revisions(
             and _can_work(previous, host, desired.member(target.name), snapshot_minor)
             and not _is_serving_desired(host, target)
         ):
-            members.append(copy_with(target, revision=previous.revision))
+            members.append(copy_with(target, revision=previous.file_set))
         else:
             members.append(target)
     restored = copy_with(desired, members=tuple(members))
@@ -39,19 +39,19 @@ def with_healthy_revisions(
 
 
 def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> Desired:
-    """A last good revision can be from before the tools became root. `pulumi up` ends this."""
+    """A last good file set can be from before the tools became root. `pulumi up` ends this."""
     if not restored.authentication:
         return restored
     tools = []
     for member in restored.members:
         previous = last_good.get(member.name)
-        if previous and previous.revision == member.revision and not previous.has_root_tools:
+        if previous and previous.file_set == member.revision and not previous.has_root_tools:
             tools.append(DesiredUser(name=tools_user(member.name), has_all=True))
     return copy_with(restored, users=(*restored.users, *tools))
 
 
 def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
-    """The members of `restored` with another revision than in `desired`."""
+    """The members of `restored` with another file set than in `desired`."""
     return names_of(
         member
         for member in restored.members
@@ -59,13 +59,13 @@ def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
     )
 
 
-def can_read(revision: Revision, snapshot_minor: str) -> bool:
-    """Whether etcd of this revision starts with data of that minor version."""
-    return _version_numbers(minor_version(revision.version)) >= _version_numbers(snapshot_minor)
+def can_read(file_set: FileSet, snapshot_minor: str) -> bool:
+    """Whether etcd of this file set starts with data of that minor version."""
+    return _version_numbers(minor_version(file_set.version)) >= _version_numbers(snapshot_minor)
 
 
 def _is_serving_desired(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the desired revision works now. A run that was killed may not have recorded this."""
+    """Whether the desired file set works now. A run that was killed may not have recorded this."""
     return not is_outdated(host, target) and host.status is not None and host.has_quorum
 
 
@@ -74,7 +74,7 @@ def _can_work(previous: LastGood, host: ObservedHost, member: Member, snapshot_m
         url in previous.configuration for url in (member.peer_url, member.client_url)
     )
     has_expired = previous.expires <= host.clock
-    return has_same_urls and can_read(previous.revision, snapshot_minor) and not has_expired
+    return has_same_urls and can_read(previous.file_set, snapshot_minor) and not has_expired
 
 
 def _version_numbers(version: str) -> list[int]:
