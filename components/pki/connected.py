@@ -1,4 +1,7 @@
-"""Compares the connected clients with those of the last phase `check`, which can be weeks old."""
+"""Compares the connected clients with those of the last phase `check`, which can be weeks old.
+
+The logins are those of the last rollout, because the phase must be known before any resource.
+"""
 
 import asyncio
 from collections.abc import Collection

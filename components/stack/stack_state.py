@@ -1,4 +1,9 @@
-"""Reads from the backend what earlier runs have recorded, of this stack or of another one."""
+"""Reads from the backend what earlier runs have recorded, of this stack or of another one.
+
+It uses no `StackReference`: that is a resource, and if it fails, the program cannot explain why.
+Pulumi Cloud gets the full name of a stack. A self-managed backend gets the name as it was written,
+because its legacy layout refuses the full one.
+"""
 
 import asyncio
 from collections.abc import Mapping

@@ -1,4 +1,7 @@
-"""Tries the links between running members. Plans need that, and health checks do not."""
+"""Tries the links between running members. Plans need that, and health checks do not.
+
+Each try is a new connection, because a firewall may pass only those that are open.
+"""
 
 import asyncio
 from collections.abc import Collection

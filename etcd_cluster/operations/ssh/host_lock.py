@@ -5,6 +5,8 @@ that dies for any reason releases its locks, and no cleanup is necessary.
 
 Hosts are locked in the order of their names. A run waits for long only for a host that comes after
 all hosts that it has locked, so two runs cannot wait for each other.
+
+Only the host measures the time without heartbeats, so no clocks are compared.
 """
 
 import asyncio

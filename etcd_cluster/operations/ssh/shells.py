@@ -2,6 +2,8 @@
 
 A run observes its hosts again and again. So the shell of such a script stays, and runs it again on
 request. That saves a session of sshd, sudo and three starts of bash, and two round trips.
+
+That shell ends before any other script, so a host needs no further session.
 """
 
 import asyncio

@@ -1,4 +1,7 @@
-"""`guard`: waits for a member after its machine was created."""
+"""`guard`: waits for a member after its machine was created.
+
+Whether there is a cluster comes from the state: the hosts that know it may be unreachable.
+"""
 
 import json
 from collections.abc import Collection, Sequence

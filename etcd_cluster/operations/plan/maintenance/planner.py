@@ -2,6 +2,9 @@
 
 No observation shows that one of their steps is done,
 so each plan also gets the steps that this run has done.
+
+A second run repeats these steps, which does no harm. Their scripts are sent over SSH, so they also
+work on a cluster of an earlier version whose full database stops `pulumi up`.
 """
 
 from collections.abc import Collection, Sequence

@@ -1,4 +1,7 @@
-"""Plans `restore --abort`: the members get their previous data back. Pure."""
+"""Plans `restore --abort`: the members get their previous data back. Pure.
+
+Each step ends on all hosts before the next. So no host finishes a restore that another gives up.
+"""
 
 from collections.abc import Collection
 

@@ -1,6 +1,9 @@
 """The steps of a minor version change besides restarts. Pure.
 
 All members need data of the same version.
+
+The steps depend only on what members report in their status, so a killed run needs no notes. A
+downgrade that is not configured is cancelled: an upgrade to 3.7 begins one for its raft snapshots.
 """
 
 from collections.abc import Collection
