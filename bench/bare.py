@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.command import time_work
-from etcd_cluster.remote import artifacts
+from etcd_cluster.components.artifacts import artifacts
 from tests.engine.conftest import VERSION, Machines
 from tests.engine.stack import PROJECT
 

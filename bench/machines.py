@@ -21,7 +21,7 @@ from bench.command import ROUNDS, run_benchmark, time_work
 from bench.compare import ChangeFigures
 from bench.members import BARE, print_table, worse_changes
 from bench.writes import measure_change
-from etcd_cluster.remote.artifacts import file_sha256
+from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests.engine.conftest import lab
 from tests.engine.stack import PROJECT, Stack
 

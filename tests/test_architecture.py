@@ -35,7 +35,7 @@ MAY_IMPORT = {
         "pulumi_libvirt",
     },
 }
-EVERYBODYS = {"detach", "errors", "invocation", "progress", "sentences"}  # modules of operations/
+EVERYBODYS = {"detach", "downloads", "errors", "invocation", "progress", "sentences"}  # modules of operations/
 OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that it may import
     "state": set(),
     "plan": {"state"},

@@ -16,7 +16,7 @@ from etcd_cluster.components.component import gather
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.operation_input import DesiredInput
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.plan.plan_lines import plan_lines, with_first_files
+from etcd_cluster.operations.plan.preview.plan_lines import plan_lines, with_first_files
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired
 

@@ -12,11 +12,15 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.plan.ownership import refuse_hosts
-from etcd_cluster.operations.plan.plan_lines import plan_lines
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview import Preview, preview
+from etcd_cluster.operations.plan.preview.plan_lines import plan_lines
+from etcd_cluster.operations.plan.preview.preview import Preview, preview
+from etcd_cluster.operations.plan.preview.summary import (
+    NOTHING_TO_CHANGE,
+    describe_cluster,
+    warnings,
+)
 from etcd_cluster.operations.plan.steps import Pause, Refusal
-from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, describe_cluster, warnings
 from etcd_cluster.operations.plan.unreachable import left_out_text
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.connections import Connections

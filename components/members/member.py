@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 import pulumi
 
+from etcd_cluster.components.artifacts.artifacts import Upload
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.late_spec import LateSpec
@@ -18,7 +19,6 @@ from etcd_cluster.etcd import files, paths
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state.client_copies import ExpiryByClient
 from etcd_cluster.remote import commands
-from etcd_cluster.remote.artifacts import Upload
 from etcd_cluster.remote.bundle import pack_public
 from etcd_cluster.remote.commands import InstallScript
 from etcd_cluster.remote.host import SshTarget

@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.components.artifacts import artifacts
+from etcd_cluster.components.artifacts.artifacts import Upload
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import relayed
@@ -20,8 +22,7 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.preflight.network_checks import sftp_error
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
-from etcd_cluster.remote import artifacts, commands
-from etcd_cluster.remote.artifacts import Upload
+from etcd_cluster.remote import commands
 from etcd_cluster.remote.host import SshTarget
 
 CACHE = Path(".cache/uploads")  # relative, as state outlives a checkout

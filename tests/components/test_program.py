@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.remote import artifacts
+from etcd_cluster.components.artifacts import artifacts
 from tests.components.stacks import RELEASE, existing
 from tests.program import Program, run
 

@@ -7,7 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.remote.artifacts import ArtifactError, Upload, file_sha256, pack_directory, unpack_for_hosts
+from etcd_cluster.components.artifacts.artifacts import (
+    ArtifactError,
+    Upload,
+    file_sha256,
+    pack_directory,
+    unpack_for_hosts,
+)
 from etcd_cluster.remote.commands import script_text
 from tests.minimal_host import path_without
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import yaml
 
-from etcd_cluster.remote.artifacts import file_sha256
+from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests.vm.apparmor import allowed_files
 
 PROJECT = Path(__file__).parents[2]

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.remote.artifacts import file_sha256
+from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests.engine.conftest import lab, start_lab
 from tests.engine.stack import Stack
 from tests.vm import fips

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.remote import artifacts
+from etcd_cluster.components.artifacts import artifacts
 
 DOWNLOADS = Path(".cache/downloads")
 

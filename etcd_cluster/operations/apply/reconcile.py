@@ -30,16 +30,16 @@ from etcd_cluster.operations.plan.accounts.steps import AccountStep
 from etcd_cluster.operations.plan.client_hosts.order import config_map_reminders
 from etcd_cluster.operations.plan.links import needs_links, unless_links_block
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.repetition import why_in_vain
-from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
-from etcd_cluster.operations.plan.rollout.rollout import refuse_damaged
-from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
-from etcd_cluster.operations.plan.summary import (
+from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
     pause_message,
     warnings,
 )
+from etcd_cluster.operations.plan.repetition import why_in_vain
+from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
+from etcd_cluster.operations.plan.rollout.rollout import refuse_damaged
+from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
 from etcd_cluster.operations.plan.unreachable import left_out_warning
 from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts

@@ -12,8 +12,8 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.preview.summary import describe_cluster
 from etcd_cluster.operations.plan.steps import Plan, Refusal, plan_json
-from etcd_cluster.operations.plan.summary import describe_cluster
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 

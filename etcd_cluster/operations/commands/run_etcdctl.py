@@ -26,7 +26,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     CommandOptions,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.downloads import open_url
+from etcd_cluster.operations.downloads import open_url
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack.current_config import read_without_secrets
 

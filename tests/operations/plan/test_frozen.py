@@ -4,7 +4,7 @@ import pytest
 
 from etcd_cluster.operations.plan.members.stop import refuse_stop
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.steps import RemoveMember, RestartFrozen, WaitHealthy
 from etcd_cluster.operations.state.causes import RESTART_FROZEN
 from etcd_cluster.operations.state.fixes import UP, way

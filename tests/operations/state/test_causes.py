@@ -3,7 +3,7 @@
 import pytest
 
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.health import health_issues

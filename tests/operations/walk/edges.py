@@ -16,7 +16,7 @@ from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.client_hosts.parse import parse_client_host
 from etcd_cluster.operations.observe.parse import parse_host
-from etcd_cluster.operations.plan.preview import Preview, preview
+from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.snapshot.contents import SnapshotContents
 from etcd_cluster.operations.stack.pulumi_run import PulumiRun

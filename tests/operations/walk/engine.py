@@ -25,7 +25,7 @@ from etcd_cluster.operations.plan.adoption.phases import next_adoption_phase
 from etcd_cluster.operations.plan.adoption.refusals import no_former_certificates
 from etcd_cluster.operations.plan.adoption.takeover import refuse_before_installation
 from etcd_cluster.operations.plan.ownership import refuse_foreign
-from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.rotation.phases import last_valid_phase, next_phase
 from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.export import newest_desired, parse_desired, stack_resources

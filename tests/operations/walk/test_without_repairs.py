@@ -42,7 +42,7 @@ CASES = {
     "the data of a lost stack are moved away without a snapshot": Case(
         events.the_state_is_lost,
         0,
-        {"plan.refusals._save_and_restore": lambda *_: ((), ()), "plan.ownership.adoption_ways": lambda *_: ()},
+        {"plan.refusals._save_and_restore": lambda *_: ((), ()), "plan.planner.adoption_ways": lambda *_: ()},
         "law 3: the advice has lost writes",
     ),
     "a disk that is not mounted is not named": Case(
@@ -54,7 +54,10 @@ CASES = {
     "the plan waits for damaged data": Case(
         events.data_are_damaged,
         0,
-        {"plan.rollout.rollout.damage_cause": lambda *_: None, "plan.preview._issues_for_a_person": lambda *_: []},
+        {
+            "plan.rollout.rollout.damage_cause": lambda *_: None,
+            "plan.preview.preview._issues_for_a_person": lambda *_: [],
+        },
         "law 4: the plan is to wait",
     ),
     "hosts of another stack are not recognised": Case(

@@ -14,7 +14,7 @@ from etcd_cluster.config.types import WEB_URL
 from etcd_cluster.operations.commands.bundle.install import RELEASES, file_checksum
 from etcd_cluster.operations.commands.init import software
 from etcd_cluster.operations.commands.init.members import Keys
-from etcd_cluster.operations.commands.shared.downloads import (
+from etcd_cluster.operations.downloads import (
     PART,
     DownloadError,
     continue_download,

@@ -18,7 +18,7 @@ from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
 from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION
 from etcd_cluster.operations.commands.bundle.install import RELEASES
 from etcd_cluster.operations.commands.init.members import Keys
-from etcd_cluster.operations.commands.shared.downloads import DownloadError, open_url
+from etcd_cluster.operations.downloads import DownloadError, open_url
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 
 ETCD_VERSION = str(DURABLE_DEFRAGMENTATION["3.6"])

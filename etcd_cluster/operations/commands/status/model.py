@@ -23,8 +23,12 @@ from etcd_cluster.operations.commands.status.inspection import Inspection, inspe
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.plan.accounts.gateway import gateway_fix
 from etcd_cluster.operations.plan.accounts.order import account_warnings
-from etcd_cluster.operations.plan.preview import Preview, preview
-from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE, health_summary, only_voters
+from etcd_cluster.operations.plan.preview.preview import Preview, preview
+from etcd_cluster.operations.plan.preview.summary import (
+    NOTHING_TO_CHANGE,
+    health_summary,
+    only_voters,
+)
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state import space
 from etcd_cluster.operations.state.accounts import UNLOCK, Accounts

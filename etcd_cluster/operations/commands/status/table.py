@@ -7,9 +7,9 @@ from etcd_cluster.operations.commands.shared.tables import draw_table, table_wid
 from etcd_cluster.operations.commands.shared.wrapping import wrap_text
 from etcd_cluster.operations.commands.status.accounts import authentication_notes
 from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
-from etcd_cluster.operations.plan.plan_lines import plan_lines
-from etcd_cluster.operations.plan.preview import Preview
-from etcd_cluster.operations.plan.summary import NOTHING_TO_CHANGE
+from etcd_cluster.operations.plan.preview.plan_lines import plan_lines
+from etcd_cluster.operations.plan.preview.preview import Preview
+from etcd_cluster.operations.plan.preview.summary import NOTHING_TO_CHANGE
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.accounts import describe_denial
 from etcd_cluster.operations.state.names import group_by_text

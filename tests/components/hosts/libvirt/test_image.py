@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.components.artifacts.artifacts import ArtifactError
 from etcd_cluster.components.hosts.libvirt.image import ensure_image, local_path
-from etcd_cluster.remote.artifacts import ArtifactError
 
 CONTENT = b"image" * 1000
 SHA256 = hashlib.sha256(CONTENT).hexdigest()

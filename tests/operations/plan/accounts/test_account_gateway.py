@@ -5,7 +5,7 @@ import pytest
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.summary import warnings
+from etcd_cluster.operations.plan.preview.summary import warnings
 from etcd_cluster.operations.state.accounts import Accounts
 from tests.operations.targets import revision
 from tests.operations.users import ADMIN, CALICO, ROLES, USERS, situation

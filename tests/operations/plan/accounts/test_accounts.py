@@ -4,7 +4,7 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import Accounts
 from etcd_cluster.operations.state.desired import Desired, DesiredUser

@@ -9,7 +9,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.members.membership import plan_joins
 from etcd_cluster.operations.plan.ownership import refuse_foreign
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.adoption.former_etcd import Takeover
 from etcd_cluster.operations.state.observed import Observation

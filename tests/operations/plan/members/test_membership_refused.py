@@ -13,7 +13,7 @@ from etcd_cluster.operations.plan.members.join import plan_join
 from etcd_cluster.operations.plan.members.leave import plan_leave
 from etcd_cluster.operations.plan.members.stop import refuse_stop
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable

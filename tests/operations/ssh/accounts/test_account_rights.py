@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.plan.summary import warnings
+from etcd_cluster.operations.plan.preview.summary import warnings
 from etcd_cluster.operations.state.desired import DesiredUser
 from tests.engine.conftest import VERSION
 from tests.engine.releases import FIRST, LAST

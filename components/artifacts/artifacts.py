@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 import pulumi
 
-from etcd_cluster.remote.unpacking import unpacked_content
+from etcd_cluster.components.artifacts.unpacking import unpacked_content
 
 SECONDS = 60  # without data from a server
 FASTEST = 1  # level of gzip, which already halves the upload

@@ -1,7 +1,7 @@
 """Preview refuses changes that `pulumi up` makes before the plan."""
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import UNITS, confirmed

@@ -1,7 +1,7 @@
 """The preview of a cluster before a change."""
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.preview import preview
+from etcd_cluster.operations.plan.preview.preview import preview
 from tests.operations.drawn import confirmed
 from tests.operations.observations import BARE, DOWN, changed, unreachable, with_settings
 from tests.operations.targets import desired, revision

@@ -8,7 +8,6 @@ from etcd_cluster.operations.plan.adoption.look import (
     describe_takeovers,
     former_etcds,
 )
-from etcd_cluster.operations.plan.blocked import refuse_replacements
 from etcd_cluster.operations.plan.client_hosts.order import client_problems
 from etcd_cluster.operations.plan.client_hosts.preview import (
     describe_leaving,
@@ -16,13 +15,18 @@ from etcd_cluster.operations.plan.client_hosts.preview import (
 )
 from etcd_cluster.operations.plan.members.departures import refuse_departed
 from etcd_cluster.operations.plan.ownership import refuse_foreign
-from etcd_cluster.operations.plan.plan_lines import with_first_files
 from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.preview.blocked import refuse_replacements
+from etcd_cluster.operations.plan.preview.plan_lines import with_first_files
+from etcd_cluster.operations.plan.preview.summary import (
+    describe_cluster,
+    describe_steps,
+    ways_to_unpause,
+)
 from etcd_cluster.operations.plan.questions import with_only
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore, restore_command
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
-from etcd_cluster.operations.plan.summary import describe_cluster, describe_steps, ways_to_unpause
 from etcd_cluster.operations.plan.unreachable import (
     can_leave_out,
     issues_blocking_quorum,

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.remote.artifacts import ArtifactError, download_file, pack_directory
+from etcd_cluster.components.artifacts.artifacts import ArtifactError, download_file, pack_directory
 
 CONTENT = b"etcd" * 1000
 SHA256 = hashlib.sha256(CONTENT).hexdigest()
