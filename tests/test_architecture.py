@@ -186,3 +186,12 @@ def test_the_name_of_a_script_finds_one_file() -> None:
 def test_changed_copies_are_made_where_mypy_checks_them() -> None:
     unchecked = [name for name, tree in package_modules().items() if ".model_copy(" in ast.unparse(tree)]
     assert unchecked == ["etcd_cluster.etcd.copies"]
+
+
+def test_the_core_of_the_planner_imports_no_feature() -> None:
+    plan = OPERATIONS_FOLDER / "plan"
+    core = {*plan.glob("*.py"), *plan.glob("members/*.py"), *plan.glob("rollout/*.py")} - {plan / "planner.py"}
+    features = {path.name for path in plan.iterdir() if path.is_dir()} - {"members", "rollout"}
+    for path in core:
+        names = {part for name in imported_from(ast.parse(path.read_text())) for part in name.split(".")}
+        assert not names & {*features, "planner"}, path.relative_to(PROJECT)

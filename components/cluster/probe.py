@@ -11,8 +11,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
-from etcd_cluster.operations.plan.ownership import refuse_hosts
-from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.planner import plan, refuse_hosts
 from etcd_cluster.operations.plan.preview.plan_lines import plan_lines
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.plan.preview.summary import (

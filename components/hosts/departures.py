@@ -23,6 +23,7 @@ from etcd_cluster.operations.stack.logins import (
     with_configured_logins,
 )
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.member_notes import MemberNotes
 
 
 class Departures:
@@ -54,10 +55,11 @@ class Departures:
 
         roster = self._roster(await self._late.checked())
         successors = [await self._successor(name) for name in sorted(self.replaced)]
+        notes = MemberNotes(newcomers=self._newcomers, returning=str(spec.version))
         try:
             with own_advice(roster):
                 self.leaving = await departures.check_departures(
-                    roster, self.replaced, list(filter(None, successors))
+                    roster, self.replaced, list(filter(None, successors)), notes
                 )
         except OperationError as error:
             raise pulumi.RunError(f"refused: {error}") from None
@@ -82,11 +84,15 @@ class Departures:
             return None
         return await resolve_member(ssh_target(name, self._late, pulumi.Output.from_input("")))
 
+    @property
+    def _newcomers(self) -> tuple[str, ...]:
+        """The replaced members that have no membership yet."""
+        return tuple(sorted(self.replaced - self._inputs.keys()))
+
     def _roster(self, spec: ClusterSpec) -> Desired:
         """The members on the machines of the last run, with the logins of this one."""
         recorded = {name: export.parse_desired(stdin) for name, stdin in self._inputs.items()}
-        newcomers = sorted(self.replaced - recorded.keys())
-        for name in newcomers:
+        for name in self._newcomers:
             own_input = self._memory.recorded_input(f"-{name}{export.VACATE}")
             recorded[name] = Desired.model_validate(own_input)
         machines = [recorded[name].target(name) for name in sorted(recorded)]
@@ -106,8 +112,6 @@ class Departures:
         roster = {
             "members": staying,
             "departed": [member for member in members if member.address not in addresses],
-            "newcomers": newcomers,
-            "returning": str(spec.version),
         }
         return Desired.model_validate(common.as_dict() | roster)
 

@@ -80,7 +80,7 @@ class Ownership:
             return OwnershipResult()
         # Slow to import, and most runs do not need them.
         from etcd_cluster.components.cluster.probe import observe_now  # noqa: PLC0415
-        from etcd_cluster.operations.plan.ownership import refuse_foreign  # noqa: PLC0415
+        from etcd_cluster.operations.plan.planner import refuse_foreign  # noqa: PLC0415
         from etcd_cluster.operations.state.adoption import stages as adoption_stages  # noqa: PLC0415
 
         seen = await observe_now(desired)

@@ -58,6 +58,16 @@ EXACT_RANGES = {
 LAST_END_OF_LIFE = Version(3, 4, 0)
 
 
+def minor_version(version: str) -> str:
+    """The minor version, such as 3.6 for 3.6.16; empty if the version is empty."""
+    return ".".join(version.split(".")[:2])
+
+
+def version_numbers(version: str) -> list[int]:
+    """The key by which versions are compared, also minor ones. An empty one comes first."""
+    return [int(number) for number in re.findall(r"\d+", version)]
+
+
 def is_end_of_life(version: Version) -> bool:
     """Whether its minor version gets no more fixes."""
     return Version(version.major, version.minor_number, 0) <= LAST_END_OF_LIFE

@@ -5,11 +5,10 @@ a stop. So a member is interrupted only under such a leader, and leadership move
 """
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.adoption.steps import TakeOver
-from etcd_cluster.operations.plan.maintenance.steps import Defragment, Reboot
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import (
     AddLearner,
+    Interruption,
     MoveLeader,
     Plan,
     Refusal,
@@ -31,8 +30,6 @@ from etcd_cluster.operations.state.links import (
     unlinked_members,
 )
 from etcd_cluster.operations.state.observed import Observation
-
-Interruption = Roll | Reboot | Defragment | RemoveMember | TakeOver
 
 
 def needs_links(planned: Plan | Refusal) -> bool:

@@ -4,12 +4,6 @@ from statistics import mode
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.adoption.refusals import (
-    adoption_ways,
-    refuse_adopted_by_other,
-    refuse_other_etcd,
-    refuse_unfinished_takeover,
-)
 from etcd_cluster.operations.plan.lost_quorum import mount_way, newest_member
 from etcd_cluster.operations.plan.questions import (
     can_repairs_bring_quorum,
@@ -30,26 +24,20 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.unreachable import fix_before_new_cluster
 
 
-def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a host belongs to another cluster, or if this cannot be read."""
-    return refuse_foreign(seen, desired) or _refuse_previous_data(seen) or _refuse_unmounted(seen)
+def refuse_unusable_data(seen: Observation) -> Refusal | None:
+    """The refusal if a host has outdated data, or if its data cannot be read."""
+    return _refuse_previous_data(seen) or _refuse_unmounted(seen)
 
 
-def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if another stack, or no stack at all, has bootstrapped the cluster of a host."""
-    own_clusters = (desired.known_cluster, desired.restored_cluster)
-    foreign = seen.foreign_hosts(desired.token_prefix, *own_clusters)
-    if not foreign:
-        return refuse_unfinished_takeover(seen, desired)
-    refusal = refuse_adopted_by_other(seen, desired, foreign) or refuse_other_etcd(seen, desired)
-    if refusal:
-        return refusal
-    theirs = Observation(hosts=tuple(seen[name] for name in foreign))
+def refuse_other_stack(
+    seen: Observation, desired: Desired, theirs: Observation, more_ways: Fix
+) -> Refusal:
+    """The refusal for `theirs`: the hosts whose cluster another stack has bootstrapped."""
     source = theirs.reached.get(newest_member(theirs))
     move_data = refusals.into_new_stack(theirs, source, desired.stack)
     take_over = fix_before_new_cluster(seen, desired) or _after_repairs(theirs, desired, move_data)
     left_out = _unconfigured_members(theirs, desired)
-    return refusals.foreign_cluster(foreign, take_over, left_out, adoption_ways(theirs, desired))
+    return refusals.foreign_cluster(names_of(theirs.hosts), take_over, left_out, more_ways)
 
 
 def _after_repairs(theirs: Observation, desired: Desired, move_data: Way) -> Fix:

@@ -1,7 +1,20 @@
-"""Plans the steps from the observed state to the desired state, or refuses. Pure, and total."""
+"""Plans the steps from the observed state to the desired state, or refuses. Pure, and total.
+
+Only this module puts the core and the features together. The core is the files beside it, members/
+and rollout/.
+"""
+
+from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.accounts.order import with_account_steps
+from etcd_cluster.operations.plan.adoption.refusals import (
+    adoption_ways,
+    refuse_adopted_by_other,
+    refuse_new_host,
+    refuse_other_etcd,
+    refuse_unfinished_takeover,
+)
 from etcd_cluster.operations.plan.adoption.takeover import plan_adoption
 from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootstrap
 from etcd_cluster.operations.plan.client_hosts.order import with_client_steps
@@ -10,14 +23,22 @@ from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.links import unless_links_block
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members.join import refuse_any_change
-from etcd_cluster.operations.plan.ownership import refuse_wrong_identity
+from etcd_cluster.operations.plan.members.departures import refuse_replaced_data
+from etcd_cluster.operations.plan.members.leave import is_left_to_plan, plan_leave
+from etcd_cluster.operations.plan.members.membership import plan_joins
+from etcd_cluster.operations.plan.ownership import (
+    refuse_other_stack,
+    refuse_unusable_data,
+    refuse_wrong_identity,
+)
 from etcd_cluster.operations.plan.questions import is_checked, members_with_data
+from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.rollout.rollout import plan_rollout
 from etcd_cluster.operations.plan.steps import Plan, RecordNewMember, Refusal
 from etcd_cluster.operations.plan.unreachable import refuse_unreachable
 from etcd_cluster.operations.state.adoption.stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -43,6 +64,60 @@ def plan_until_recorded(seen: Observation, desired: Desired) -> Plan | Refusal:
     return _plan_cluster(seen, desired)
 
 
+def plan_early_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refusal:
+    """The steps of `join`, which Pulumi runs before the rollout."""
+    if not seen.identities or members_to_take_over(seen, desired):
+        return ()  # the rollout bootstraps these members, or takes them over
+    refusal = refuse_any_change(seen, desired)
+    return refusal or plan_joins(seen, desired, *names, rule=refuse_new_host)
+
+
+def plan_early_leave(
+    seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
+) -> Plan | Refusal:
+    """The steps of `leave`, which Pulumi runs before it replaces a machine."""
+    return refuse_during_restore(seen, desired) or plan_leave(seen, desired, name, notes)
+
+
+def refuse_replaced(
+    seen: Observation, desired: Desired, names: Collection[str], notes: MemberNotes
+) -> Refusal | None:
+    """The refusal if these members may not leave their machines, which `desired` has."""
+    if loss := refuse_replaced_data(seen, desired, names):
+        return loss
+    for name in sorted(set(names).difference(notes.newcomers)):  # these have no `leave`
+        if is_left_to_plan(seen, desired, name, notes):
+            continue
+        leave = plan_early_leave(seen, desired, name, notes)
+        if isinstance(leave, Refusal):
+            return leave
+    return None
+
+
+def refuse_any_change(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if no member may even start."""
+    return refuse_during_restore(seen, desired) or refuse_hosts(seen, desired)
+
+
+def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a host belongs to another cluster, or if this cannot be read."""
+    return refuse_foreign(seen, desired) or refuse_unusable_data(seen)
+
+
+def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if another stack, or no stack at all, has bootstrapped the cluster of a host."""
+    own_clusters = (desired.known_cluster, desired.restored_cluster)
+    foreign = seen.foreign_hosts(desired.token_prefix, *own_clusters)
+    if not foreign:
+        return refuse_unfinished_takeover(seen, desired)
+    theirs = Observation(hosts=tuple(seen[name] for name in foreign))
+    return (
+        refuse_adopted_by_other(seen, desired, foreign)
+        or refuse_other_etcd(seen, desired)
+        or refuse_other_stack(seen, desired, theirs, adoption_ways(theirs, desired))
+    )
+
+
 def _plan_cluster(seen: Observation, desired: Desired) -> Plan | Refusal:
     if members_to_take_over(seen, desired):
         return plan_adoption(seen, desired)
@@ -57,7 +132,7 @@ def _plan_members(seen: Observation, desired: Desired) -> Plan | Refusal:
     if refusal := refuse_any_change(seen, desired) or refuse_missing_files(seen, seen.reached):
         return refusal
     if seen.identities:
-        return plan_rollout(seen, desired)
+        return plan_rollout(seen, desired, refuse_new_host)
     if desired.known_cluster:
         return _plan_without_identities(seen, desired)
     if members_with_data(seen):

@@ -97,3 +97,8 @@ def has_healthy_majority(seen: Observation, desired: Desired) -> bool:
     """Whether enough of the configured members are healthy for a quorum."""
     size = len(desired.members)
     return size - len(health_issues(seen, desired)) >= quorum_of(size)
+
+
+def restoring_members(seen: Observation) -> tuple[str, ...]:
+    """The members on whose hosts a restore has begun and not ended, sorted."""
+    return tuple(sorted(host.name for host in seen.hosts if host.has_begun_restore))

@@ -28,6 +28,10 @@ class Step(Record):
         return f"{self.action} ({self.reason})" if self.reason else self.action
 
 
+class Interruption(Step):
+    """A step during which its first member may not serve."""
+
+
 class UpdateFirewall(Step):
     """Writes the firewall rules, /etc/hosts and the endpoints on all hosts. Restarts nothing."""
 
@@ -112,7 +116,7 @@ class Pause(Step):
     template = "pause: {names} wait until pause_after is raised or removed"
 
 
-class Roll(Step):
+class Roll(Interruption):
     """Switches one member to another file set, and rolls it back if its health check fails."""
 
     restarted: bool
@@ -144,7 +148,7 @@ class RenewCertificates(Step):
     template = "renew the certificates of {names}"
 
 
-class RemoveMember(Step):
+class RemoveMember(Interruption):
     """Removes a member from the cluster.
 
     Before that, leadership moves, and etcd stops if the quorum allows it.

@@ -4,6 +4,7 @@ Pulumi runs a command with the values from when it recorded them. Since then, me
 joined or left, logins may have changed, and a machine may have been deleted.
 """
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from pydantic import SecretStr
@@ -23,6 +24,7 @@ from etcd_cluster.operations.stack.logins import (
     with_recorded_login,
 )
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.member_notes import MemberNotes
 from etcd_cluster.operations.state.subject import is_in_program
 
 if TYPE_CHECKING:
@@ -35,21 +37,34 @@ def read_roster(desired: Desired, own: str = "") -> Desired:
     The `own` member of a command stays on its recorded machine: the command must not change the
     machine that replaces it.
     """
+    roster, _ = read_member_roster(desired, own)
+    return roster
+
+
+def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNotes]:
+    """The same, with the notes about the `own` member."""
     try:
-        desired = with_newest_state(desired, own, export.export_stack(desired.stack))
+        exported = export.export_stack(recorded.stack)
+        desired = with_newest_state(recorded, own, exported)
+        notes = MemberNotes(
+            vm_deleted=bool(own) and is_vm_deleted(recorded.target(own), exported),
+            newcomers=tuple(name for name in desired.names if name not in recorded.names),
+        )
     except OperationError as error:
         # For example, the passphrase was typed and is not in the environment.
-        desired = copy_with(desired, export_error=str(error))
+        desired = recorded
+        notes = MemberNotes(export_error=str(error))
     spec = read_current_spec(desired)
-    return desired if spec is None else with_configuration(desired, own, spec)
+    if spec is None:
+        return desired, notes
+    returning = str(spec.version) if own in spec.members else ""
+    return with_configuration(desired, own, spec), replace(notes, returning=returning)
 
 
 def with_newest_state(desired: Desired, own: str, exported: dict[str, Any]) -> Desired:
     """The desired state, updated from the output of `pulumi stack export --show-secrets`."""
     cluster = export.own_cluster(desired, exported)
     if own:
-        vm_deleted = _is_vm_deleted(desired.target(own), exported)
-        desired = copy_with(desired, vm_deleted=vm_deleted)
         if newest := export.newest_desired(cluster):
             desired = _with_members_of(newest, with_client_hosts_of(newest, desired), own)
     else:
@@ -60,7 +75,7 @@ def with_newest_state(desired: Desired, own: str, exported: dict[str, Any]) -> D
 
 
 def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desired:
-    """The desired state with the configured logins, and the release for the next join of `own`.
+    """The desired state with the configured logins.
 
     A refused run may have recorded fewer members. Those that are configured again are members.
     """
@@ -71,7 +86,6 @@ def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desir
         members=tuple(member for member in everyone if member.name in names),
         departed=tuple(member for member in everyone if member.name not in names),
         unconfigured=tuple(one.name for one in everyone if one.name not in spec.members),
-        returning=str(spec.version) if own in spec.members else "",
         store_login=SecretStr(spec.backup.login_file if spec.backup else ""),
     )
     return with_configured_clients(current, spec, drops_hosts=bool(own))
@@ -93,13 +107,13 @@ def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
     return copy_with(
         desired,
         members=tuple(members.values()),
-        newcomers=tuple(name for name in members if name not in desired.names),
         known_cluster=newest.known_cluster,
         preflight=preflight,
     )
 
 
-def _is_vm_deleted(member: DesiredMember, exported: dict[str, Any]) -> bool:
+def is_vm_deleted(member: DesiredMember, exported: dict[str, Any]) -> bool:
+    """Whether the member had a VM, which this export does not have any more."""
     if not member.data_volume or not member.host_identity:
         return False
     ids = export.resource_ids(exported)

@@ -230,18 +230,10 @@ class Desired(Record):
     restored_cluster: str = ""  # the ID after a restore from a snapshot of `known_cluster`
     # The ID of the cluster to adopt, for as long as its members use their former certificates.
     adopt: str = ""
-    # The identity of the machine for which this member's `guard` was created, or last waited.
-    last_machine: str = ""
-    vm_deleted: bool = False  # the stack has no VM for the member of this command any more
-    export_error: str = ""  # why the other members could not be read from the stack
     # Members that have left `members`, but not the stack. They can have data and a vote.
     departed: tuple[DesiredMember, ...] = ()
-    # Members that the recorded input of this command lacks. They may join only after it.
-    newcomers: tuple[str, ...] = ()
     # Those of `members` that the configuration does not have any more.
     unconfigured: tuple[str, ...] = ()
-    # The release with which a leaving member joins again; empty: it does not join again.
-    returning: str = ""
     # When the certificate of each client expires, and when the first one that may be in use.
     clients: Mapping[str, datetime] = Field(default={})
     client_copies: Mapping[str, datetime] = Field(default={})

@@ -15,6 +15,7 @@ from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.current_config import parse_spec
 from etcd_cluster.operations.stack.logins import configured_login
 from etcd_cluster.operations.stack.roster import (
+    read_member_roster,
     read_roster,
     with_configuration,
 )
@@ -92,17 +93,19 @@ def test_a_configuration_of_another_cluster_is_not_used() -> None:
     assert parse_spec(printed(), "other") is None
 
 
-def test_a_member_does_not_leave_if_it_cannot_join_again_with_the_new_release() -> None:
+def test_a_member_does_not_leave_if_it_cannot_join_again_with_the_new_release(monkeypatch) -> None:
     place = world(3)
     run(place)
     place.held = set()
     spec = parse_spec(printed(release=RELEASE | {"version": "3.7.3"}), "c")
     assert spec
+    monkeypatch.setattr("etcd_cluster.operations.stack.export.export_stack", lambda _: {})
+    monkeypatch.setattr("etcd_cluster.operations.stack.roster.read_current_spec", lambda _: spec)
+    roster, notes = read_member_roster(place.wanted, "m2")
     with pytest.raises(RefusalError, match=r"m2 cannot join with etcd 3\.7\.3, because the other members run 3\.6"):
-        asyncio.run(leave_cluster("m2", with_configuration(place.wanted, "m2", spec), place))
+        asyncio.run(leave_cluster("m2", roster, place, notes))
     assert "m2" in place.listed
-    gone = copy_with(with_configuration(place.wanted, "m2", spec), returning="")
-    asyncio.run(leave_cluster("m2", gone, place))
+    asyncio.run(leave_cluster("m2", roster, place))
     assert "m2" not in place.listed
 
 

@@ -1,20 +1,23 @@
 """Commands for one member get the current values from the stack."""
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack.roster import with_newest_state
+from etcd_cluster.operations.stack.roster import is_vm_deleted, read_member_roster, with_newest_state
 from tests.operations.stack.exports import exported, only, through
 from tests.operations.targets import desired
 
 
-def test_a_leaving_member_gets_the_current_logins_of_the_other_members() -> None:
-    now = with_newest_state(desired(3), "m3", exported(through(only(desired(4), "m1", "m2", "m4"), "new")))
+def test_a_leaving_member_gets_the_current_logins_of_the_other_members(monkeypatch) -> None:
+    state = exported(through(only(desired(4), "m1", "m2", "m4"), "new"))
+    monkeypatch.setattr("etcd_cluster.operations.stack.export.export_stack", lambda _: state)
+    monkeypatch.setattr("etcd_cluster.operations.stack.roster.read_current_spec", lambda _: None)
+    now, notes = read_member_roster(desired(3), "m3")
     assert [(target.name, target.host.user) for target in now.members] == [
         ("m1", "new"),
         ("m2", "new"),
         ("m3", "root"),
         ("m4", "new"),
     ]
-    assert (now.known_cluster, now.newcomers) == ("c1", ("m4",))
+    assert (now.known_cluster, notes.newcomers) == ("c1", ("m4",))
 
 
 def test_commands_with_only_their_own_member_get_the_other_members() -> None:
@@ -35,11 +38,10 @@ def test_a_deleted_machine_does_not_get_the_login_of_a_new_machine_at_its_addres
 
 def test_a_vm_that_is_not_in_the_state_any_more_is_gone() -> None:
     own = copy_with(desired(1).members[0], host_identity="uuid", data_volume=True)
-    alone = copy_with(desired(1), members=(own,))
-    assert not with_newest_state(alone, "m1", exported(None, "uuid")).vm_deleted
-    assert with_newest_state(alone, "m1", exported(None, "another")).vm_deleted
-    assert not with_newest_state(alone, "m1", exported(None)).vm_deleted, "the state has no resources with IDs"
-    assert not with_newest_state(desired(1), "m1", exported(None, "another")).vm_deleted, (
+    assert not is_vm_deleted(own, exported(None, "uuid"))
+    assert is_vm_deleted(own, exported(None, "another"))
+    assert not is_vm_deleted(own, exported(None)), "the state has no resources with IDs"
+    assert not is_vm_deleted(desired(1).members[0], exported(None, "another")), (
         "existing hosts are not resources of the stack"
     )
 

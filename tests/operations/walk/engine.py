@@ -24,7 +24,7 @@ from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.plan.adoption.phases import next_adoption_phase
 from etcd_cluster.operations.plan.adoption.refusals import no_former_certificates
 from etcd_cluster.operations.plan.adoption.takeover import refuse_before_installation
-from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.rotation.phases import last_valid_phase, next_phase
 from etcd_cluster.operations.stack.clusters import find_cluster
@@ -36,6 +36,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.inventory import Inventory
+from etcd_cluster.operations.state.member_notes import MemberNotes
 from etcd_cluster.operations.state.observed import Observation
 from tests.operations.walk.edges import previews
 from tests.operations.walk.etcd import settle
@@ -176,11 +177,11 @@ class Up:
             "known_cluster": self.stack.cluster_id,
             "adopt": self.desired.adopt,
             "preflight": self.desired.preflight,
-            "newcomers": [name for name in replaced if not recorded[name].membership],
-            "returning": self.configuration.version,
         }
         desired = Desired.model_validate(common(self.stack) | roster)
-        self.leaving = asyncio.run(check_departures(desired, replaced, list(map(self.desired.target, replaced))))
+        newcomers = tuple(name for name in replaced if not recorded[name].membership)
+        notes = MemberNotes(newcomers=newcomers, returning=self.configuration.version)
+        self.leaving = asyncio.run(check_departures(desired, replaced, list(map(self.desired.target, replaced)), notes))
 
     def _has_lost_files(self, name: str) -> bool:
         resources, machine = self.stack.members.get(name), self.world.machines[name]

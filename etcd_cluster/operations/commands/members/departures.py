@@ -6,18 +6,22 @@ from collections.abc import Collection, Sequence
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.roster import observe_roster
-from etcd_cluster.operations.plan.members.departures import refuse_departed, refuse_replaced
-from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.members.departures import refuse_departed
+from etcd_cluster.operations.plan.planner import refuse_foreign, refuse_replaced
 from etcd_cluster.operations.preflight.run import run_preflight
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import UP, SetKey, set_back_action, way
+from etcd_cluster.operations.state.member_notes import MemberNotes
 from etcd_cluster.operations.state.observed import Observation
 
 
 async def check_departures(
-    roster: Desired, replaced: Collection[str], successors: Sequence[DesiredMember]
+    roster: Desired,
+    replaced: Collection[str],
+    successors: Sequence[DesiredMember],
+    notes: MemberNotes,
 ) -> frozenset[str]:
     """Those of the `replaced` members that leave before the rollout; RefusalError otherwise.
 
@@ -30,7 +34,7 @@ async def check_departures(
     for successor in successors:
         if successor.name in seen.reached:
             await _check_successor(successor, roster)
-    if refusal := refuse_departed(seen, roster) or refuse_replaced(seen, roster, replaced):
+    if refusal := refuse_departed(seen, roster) or refuse_replaced(seen, roster, replaced, notes):
         raise refusal.error()
     return leaving
 

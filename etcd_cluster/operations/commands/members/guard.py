@@ -8,9 +8,9 @@ from collections.abc import Collection, Sequence
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.machine import (
+    OnMachine,
     read_healthy_urls,
     require_all_members,
-    with_only_members,
 )
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
@@ -18,14 +18,16 @@ from etcd_cluster.operations.commands.shared.declaration import (
     MemberOptions,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.observe.cluster import observe, received_mebibytes
 from etcd_cluster.operations.observe.wait import wait_until
+from etcd_cluster.operations.plan.questions import with_only
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.stack.roster import read_roster
+from etcd_cluster.operations.stack.previous_output import previous_text
+from etcd_cluster.operations.stack.roster import read_member_roster
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.health import HealthIssue, is_down, unreachable_issue
+from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
 
 
@@ -37,7 +39,9 @@ class HealthBefore(Record):
     unhealthy: frozenset[str] = frozenset()
 
 
-async def wait_for_member(name: str, desired: Desired, hosts: Hosts) -> str:
+async def wait_for_member(
+    name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
+) -> str:
     """Waits until the member and all members that were healthy before are healthy.
 
     Returns the machine as JSON; NotHealthyError otherwise. The member on a new machine must have
@@ -45,16 +49,16 @@ async def wait_for_member(name: str, desired: Desired, hosts: Hosts) -> str:
     """
     machine = desired.target(name).host_identity
     result = json.dumps({"host_identity": machine})
-    if machine and machine == desired.last_machine:
+    if machine and machine == previous_text("host_identity"):
         # Another input has changed, such as the name of the stack. To wait would block the run
         # that repairs or removes a failed member.
         return result
-    require_all_members(desired)
+    require_all_members(notes)
     if set(desired.names) <= set(desired.preflight.existing):
         return result  # no machine waits for this one, and the rollout lets the member join
     awaited = bool(desired.known_cluster)
     before = await _read_health_before(name, desired, hosts) if awaited else HealthBefore()
-    own_host = with_only_members(desired, name)
+    own_host = with_only(desired, [name])
     observations: list[Observation] = []
 
     async def find_issues() -> tuple[HealthIssue, ...]:
@@ -75,7 +79,7 @@ async def _read_health_before(name: str, desired: Desired, hosts: Hosts) -> Heal
     others = [other for other in desired.names if other != name]
     if not others:
         return HealthBefore()
-    seen = await observe(with_only_members(desired, *others), hosts)
+    seen = await observe(with_only(desired, others), hosts)
     healthy_urls = await read_healthy_urls(seen, desired, hosts)
     voter_urls = {entry.client_url for entry in seen.member_list if not entry.learner}
     return HealthBefore(quorum=seen.has_quorum, unhealthy=frozenset(voter_urls - healthy_urls))
@@ -156,15 +160,17 @@ def _is_running(host: ObservedHost) -> bool:
     return bool(host.data) and not is_down(host)
 
 
-async def _guard_member(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
-    return Answer(await wait_for_member(options.member, desired, hosts))
+async def _guard_member(
+    options: MemberOptions, desired: Desired, hosts: Hosts, notes: MemberNotes
+) -> Answer:
+    return Answer(await wait_for_member(options.member, desired, hosts, notes))
 
 
-def _refresh(options: MemberOptions, desired: Desired) -> Desired:
+def _read_roster(desired: Desired, own: str) -> tuple[Desired, MemberNotes]:
     """Its own login is of this run, and so newer than the one in the state."""
-    roster = read_roster(desired, options.member)
-    others = [member for member in roster.members if member.name != options.member]
-    return copy_with(roster, members=(desired.target(options.member), *others))
+    roster, notes = read_member_roster(desired, own)
+    others = [member for member in roster.members if member.name != own]
+    return copy_with(roster, members=(desired.target(own), *others)), notes
 
 
 COMMAND = Subcommand(
@@ -173,9 +179,9 @@ COMMAND = Subcommand(
     summary="wait until a member is healthy after its machine was created",
     example="m2 --stack production",
     options=MemberOptions,
-    action=OnHosts(
+    action=OnMachine(
         _guard_member,
         waits_for_boot=True,
-        refresh=_refresh,
+        read=_read_roster,
     ),
 )

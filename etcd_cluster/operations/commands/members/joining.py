@@ -7,8 +7,7 @@ from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.members import membership_refusals
-from etcd_cluster.operations.plan.members.join import refuse_any_change
-from etcd_cluster.operations.plan.members.membership import plan_joins
+from etcd_cluster.operations.plan.planner import plan_early_joins, refuse_any_change
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.rollout.down_members import plan_starts
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
@@ -27,7 +26,7 @@ async def join_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
     """
 
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-        steps = plan_joins(seen, desired, name)
+        steps = plan_early_joins(seen, desired, name)
         if isinstance(steps, Refusal) and not refuse_any_change(seen, desired):
             return plan_starts(seen, desired) or steps
         return with_firewall_step(steps, seen, desired) if steps else steps

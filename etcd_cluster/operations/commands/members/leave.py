@@ -1,7 +1,7 @@
 """`leave`: removes a member from a running cluster."""
 
 from etcd_cluster.operations.apply.reconcile import follow_plan
-from etcd_cluster.operations.commands.members.machine import not_stopped_text
+from etcd_cluster.operations.commands.members.machine import OnMachine, not_stopped_text
 from etcd_cluster.operations.commands.shared.declaration import (
     NO_RESULT,
     Answer,
@@ -9,31 +9,32 @@ from etcd_cluster.operations.commands.shared.declaration import (
     MemberOptions,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.client_hosts.order import with_endpoint_steps
 from etcd_cluster.operations.plan.members.leave import (
     is_left_to_plan,
-    plan_leave,
     why_nothing_to_leave,
 )
+from etcd_cluster.operations.plan.planner import plan_early_leave
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.client_hosts.hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Observation
 
 
-async def leave_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
+async def leave_cluster(
+    name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
+) -> None:
     """Returns when the member is not in a cluster any more, even if its host is unreachable.
 
     RefusalError otherwise.
     """
 
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-        return with_endpoint_steps(plan_leave(seen, desired, name), seen, desired)
+        return with_endpoint_steps(plan_early_leave(seen, desired, name, notes), seen, desired)
 
     seen = await follow_plan(plan_steps, with_only_endpoints(desired), hosts)
     print_progress(why_nothing_to_leave(seen, desired, name))
@@ -41,11 +42,13 @@ async def leave_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
         print_progress(not_stopped_text(name, seen))
 
 
-async def _leave(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
+async def _leave(
+    options: MemberOptions, desired: Desired, hosts: Hosts, notes: MemberNotes
+) -> Answer:
     name = options.member
     is_typed = bool(options.stack)  # then no plan follows
-    if is_typed or not is_left_to_plan(await observe(desired, hosts), desired, name):
-        await leave_cluster(name, desired, hosts)
+    if is_typed or not is_left_to_plan(await observe(desired, hosts), desired, name, notes):
+        await leave_cluster(name, desired, hosts, notes)
     return NO_RESULT
 
 
@@ -55,12 +58,11 @@ COMMAND = Subcommand(
     summary="remove a member from the running cluster",
     example="m4 --stack production",
     options=MemberOptions,
-    action=OnHosts(
+    action=OnMachine(
         _leave,
         locks_stack=True,
         with_clients=True,
         runs_on_delete=True,
-        refresh=lambda options, desired: read_roster(desired, options.member),
     ),
     changes_cluster=True,
     detaches=True,

@@ -3,24 +3,42 @@
 They observe the member's own host first, and the other hosts only if that is not enough.
 """
 
-from etcd_cluster.etcd.copies import copy_with
+import asyncio
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+
+from etcd_cluster.operations.commands.shared.declaration import Answer, MemberOptions
+from etcd_cluster.operations.commands.shared.on_hosts import HostsAction
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.stack.roster import read_member_roster
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.member_notes import MemberNotes
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import host_problem
 
 
-def with_only_members(desired: Desired, *names: str) -> Desired:
-    """The desired state without all other members."""
-    return copy_with(desired, members=tuple(map(desired.target, names)))
+@dataclass(frozen=True)
+class OnMachine(HostsAction[MemberOptions]):
+    """An action whose work gets the roster, and the notes about its member."""
+
+    work: Callable[[MemberOptions, Desired, Hosts, MemberNotes], Awaitable[Answer]]
+    read: Callable[[Desired, str], tuple[Desired, MemberNotes]] = read_member_roster
+
+    async def _work(self, options: MemberOptions, desired: Desired) -> Answer:
+        roster, notes = await asyncio.to_thread(self.read, desired, options.member)
+
+        def work(options: MemberOptions, desired: Desired, hosts: Hosts) -> Awaitable[Answer]:
+            return self.work(options, desired, hosts, notes)
+
+        return await self._with_connections(work, options, roster)
 
 
-def require_all_members(desired: Desired) -> None:
+def require_all_members(notes: MemberNotes) -> None:
     """OperationError with the reason if the other members are not known."""
-    if desired.export_error:
-        raise OperationError(desired.export_error)
+    if notes.export_error:
+        raise OperationError(notes.export_error)
 
 
 async def read_healthy_urls(seen: Observation, desired: Desired, hosts: Hosts) -> frozenset[str]:

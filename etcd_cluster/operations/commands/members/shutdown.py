@@ -5,43 +5,46 @@ from itertools import count
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import MAX_SURPRISES, SURPRISE_PAUSE
 from etcd_cluster.operations.commands.members.machine import (
+    OnMachine,
     not_stopped_text,
     read_healthy_urls,
     require_all_members,
-    with_only_members,
 )
 from etcd_cluster.operations.commands.shared.declaration import (
+    NO_RESULT,
+    Answer,
     CommandGroup,
     MemberOptions,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.plan.members.stop import refuse_stop
-from etcd_cluster.operations.plan.questions import is_checked
+from etcd_cluster.operations.plan.questions import is_checked, with_only
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import is_down
 from etcd_cluster.operations.state.links import unlinked_members
 from etcd_cluster.operations.state.member_list import initial_members, listed_entry
+from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-async def stop_member(name: str, desired: Desired, hosts: Hosts) -> None:
+async def stop_member(
+    name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
+) -> None:
     """Returns when the member is stopped or its host is gone.
 
     RefusalError if the cluster needs the member.
     """
     for surprises in count(1):
         try:
-            await _try_to_stop(name, desired, hosts)
+            await _try_to_stop(name, desired, hosts, notes)
         except ScriptError as error:
             if surprises > MAX_SURPRISES or not error.retryable:
                 raise
@@ -51,25 +54,25 @@ async def stop_member(name: str, desired: Desired, hosts: Hosts) -> None:
             return
 
 
-async def _try_to_stop(name: str, desired: Desired, hosts: Hosts) -> None:
-    if desired.vm_deleted:
+async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberNotes) -> None:
+    if notes.vm_deleted:
         print_progress(f"{name}: its machine does not exist any more, so there is nothing to stop")
         return
     await hosts.lock([name])
-    seen = await observe(with_only_members(desired, name), hosts)
+    seen = await observe(with_only(desired, [name]), hosts)
     is_deleted_next = desired.target(name).data_volume  # a VM is, an existing host is not
     if name in seen.why_unreachable and not is_deleted_next:
         print_progress(not_stopped_text(name, seen))
         return
     if not seen.has_quorum and not any(map(is_down, seen.hosts)):
-        require_all_members(desired)
+        require_all_members(notes)
         seen = await observe(desired, hosts)
     if reason := _why_not_this_member(name, seen, desired):
         print_progress(reason)
         return
     healthy_urls = await read_healthy_urls(seen, desired, hosts)
     seen = await _with_links_of(healthy_urls, seen, desired, hosts)
-    if refusal := refuse_stop(name, seen, desired, healthy_urls):
+    if refusal := refuse_stop(name, seen, desired, healthy_urls, notes):
         raise refusal.error()
     if name in seen.why_unreachable:
         print_progress(f"{not_stopped_text(name, seen)}. The cluster works without {name}")
@@ -86,7 +89,7 @@ async def _with_links_of(
 ) -> Observation:
     """The observation with the healthy members: only their hosts can try the links between them."""
     healthy = [member.name for member in desired.voters if member.client_url in healthy_urls]
-    others = with_only_members(desired, *(name for name in healthy if not is_checked(seen, name)))
+    others = with_only(desired, [name for name in healthy if not is_checked(seen, name)])
     more = await observe(others, hosts, desired.limits.observe)
     wider = copy_with(seen, hosts=(*seen.hosts, *more.hosts))
     return await with_links(wider, desired, hosts)
@@ -128,18 +131,24 @@ async def _move_leadership(
             return
 
 
+async def _shut_down(
+    options: MemberOptions, desired: Desired, hosts: Hosts, notes: MemberNotes
+) -> Answer:
+    await stop_member(options.member, desired, hosts, notes)
+    return NO_RESULT
+
+
 COMMAND = Subcommand(
     name="shutdown",
     group=CommandGroup.PULUMI,
     summary="stop a member before its machine is deleted, unless the cluster needs the member",
     example="m2 --stack production",
     options=MemberOptions,
-    action=OnHosts(
-        for_member(stop_member),
+    action=OnMachine(
+        _shut_down,
         locks_stack=True,
         waits_for_boot=True,
         runs_on_delete=True,
-        refresh=lambda options, desired: read_roster(desired, options.member),
     ),
     changes_cluster=True,
     detaches=True,

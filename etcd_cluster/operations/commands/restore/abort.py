@@ -13,7 +13,7 @@ from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.client_hosts.restore import with_api_server_steps
-from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.preview.summary import health_summary
 from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step

@@ -26,9 +26,9 @@ from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.commands.shared.transfer import RESTORED
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.last_good import read_last_good
-from etcd_cluster.operations.plan.installation import refuse_restore_without_files
-from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.restore.file_sets import not_as_configured, with_healthy_file_sets
+from etcd_cluster.operations.plan.restore.installation import refuse_restore_without_files
 from etcd_cluster.operations.plan.restore.obstacles import (
     refuse_expired_certificates,
     refuse_masked_units,

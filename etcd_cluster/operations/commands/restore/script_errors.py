@@ -1,7 +1,7 @@
 """Gives the faults of the scripts of a restore their fix. Pure."""
 
 from etcd_cluster.operations.errors import OperationError, ScriptError
-from etcd_cluster.operations.plan.installation import upload_way
+from etcd_cluster.operations.plan.restore.installation import upload_way
 from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.fixes import Fix
 

@@ -38,7 +38,6 @@ def _parse_stdin(stdin: str) -> Desired:
         desired,
         known_cluster=previous_text("cluster_id") or desired.known_cluster,
         delivered=export.parse_delivered(previous_value(DELIVERED)),
-        last_machine=previous_text("host_identity"),
     )
 
 

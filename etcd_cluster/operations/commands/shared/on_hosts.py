@@ -1,6 +1,7 @@
 """The action of most commands: read the desired state, take the lock, connect, and do the work."""
 
 import asyncio
+from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Generic
@@ -23,19 +24,18 @@ from etcd_cluster.operations.stack.renamed import with_current_stack
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
 
+Work = Callable[[Options, Desired, Hosts], Awaitable[Answer]]
 
-@dataclass(frozen=True)
-class OnHosts(Generic[Options]):
-    """An action that gives its work the desired state, and connections to the hosts."""
 
-    work: Callable[[Options, Desired, Hosts], Awaitable[Answer]]
+@dataclass(frozen=True, kw_only=True)
+class HostsAction(ABC, Generic[Options]):
+    """An action that reads the desired state, takes the lock, and connects to the hosts."""
+
     locks_stack: bool = False  # one change at a time. A dry run takes no lock
     waits_for_boot: bool = False  # otherwise a host that does not answer at once is unreachable
     with_clients: bool = False  # its plans have the hosts of clients
     # Pulumi runs it to delete a resource, so the stack may have another name than in its input.
     runs_on_delete: bool = False
-    # Updates a desired state that Pulumi recorded long ago.
-    refresh: Callable[[Options, Desired], Desired] | None = None
 
     def __call__(self, options: Options, stdin: str) -> Answer:
         """The answer of the work; OperationError if it fails."""
@@ -46,16 +46,19 @@ class OnHosts(Generic[Options]):
             desired = with_current_stack(desired)
 
         def run_work() -> Answer:
-            return asyncio.run(self._connect_and_work(options, desired))
+            return asyncio.run(self._work(options, desired))
 
         if not self.locks_stack or options.dry_run:
             return run_work()
         seconds = _seconds_to_wait(options, desired)
         return change_under_lock(lock_name(desired), options.command, seconds, run_work)
 
-    async def _connect_and_work(self, options: Options, desired: Desired) -> Answer:
-        if self.refresh:
-            desired = await asyncio.to_thread(self.refresh, options, desired)
+    @abstractmethod
+    async def _work(self, options: Options, desired: Desired) -> Answer: ...
+
+    async def _with_connections(
+        self, work: Work[Options], options: Options, desired: Desired
+    ) -> Answer:
         if not self.with_clients:
             desired = without_client_hosts(desired)
         connections = Connections(
@@ -66,7 +69,21 @@ class OnHosts(Generic[Options]):
             turn=_seconds_to_wait(options, desired),
         )
         async with connections as hosts:
-            return await self.work(options, desired, hosts)
+            return await work(options, desired, hosts)
+
+
+@dataclass(frozen=True)
+class OnHosts(HostsAction[Options]):
+    """An action that gives its work the desired state, and connections to the hosts."""
+
+    work: Work[Options]
+    # Updates a desired state that Pulumi recorded long ago.
+    refresh: Callable[[Options, Desired], Desired] | None = None
+
+    async def _work(self, options: Options, desired: Desired) -> Answer:
+        if self.refresh:
+            desired = await asyncio.to_thread(self.refresh, options, desired)
+        return await self._with_connections(self.work, options, desired)
 
 
 def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
@@ -79,7 +96,7 @@ def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
 
 def for_member(
     change: Callable[[str, Desired, Hosts], Awaitable[None]],
-) -> Callable[[MemberOptions, Desired, Hosts], Awaitable[Answer]]:
+) -> Work[MemberOptions]:
     """The work of a command that changes the member of its command line, and has no result."""
 
     async def work(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:

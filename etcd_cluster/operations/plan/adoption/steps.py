@@ -1,9 +1,9 @@
 """The steps with which a stack adopts a running cluster."""
 
-from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.plan.steps import Interruption, Step
 
 
-class TakeOver(Step):
+class TakeOver(Interruption):
     """Restarts one member with the release, the unit and the user of this program.
 
     It keeps its data and its certificates, and is given back if its health check fails.

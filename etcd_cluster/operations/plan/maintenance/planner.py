@@ -21,8 +21,7 @@ from etcd_cluster.operations.plan.maintenance.steps import (
     SaveSnapshot,
     TryWrite,
 )
-from etcd_cluster.operations.plan.members.join import refuse_any_change
-from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.planner import refuse_any_change, refuse_foreign
 from etcd_cluster.operations.plan.questions import unhealthy_members
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.rollout.rollout import plan_leader_move, restart_order

@@ -3,7 +3,7 @@
 Each step can run again after it was interrupted anywhere.
 """
 
-from etcd_cluster.operations.plan.steps import Step
+from etcd_cluster.operations.plan.steps import Interruption, Step
 
 
 class SaveSnapshot(Step):
@@ -18,7 +18,7 @@ class Compact(Step):
     template = "remove the former values of all keys (compaction)"
 
 
-class Defragment(Step):
+class Defragment(Interruption):
     """Defragments one member, and waits until all members are healthy."""
 
     template = "defragment {names}"
@@ -30,7 +30,7 @@ class TryWrite(Step):
     template = "test a write"
 
 
-class Reboot(Step):
+class Reboot(Interruption):
     """Stops one member, reboots its host, and waits until all members are healthy."""
 
     template = "reboot the host of {names}"

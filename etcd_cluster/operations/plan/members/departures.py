@@ -6,7 +6,7 @@ restore is unfinished.
 
 from collections.abc import Collection
 
-from etcd_cluster.operations.plan.members.leave import is_left_to_plan, plan_leave
+from etcd_cluster.operations.plan.questions import restoring_members
 from etcd_cluster.operations.plan.refusals import (
     DATA,
     DESTROY,
@@ -15,7 +15,6 @@ from etcd_cluster.operations.plan.refusals import (
     refusal,
     set_aside,
 )
-from etcd_cluster.operations.plan.restore.unfinished import begun_members
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
@@ -39,17 +38,13 @@ def refuse_departed(seen: Observation, desired: Desired, then: Action = UP) -> R
     return _refuse_blind_bootstrap(seen.departed, seen, desired)
 
 
-def refuse_replaced(seen: Observation, desired: Desired, names: Collection[str]) -> Refusal | None:
-    """The refusal if these members may not leave their machines, which `desired` has."""
+def refuse_replaced_data(
+    seen: Observation, desired: Desired, names: Collection[str]
+) -> Refusal | None:
+    """The refusal if the data on the machines of these members are still needed."""
     holders = [name for name in _data_holders(seen, desired) if name in names]
     set_back = [set_back_action(desired.target(name)) for name in holders]
-    if holders and (loss := _refuse_loss(holders, (*set_back, UP), seen)):
-        return loss
-    for name in sorted(set(names).difference(desired.newcomers)):  # these have no `leave`
-        leave = () if is_left_to_plan(seen, desired, name) else plan_leave(seen, desired, name)
-        if isinstance(leave, Refusal):
-            return leave
-    return None
+    return _refuse_loss(holders, (*set_back, UP), seen) if holders else None
 
 
 def with_departed_hosts(seen: Observation) -> Observation:
@@ -66,7 +61,7 @@ def _data_holders(seen: Observation, desired: Desired) -> list[str]:
 def _refuse_loss(holders: list[str], keep: tuple[Action, ...], seen: Observation) -> Refusal | None:
     problem = f"{comma_list(holders)} cannot leave with data of the cluster"
     note = "Change the members when the cluster is healthy."
-    if begun_members(with_departed_hosts(seen)):
+    if restoring_members(with_departed_hosts(seen)):
         return refusal(f"{problem}, because a restore is not finished.", way(*keep, note=note))
     if any(host.identity for host in seen.hosts_with_quorum):
         return None

@@ -1,16 +1,13 @@
 """The steps with which a member joins a running cluster, or joins it again. Pure."""
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.adoption.refusals import refuse_new_host
 from etcd_cluster.operations.plan.alarms import refuse_alarms
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.lost_quorum import refuse_replacing_only_voter, restore_ways
 from etcd_cluster.operations.plan.members import membership_refusals
-from etcd_cluster.operations.plan.ownership import refuse_hosts
 from etcd_cluster.operations.plan.questions import quorum_of, unconfigured_votes, voting_entries
-from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.rollout.upgrade import refuse_other_minor
 from etcd_cluster.operations.plan.steps import (
     AddLearner,
@@ -25,7 +22,6 @@ from etcd_cluster.operations.plan.steps import (
     Step,
     SwitchFileSet,
 )
-from etcd_cluster.operations.state.adoption.stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import (
@@ -43,18 +39,22 @@ from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 from etcd_cluster.operations.state.unreachable import unreachable_fix
 
 REBUILT = "its `rebuild` has changed"
+# A further reason, of a feature, why the member with this name may not join.
+JoinRule = Callable[[Observation, Desired, str], Refusal | None] | None
 
 
-def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
+def plan_join(
+    seen: Observation, desired: Desired, name: str, rule: JoinRule = None
+) -> Plan | Refusal:
     """The steps until the member is a recorded voter.
 
     None if it is one already, or if no member was ever recorded. A failed member is removed before
     its replacement is added. Members join one at a time, and each step is planned only if the other
     members keep their quorum.
     """
-    if not seen.identities or _is_before_takeover(seen, desired):
+    if not seen.identities:
         return ()
-    if refusal := refuse_any_change(seen, desired) or refuse_missing_files(seen, [name]):
+    if refusal := refuse_missing_files(seen, [name]):
         return refusal
     if not seen.has_quorum:
         return _plan_without_quorum(seen, desired, name)
@@ -70,21 +70,11 @@ def plan_join(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
         or refuse_renamed(seen, desired)
         or refuse_replacing_only_voter(seen, desired, name)
         or _refuse_foreign_data(seen, desired, name)
-        or refuse_new_host(seen, desired, name)
+        or (rule and rule(seen, desired, name))
         or _refuse_minor_of_newcomer(seen, desired, name)
         or refuse_weak_join(seen, desired, name)
         or (*_removal_steps(seen, desired), *_join_steps(seen, desired, name))
     )
-
-
-def refuse_any_change(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if no member may even start."""
-    return refuse_during_restore(seen, desired) or refuse_hosts(seen, desired)
-
-
-def _is_before_takeover(seen: Observation, desired: Desired) -> bool:
-    """The members of an adopted cluster have joined it long ago. The rollout takes them over."""
-    return bool(members_to_take_over(seen, desired))
 
 
 def _plan_without_quorum(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:

@@ -8,7 +8,6 @@ from etcd_cluster.operations.plan.questions import (
     voting_entries,
 )
 from etcd_cluster.operations.plan.refusals import FOREIGN
-from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.rollout.upgrade import refuse_other_minor
 from etcd_cluster.operations.plan.steps import ArchiveData, Plan, Refusal, RemoveMember
 from etcd_cluster.operations.state.alarms import without_quota
@@ -20,17 +19,19 @@ from etcd_cluster.operations.state.member_list import (
     listed_entry,
     without_members,
 )
+from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Entry, Observation
 from etcd_cluster.operations.state.unreachable import bring_back_way
 
 
-def plan_leave(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
+def plan_leave(
+    seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
+) -> Plan | Refusal:
     """The steps until the member is removed and its data are archived.
 
     The other members keep their quorum.
     """
-    refusal = refuse_during_restore(seen, desired) or _refuse_unseen_cluster(seen, desired, name)
-    if refusal:
+    if refusal := _refuse_unseen_cluster(seen, desired, name):
         return refusal
     if why_nothing_to_leave(seen, desired, name):
         return ()
@@ -43,14 +44,16 @@ def plan_leave(seen: Observation, desired: Desired, name: str) -> Plan | Refusal
     entry = listed_entry(seen, desired, name)
     if entry is None:
         return (archive,)
-    if refusal := _refuse_removal(seen, desired, name, entry):
+    if refusal := _refuse_removal(seen, desired, name, entry, notes):
         return refusal
     reason = "its host is removed or replaced"
     remove = RemoveMember(members=(name,), peer_url=entry.peer_url, reason=reason)
     return (remove, archive) if name in seen.reached else (remove,)
 
 
-def is_left_to_plan(seen: Observation, desired: Desired, name: str) -> bool:
+def is_left_to_plan(
+    seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
+) -> bool:
     """Whether Pulumi can take nothing from this member. Then its successor's join removes it.
 
     Without quorum, the stack must not forget a silent host: it can come back with its data.
@@ -58,7 +61,7 @@ def is_left_to_plan(seen: Observation, desired: Desired, name: str) -> bool:
     if name in seen.reached:
         return not seen[name].has_member_files
     if desired.target(name).data_volume:
-        return desired.vm_deleted
+        return notes.vm_deleted
     is_kept_by_pulumi = name in desired.preflight.existing
     return seen.has_other_host_key(name) or (is_kept_by_pulumi and seen.has_quorum)
 
@@ -106,19 +109,23 @@ def _refuse_unseen_cluster(seen: Observation, desired: Desired, name: str) -> Re
     return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)
 
 
-def _refuse_removal(seen: Observation, desired: Desired, name: str, entry: Entry) -> Refusal | None:
+def _refuse_removal(
+    seen: Observation, desired: Desired, name: str, entry: Entry, notes: MemberNotes
+) -> Refusal | None:
     # Without a preview, only this check stops a member from leaving
     # that could not join again with its new release.
-    if desired.returning:
-        refusal = refuse_other_minor(seen, desired, name, desired.returning)
+    if notes.returning:
+        refusal = refuse_other_minor(seen, desired, name, notes.returning)
         if refusal:
             return refusal
     if entry.learner:
         return None
-    return _refuse_weak_leave(seen, desired, name)
+    return _refuse_weak_leave(seen, desired, name, notes)
 
 
-def _refuse_weak_leave(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+def _refuse_weak_leave(
+    seen: Observation, desired: Desired, name: str, notes: MemberNotes
+) -> Refusal | None:
     """The refusal if the cluster could lose its quorum without this voter.
 
     A voter that is down may leave if the healthy members are a majority of the rest:
@@ -134,7 +141,7 @@ def _refuse_weak_leave(seen: Observation, desired: Desired, name: str) -> Refusa
         return None
     unlisted = unlisted_members(seen, desired, desired.names)
     issues = _issues_before_leave(seen, without_members(seen, desired, unlisted), name)
-    later = unlisted.intersection((*desired.newcomers, *desired.unconfigured))
+    later = unlisted.intersection((*notes.newcomers, *desired.unconfigured))
     missing = unlisted - later if size < len(desired.names) - len(later) else ()
     if missing or issues:
         return membership_refusals.leaving_a_weak_cluster(desired.target(name), missing, issues)

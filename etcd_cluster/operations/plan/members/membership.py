@@ -2,7 +2,7 @@
 
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import membership_refusals
-from etcd_cluster.operations.plan.members.join import plan_join
+from etcd_cluster.operations.plan.members.join import JoinRule, plan_join
 from etcd_cluster.operations.plan.questions import members_in_firewalls, names_of
 from etcd_cluster.operations.plan.steps import Plan, Refusal, RemoveMember, Step
 from etcd_cluster.operations.state.desired import Desired
@@ -11,11 +11,11 @@ from etcd_cluster.operations.state.member_list import leaving_urls, listed_entry
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def plan_membership(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_membership(seen: Observation, desired: Desired, rule: JoinRule = None) -> Plan | Refusal:
     """The steps that replace lost members, add new ones, and remove others, in this order."""
     if not seen.has_quorum:
         return _refuse_lost_data(seen, desired) or ()
-    joins = plan_joins(seen, desired, *seen.reached)
+    joins = plan_joins(seen, desired, *seen.reached, rule=rule)
     if isinstance(joins, Refusal):
         return joins
     removals = _plan_removals(seen, desired)
@@ -27,12 +27,14 @@ def plan_membership(seen: Observation, desired: Desired) -> Plan | Refusal:
     return (*joins, *(step for step in removals if step.peer_url not in removed_urls))
 
 
-def plan_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refusal:
+def plan_joins(
+    seen: Observation, desired: Desired, *names: str, rule: JoinRule = None
+) -> Plan | Refusal:
     """The steps with which these members join, one at a time."""
     steps: list[Step] = []
     first_refusal: Refusal | None = None
     for name in _join_order(seen, desired, names):
-        join = plan_join(seen, desired, name)
+        join = plan_join(seen, desired, name, rule)
         if isinstance(join, Refusal):
             first_refusal = first_refusal or join
         else:

@@ -13,13 +13,18 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down
 from etcd_cluster.operations.state.member_list import leaving_urls
+from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Entry, Observation
 
 SMALL_CLUSTER = 2  # a cluster of so many voters loses its quorum whenever one of them stops
 
 
 def refuse_stop(
-    name: str, seen: Observation, desired: Desired, healthy_urls: Collection[str]
+    name: str,
+    seen: Observation,
+    desired: Desired,
+    healthy_urls: Collection[str],
+    notes: MemberNotes = NO_NOTES,
 ) -> Refusal | None:
     """The refusal if the cluster loses its quorum without this member, or cuts another one off.
 
@@ -34,7 +39,7 @@ def refuse_stop(
         return _refuse_stop_unseen(name, seen, desired)
     voter_urls = _voter_urls(seen.member_list)
     size = len(voter_urls)
-    if own_url not in voter_urls or _is_small(size, desired):
+    if own_url not in voter_urls or _is_small(size, desired, notes):
         return None
     # Without any healthy member, the health request failed. That does not show that it is dead.
     is_dead = name not in seen.reached and bool(healthy_urls) and own_url not in healthy_urls
@@ -72,11 +77,11 @@ def _is_seen_down(seen: Observation, name: str) -> bool:
     return name in seen.reached and is_down(seen[name])
 
 
-def _is_small(voters: int, desired: Desired) -> bool:
+def _is_small(voters: int, desired: Desired, notes: MemberNotes) -> bool:
     if voters == 1:
         return True
     # Two voters with a third configured member are no small cluster: the third is about to join.
-    has_few_configured = len(desired.members) <= SMALL_CLUSTER and not desired.export_error
+    has_few_configured = len(desired.members) <= SMALL_CLUSTER and not notes.export_error
     return voters <= SMALL_CLUSTER and has_few_configured
 
 

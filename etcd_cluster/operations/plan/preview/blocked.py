@@ -10,9 +10,8 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.members.join import refuse_renamed, refuse_weak_join
-from etcd_cluster.operations.plan.members.leave import plan_leave
-from etcd_cluster.operations.plan.members.membership import plan_joins
 from etcd_cluster.operations.plan.members.stop import healthy_client_urls, refuse_stop
+from etcd_cluster.operations.plan.planner import plan_early_joins, plan_early_leave
 from etcd_cluster.operations.plan.questions import is_checked, unlisted_members
 from etcd_cluster.operations.plan.rollout.down_members import plan_starts
 from etcd_cluster.operations.plan.rollout.upgrade import refuse_other_minor
@@ -118,7 +117,7 @@ def _refuse_first_leave(
         return None
     # A member that answers cannot leave before one that does not.
     first = min(rejoining, key=lambda name: name in seen.statuses)
-    planned = plan_leave(seen, without_members(seen, desired, newcomers), first)
+    planned = plan_early_leave(seen, without_members(seen, desired, newcomers), first)
     return planned if isinstance(planned, Refusal) else None
 
 
@@ -129,6 +128,6 @@ def _refuse_first_join(
     newcomers = unlisted_members(seen, desired, joining)
     if not newcomers or not seen.has_quorum:
         return None
-    if plan_joins(seen, desired) or plan_starts(seen, desired):
+    if plan_early_joins(seen, desired) or plan_starts(seen, desired):
         return None  # these steps come before the join, and may make the cluster healthy
     return refuse_weak_join(seen, desired, min(newcomers), {*recreated, *joining})

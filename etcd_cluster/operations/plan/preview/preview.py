@@ -14,8 +14,7 @@ from etcd_cluster.operations.plan.client_hosts.preview import (
     with_steps_after_leaving,
 )
 from etcd_cluster.operations.plan.members.departures import refuse_departed
-from etcd_cluster.operations.plan.ownership import refuse_foreign
-from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.planner import plan, refuse_foreign
 from etcd_cluster.operations.plan.preview.blocked import refuse_replacements
 from etcd_cluster.operations.plan.preview.plan_lines import with_first_files
 from etcd_cluster.operations.plan.preview.summary import (

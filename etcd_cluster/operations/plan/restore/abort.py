@@ -5,7 +5,7 @@ Each step ends on all hosts before the next. So no host finishes a restore that 
 
 from collections.abc import Collection
 
-from etcd_cluster.operations.plan.questions import with_only
+from etcd_cluster.operations.plan.questions import restoring_members, with_only
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.restore.participants import (
     refuse_unreachable_hosts,
@@ -14,7 +14,6 @@ from etcd_cluster.operations.plan.restore.participants import (
 from etcd_cluster.operations.plan.restore.steps import BeginAbort, FinishAbort, ReturnPreviousData
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
-    begun_members,
     begun_restore,
     members_with_part,
     original_members,
@@ -54,7 +53,7 @@ def plan_abort(seen: Observation, desired: Desired) -> Plan | Refusal:
             f"the restore of {desired.cluster} cannot be given up: {obstacle}.",
             way(restore_command(desired), note="This finishes the restore."),
         )
-    begun = begun_members(seen)
+    begun = restoring_members(seen)
     if not begun:
         return ()
     waiting = tuple(name for name in begun if undo_state(seen[name]) != "returned")

@@ -5,8 +5,8 @@ A restore stops all members, and lets clients in again only when every member is
 
 from collections.abc import Mapping
 
-from etcd_cluster.operations.plan.installation import upload_way
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.restore.installation import upload_way
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, OnHost, way

@@ -4,11 +4,10 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.lost_quorum import install_before_restore, restore_ways
-from etcd_cluster.operations.plan.questions import with_only
+from etcd_cluster.operations.plan.questions import restoring_members, with_only
 from etcd_cluster.operations.plan.refusals import RESTORE, comma_list, refusal
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
-    begun_members,
     begun_restore,
     has_restored_majority,
     is_committed,
@@ -185,7 +184,7 @@ def _refuse_too_few(seen: Observation, desired: Desired, without_part: Iterable[
     if not abort_obstacle(seen):
         return refusal(problem, way(restore_command(desired, "--abort"), AGAIN))
     if is_committed(seen):  # so the hosts that are left have the restored data in their place
-        forget = MoveAway(members=begun_members(seen), paths=(RESTORE,))
+        forget = MoveAway(members=restoring_members(seen), paths=(RESTORE,))
         status = Command(arguments=("status",), stack=desired.stack)
         note = "It shows how the cluster can continue with the restored data."
         return refusal(problem, way(forget, status, note=note))

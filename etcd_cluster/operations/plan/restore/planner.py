@@ -11,6 +11,7 @@ from etcd_cluster.operations.plan.accounts.order import plan_restored_accounts
 from etcd_cluster.operations.plan.accounts.steps import CompareAccounts
 from etcd_cluster.operations.plan.firewall import restore_firewall
 from etcd_cluster.operations.plan.lost_quorum import newest_member
+from etcd_cluster.operations.plan.questions import restoring_members
 from etcd_cluster.operations.plan.restore.participants import (
     refuse_unreachable_hosts,
 )
@@ -25,7 +26,6 @@ from etcd_cluster.operations.plan.restore.steps import (
     SwitchRestored,
 )
 from etcd_cluster.operations.plan.restore.unfinished import (
-    begun_members,
     begun_restore,
     is_committed,
     is_finished_somewhere,
@@ -59,7 +59,7 @@ def plan_restore(
     if begun and (is_finished_somewhere(seen, begun.token) or _is_damaged_after_check(seen)):
         # Clients may write already.
         # A member that lost its data since then joins again without data, like any other one.
-        return (FinishRestore(members=begun_members(seen)),)
+        return (FinishRestore(members=restoring_members(seen)),)
     if begun:
         snapshot = _recorded_snapshot(begun)
     elif snapshot is None or (not snapshot.again and is_restored(seen, snapshot.origin.sha256)):

@@ -1,8 +1,9 @@
 """Refuses a snapshot with which the restored cluster would not serve its clients. Pure."""
 
-from etcd_cluster.operations.plan.installation import upload_way
+from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.file_sets import can_read
+from etcd_cluster.operations.plan.restore.installation import upload_way
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import Accounts, locked_out_users
 from etcd_cluster.operations.state.desired import Desired
@@ -41,7 +42,7 @@ def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool
 def refuse_distant_minors(desired: Desired) -> Refusal | None:
     """Members without a last good file set start a release that no upgrade has checked."""
     versions = {target.revision.version for target in desired.members}
-    minors = [int(version.split(".")[1]) for version in versions]
+    minors = [version_numbers(version)[1] for version in versions]
     if max(minors) - min(minors) <= 1:
         return None
     return refusal(

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.operations.plan.questions import names_of, quorum_of
+from etcd_cluster.operations.plan.questions import names_of, quorum_of, restoring_members
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
@@ -15,7 +15,7 @@ def refuse_during_restore(seen: Observation, desired: Desired) -> Refusal | None
     """The refusal of every other change while a restore is not finished."""
     if aborting := refuse_during_abort(seen, desired):
         return aborting
-    begun = begun_members(seen)
+    begun = restoring_members(seen)
     if not begun:
         return None
     return refusal(
@@ -31,7 +31,7 @@ def refuse_during_abort(seen: Observation, desired: Desired) -> Refusal | None:
         return None
     return refusal(
         f"the restore of {desired.cluster} is being given up, and this is not finished on "
-        f"{comma_list(begun_members(seen))}, so nothing else is changed.",
+        f"{comma_list(restoring_members(seen))}, so nothing else is changed.",
         way(restore_command(desired, "--abort")),
     )
 
@@ -63,7 +63,7 @@ def abort_obstacle(seen: Observation) -> str:
             "it has begun to open the client ports, "
             "so clients may have written to the restored data"
         )
-    if not all(undo_state(seen[name]) for name in begun_members(seen)):
+    if not all(undo_state(seen[name]) for name in restoring_members(seen)):
         return (
             "an earlier version of this program began it, "
             "and did not keep the previous identities of the members"
@@ -78,11 +78,6 @@ def abort_obstacle(seen: Observation) -> str:
 def begun_restore(seen: Observation) -> RestoreRecord | None:
     """The record of a restore that has begun, and is neither finished nor given up."""
     return next((host.restore for host in seen.hosts if host.has_begun_restore), None)
-
-
-def begun_members(seen: Observation) -> tuple[str, ...]:
-    """The members on whose hosts a restore has begun and not ended, sorted."""
-    return tuple(sorted(host.name for host in seen.hosts if host.has_begun_restore))
 
 
 def members_still_restoring(

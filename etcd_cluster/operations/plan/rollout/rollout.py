@@ -6,7 +6,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.alarms import plan_disarm, refuse_alarms
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.members.join import refuse_moved, refuse_renamed
+from etcd_cluster.operations.plan.members.join import JoinRule, refuse_moved, refuse_renamed
 from etcd_cluster.operations.plan.members.membership import plan_membership, refuse_minority
 from etcd_cluster.operations.plan.members.rebuild import (
     plan_rebuilds,
@@ -61,15 +61,15 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 MAX_ENTRIES_BEHIND = 1000
 
 
-def plan_rollout(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_rollout(seen: Observation, desired: Desired, rule: JoinRule) -> Plan | Refusal:
     """The steps from the running cluster to the desired one; none if they are the same."""
-    planned = _plan_changes(seen, desired)
+    planned = _plan_changes(seen, desired, rule)
     if isinstance(planned, Refusal) or seen.unreachable:
         return planned
     return (*planned, *plan_rebuilds(seen, desired))
 
 
-def _plan_changes(seen: Observation, desired: Desired) -> Plan | Refusal:
+def _plan_changes(seen: Observation, desired: Desired, rule: JoinRule) -> Plan | Refusal:
     refusal = (
         refuse_wrong_identity(seen, desired)
         or refuse_renamed(seen, desired)
@@ -94,7 +94,7 @@ def _plan_changes(seen: Observation, desired: Desired) -> Plan | Refusal:
     if expired and not start_down:
         return (RenewCertificates(members=expired, reason="clients reject the current ones"),)
 
-    membership = plan_membership(seen, desired)
+    membership = plan_membership(seen, desired, rule)
     if isinstance(membership, Refusal):
         alarm = refuse_alarms(seen, desired) if seen.member_list else None
         return start_down or alarm or membership

@@ -12,6 +12,7 @@ from etcd_cluster.operations.commands.members.shutdown import stop_member
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.member_notes import MemberNotes
 from tests.operations.runs import run
 from tests.operations.targets import desired, revision
 from tests.operations.world import World, world
@@ -34,8 +35,8 @@ def down(place: World, *names: str) -> None:
         place.machines[name].wanted, place.machines[name].running = False, None
 
 
-def stop(place: World, name: str, wanted: Desired | None = None) -> None:
-    asyncio.run(stop_member(name, wanted or place.wanted, place))
+def stop(place: World, name: str, wanted: Desired | None = None, **notes) -> None:
+    asyncio.run(stop_member(name, wanted or place.wanted, place, MemberNotes(**notes)))
 
 
 def test_the_leader_moves_leadership_before_it_is_stopped() -> None:
@@ -62,7 +63,7 @@ def test_an_unreachable_existing_host_does_not_stop_a_run_because_it_is_not_dele
     place = running(4)
     place.machines["m4"].reachable = False
     asyncio.run(leave_cluster("m4", place.wanted, place))
-    stop(place, "m4", copy_with(place.wanted, known_cluster="c1", export_error="no passphrase"))
+    stop(place, "m4", copy_with(place.wanted, known_cluster="c1"), export_error="no passphrase")
 
 
 def test_an_unreachable_vm_is_not_deleted_if_the_cluster_is_unreachable_too() -> None:
@@ -73,9 +74,9 @@ def test_an_unreachable_vm_is_not_deleted_if_the_cluster_is_unreachable_too() ->
     bootstrapped = copy_with(place.wanted, known_cluster="c1")
     with pytest.raises(RefusalError, match=r"m1 cannot be stopped: .*\nm2: the host is unreachable: switched off"):
         stop(place, "m1", bootstrapped)
-    stop(place, "m1", copy_with(bootstrapped, vm_deleted=True))
+    stop(place, "m1", bootstrapped, vm_deleted=True)
     with pytest.raises(OperationError, match="no passphrase"):
-        stop(place, "m1", copy_with(bootstrapped, export_error="no passphrase"))
+        stop(place, "m1", bootstrapped, export_error="no passphrase")
     stop(place, "m1")  # there is no cluster yet
 
 
@@ -111,7 +112,7 @@ def test_the_previous_name_of_a_member_does_not_stop_the_renamed_member(capsys: 
 
 
 def waited(place: World, name: str) -> str:
-    wanted = copy_with(place.wanted, known_cluster="c1", last_machine="another")
+    wanted = copy_with(place.wanted, known_cluster="c1")
     return asyncio.run(wait_for_member(name, wanted, place))
 
 
@@ -121,10 +122,11 @@ def test_guard_does_not_wait_for_members_that_were_down_before() -> None:
     assert waited(place, "m2") == '{"host_identity": "one"}'
 
 
-def test_guard_of_the_same_machine_does_not_block_the_run_that_removes_a_failed_member() -> None:
+def test_guard_of_the_same_machine_does_not_block_the_run_that_removes_a_failed_member(monkeypatch) -> None:
+    monkeypatch.setenv("PULUMI_COMMAND_STDOUT", '{"host_identity": "one"}')
     place = running(3)
     down(place, "m3")
-    wanted = copy_with(place.wanted, known_cluster="c1", last_machine="one")
+    wanted = copy_with(place.wanted, known_cluster="c1")
     assert asyncio.run(wait_for_member("m2", wanted, place)) == '{"host_identity": "one"}'
 
 
@@ -173,7 +175,7 @@ def test_recreated_machines_restore_the_quorum_one_at_a_time() -> None:
 
 def test_two_lost_machines_of_five_are_replaced_one_at_a_time() -> None:
     place = running(5)
-    place.wanted = copy_with(place.wanted, known_cluster="c1", last_machine="another")
+    place.wanted = copy_with(place.wanted, known_cluster="c1")
     for name in ("m2", "m3"):
         place.machines[name].rebuild()
         place.machines[name].reachable = False

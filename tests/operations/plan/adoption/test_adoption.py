@@ -6,9 +6,7 @@ from datetime import UTC, datetime
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.members.membership import plan_joins
-from etcd_cluster.operations.plan.ownership import refuse_foreign
-from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.planner import plan, plan_early_joins, refuse_foreign
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.adoption.former_etcd import Takeover
@@ -147,7 +145,7 @@ def test_a_stopped_former_member_is_not_replaced_although_all_others_are_taken_o
     seen, wanted = foreign()
     seen = changed(taken(seen, "m1", "m2"), "m3", former=None, has_other_etcd=False, **DOWN)
     assert "etcd does not run on m3" in words(seen, wanted)
-    assert plan_joins(seen, wanted, "m3") == ()
+    assert plan_early_joins(seen, wanted, "m3") == ()
 
 
 @pytest.mark.parametrize(

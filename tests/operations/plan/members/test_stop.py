@@ -2,6 +2,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.guard import HealthBefore, awaited_issues
 from etcd_cluster.operations.plan.members.stop import can_stop, refuse_stop
 from etcd_cluster.operations.state.health import HealthIssue
+from etcd_cluster.operations.state.member_notes import MemberNotes
 from etcd_cluster.operations.state.observed import Unit
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.observations import BARE, changed, removed, well
@@ -28,8 +29,8 @@ def test_two_members_of_a_configured_three_allow_no_stop() -> None:
     assert refusal is not None
     assert "needs 2 for quorum" in refusal.words
     assert refusal.retryable, "m3 joins by the same run"
-    alone = copy_with(desired(1), export_error="no passphrase")  # number of members is unknown
-    assert refuse_stop("m1", seen, alone, well("m1", "m2")) is not None
+    notes = MemberNotes(export_error="no passphrase")  # number of members is unknown
+    assert refuse_stop("m1", seen, desired(1), well("m1", "m2"), notes) is not None
 
 
 def test_an_unreachable_member_does_not_count_as_dead_if_health_is_unknown() -> None:

@@ -10,7 +10,7 @@ from etcd_cluster.operations.commands.restore.result import restore_result
 from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
-from etcd_cluster.operations.plan.ownership import refuse_foreign
+from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.restore.participants import participants
 from etcd_cluster.operations.plan.steps import RecordNewMember, Refusal

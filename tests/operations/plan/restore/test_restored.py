@@ -2,7 +2,7 @@
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.members.join import plan_join
-from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.planner import plan, plan_early_joins
 from etcd_cluster.operations.plan.steps import AddLearner, RecordMembers, Refusal, RemoveMember
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
@@ -90,7 +90,7 @@ def test_a_lost_host_that_returns_with_its_previous_data_is_named_in_every_refus
     known = {"cluster_id": "c2", "member_id": status.member_id, "origin": Origin(former=("c1",), sha256="")}
     seen = changed(changed(seen, "m1", identity=copy_with(identity, **known)), "m2", **DOWN)
     seen = changed(seen, "m3", **BARE)
-    joined = plan_join(seen, wanted, "m3")
+    joined = plan_early_joins(seen, wanted, "m3")
     assert isinstance(joined, Refusal)
     for text in (words(seen, wanted), joined.words):
         assert text.startswith("the data on m2 are from before the restore of this cluster")

@@ -1,0 +1,52 @@
+"""Refuses a restore while hosts lack files that only `pulumi up` installs. Pure."""
+
+from collections.abc import Iterable
+
+from etcd_cluster.operations.plan.adoption.refusals import refuse_restore_on_new_hosts
+from etcd_cluster.operations.plan.installation import refuse_missing_files
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP_WITHOUT_PREVIEW,
+    Action,
+    Way,
+    add_again_action,
+    way,
+)
+from etcd_cluster.operations.state.inventory import (
+    SET_PROBE,
+)
+from etcd_cluster.operations.state.observed import Observation
+
+
+def refuse_restore_without_files(
+    seen: Observation, desired: Desired, names: Iterable[str]
+) -> Refusal | None:
+    """The refusal if one of these hosts cannot start its member after a restore."""
+    names = list(names)
+    if on_new_hosts := refuse_restore_on_new_hosts(seen, desired, names):
+        return on_new_hosts
+    lacking = [name for name in names if seen[name].missing]
+    if seen.has_quorum:
+        return refuse_missing_files(seen, lacking)
+    actions: list[Action] = []
+    if unconfigured := set(lacking).intersection(desired.unconfigured):
+        actions.append(add_again_action(unconfigured, desired))
+    fix = (
+        way(
+            SET_PROBE,
+            *actions,
+            UP_WITHOUT_PREVIEW,
+            AGAIN,
+            when="the configuration has `probe: false`",
+        ),
+        upload_way(*actions, when="it has not"),
+    )
+    return refuse_missing_files(seen, lacking, fix)
+
+
+def upload_way(*changes: Action, when: str = "") -> Way:
+    """The way with which a restore gets the files of the configuration, after these changes."""
+    note = "Without quorum, Pulumi uploads the files and then refuses to go on."
+    return way(*changes, UP_WITHOUT_PREVIEW, AGAIN, when=when, note=note)

@@ -1,0 +1,16 @@
+"""What the stack shows to a command for one member, besides the desired state. Pure."""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class MemberNotes:
+    """What has happened since Pulumi recorded the input of the command."""
+
+    vm_deleted: bool = False  # the stack has no VM for the member any more
+    export_error: str = ""  # why the other members could not be read from the stack
+    newcomers: tuple[str, ...] = ()  # members that the input lacks. They may join only afterwards
+    returning: str = ""  # the release with which the member joins again; empty: it does not
+
+
+NO_NOTES = MemberNotes()
