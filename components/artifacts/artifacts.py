@@ -8,9 +8,7 @@ import hashlib
 import os
 import shutil
 import tarfile
-import urllib.error
 import urllib.parse
-import urllib.request
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from threading import Lock
@@ -19,6 +17,7 @@ from typing import NamedTuple
 import pulumi
 
 from etcd_cluster.components.artifacts.unpacking import unpacked_content
+from etcd_cluster.operations.downloads import DownloadError, open_url
 
 SECONDS = 60  # without data from a server
 FASTEST = 1  # level of gzip, which already halves the upload
@@ -64,14 +63,11 @@ def download_file(url: str, sha256: str, target: Path) -> Path:
     def download(new: Path) -> None:
         pulumi.log.info(f"downloading {source}")
         try:
-            with (
-                urllib.request.urlopen(url, timeout=SECONDS) as response,  # noqa: S310  http(s)
-                new.open("wb") as file,
-            ):
+            with open_url(url, seconds=SECONDS) as response, new.open("wb") as file:
                 shutil.copyfileobj(response, file)
-        except (OSError, urllib.error.URLError) as error:
-            problem = f"could not download {source} to this machine: {error}; nothing was changed"
-            raise ArtifactError(problem) from None
+        except DownloadError as error:
+            problem = f"could not download {source} to this machine: {error.reason}"
+            raise ArtifactError(f"{problem}; nothing was changed") from None
         _require_checksum(new, sha256, source)
 
     with _DOWNLOADING:

@@ -7,8 +7,7 @@ ROOT = PurePosixPath("/opt/etcd")
 RELEASES = ROOT / "releases"  # <version>/{etcd,etcdctl,etcdutl}: immutable, checksum verified
 SETTINGS = ROOT / "settings"  # <digest>/{etcd.yml,etcd.service}: plain, without any `initial-*`
 CREDENTIALS = ROOT / "credentials"  # <fingerprint>/: keys 0600 etcd
-# <id>/{bin -> release, ssl -> credentials, settings -> settings, cfg/etcd.yml composed}
-REVISIONS = ROOT / "revisions"
+# revisions/<id>/ is a file set: bin -> release, ssl -> credentials, settings, cfg/etcd.yml
 CURRENT = ROOT / "current"  # -> revisions/<id>, flipped by an atomic rename
 
 BIN = CURRENT / "bin"

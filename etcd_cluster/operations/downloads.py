@@ -28,7 +28,9 @@ class DownloadError(OperationError):
 
 
 @contextmanager
-def open_url(url: str, *, start: int = 0) -> Iterator[http.client.HTTPResponse]:
+def open_url(
+    url: str, *, start: int = 0, seconds: float = SECONDS
+) -> Iterator[http.client.HTTPResponse]:
     """The content at an http or https URL; DownloadError, also while it is read.
 
     A server can ignore `start`. It has not if the status is 206.
@@ -36,7 +38,7 @@ def open_url(url: str, *, start: int = 0) -> Iterator[http.client.HTTPResponse]:
     headers = {"Range": f"bytes={start}-"} if start else {}
     try:
         request = urllib.request.Request(url, headers=headers)  # noqa: S310  http(s)
-        with urllib.request.urlopen(request, timeout=SECONDS) as response:  # noqa: S310  http(s)
+        with urllib.request.urlopen(request, timeout=seconds) as response:  # noqa: S310  http(s)
             yield response
     except urllib.error.HTTPError as error:
         error.close()

@@ -3,7 +3,9 @@
 from collections.abc import Iterable, Mapping
 from urllib.parse import urlsplit
 
+from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.fixes import (
@@ -27,13 +29,13 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
-from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.unreachable import hosts_problem
 
-DATA = "/opt/etcd/data/member"
-IDENTITY = "/opt/etcd/identity.json"
-INITIAL = "/opt/etcd/initial.yml"
-RESTORE = "/opt/etcd/restore"
+DATA = f"{paths.DATA}/member"
+IDENTITY = str(paths.IDENTITY)
+INITIAL = str(paths.INITIAL)
+RESTORE = f"{paths.ROOT}/restore"
 HOST_SNAPSHOT = "/root/etcd.db"
 LOCAL_SNAPSHOT = "./etcd.db"  # its copy on this machine
 
@@ -226,7 +228,7 @@ def _save_and_restore(
         return (OnHost(members=(source.name,), command="systemctl stop etcd"), copy), (restore,)
     save = (
         ByHand(task="stop_clients", words="stop the API servers"),
-        OnHost(members=(source.name,), command=f"/opt/etcd/check/snapshot {HOST_SNAPSHOT}"),
+        OnHost(members=(source.name,), command=f"{paths.CHECK}/snapshot {HOST_SNAPSHOT}"),
         CopyFile(member=source.name, path=HOST_SNAPSHOT, to=LOCAL_SNAPSHOT),
     )
     return save, (Command(arguments=("restore", "--from", LOCAL_SNAPSHOT), stack=stack),)

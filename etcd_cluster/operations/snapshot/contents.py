@@ -19,6 +19,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.snapshot.bbolt import (
     BRANCH,
@@ -37,7 +38,6 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import Accounts, Permission
 from etcd_cluster.operations.state.fixes import ByHand, way
-from etcd_cluster.operations.state.observed import minor_version
 
 AsyncRead = Callable[[int, int], Awaitable[bytes]]  # the bytes at this offset, with this length
 

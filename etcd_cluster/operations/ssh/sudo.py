@@ -17,6 +17,7 @@ from typing import IO
 
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.state.desired import SshAccess
+from etcd_cluster.operations.state_home import state_home
 
 PROMPT = "etcd-cluster-password:"  # sudo-rs prints it within its own prompt
 READY = "etcd-cluster-root"
@@ -104,9 +105,8 @@ async def _kill(process: "asyncssh.SSHClientProcess[str]") -> None:
 @asynccontextmanager
 async def _refusal_file(access: SshAccess) -> AsyncIterator[IO[str]]:
     """The file for this user on this host. No other process or task has it at the same time."""
-    state = Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local" / "state")
     name = hashlib.sha256(f"{access.user} {access.host_key}".encode()).hexdigest()[:16]
-    path = state / "etcd-cluster" / "sudo" / name
+    path = state_home() / "sudo" / name
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         file = path.open("a+", errors="replace")

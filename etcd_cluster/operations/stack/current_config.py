@@ -4,8 +4,6 @@
 """
 
 import json
-import os
-import subprocess
 from collections.abc import Mapping
 
 from etcd_cluster.config.errors import InvalidConfigError
@@ -13,21 +11,17 @@ from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.parse import decode_config, parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
 
 PREFIX = f"{NAMESPACE}:"
 
 
 def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
-    """The configuration; None if it cannot be read, is not valid, or is of another cluster.
-
-    Secrets are read from a pipe: they are never in an argument, an environment variable or a file.
-    """
-    argv = ["pulumi", "config", "--json", "--show-secrets", "--non-interactive", "--stack", stack]
+    """The configuration; None if it cannot be read, is not valid, or is of another cluster."""
+    process = run_pulumi("config", "--json", "--show-secrets", stack=stack)
+    if process.returncode != 0:
+        return None
     try:
-        process = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
-        if process.returncode != 0:
-            return None
         return parse_spec(process.stdout, cluster)
     except (OSError, ValueError, InvalidConfigError):
         return None
@@ -35,16 +29,7 @@ def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
 
 def read_without_secrets(stack: str) -> Mapping[str, object]:
     """The configuration without its secrets, which needs no passphrase; else OperationError."""
-    argv = ["pulumi", "config", "--json", "--non-interactive", "--stack", stack]
-    environment = dict(os.environ)
-    # This variable names the file of one stack, and this may be another one.
-    environment.pop("PULUMI_OPTION_CONFIG_FILE", None)
-    try:
-        process = subprocess.run(
-            argv, capture_output=True, text=True, stdin=subprocess.DEVNULL, env=environment
-        )
-    except FileNotFoundError:
-        raise OperationError(export.NO_PULUMI.format(stack)) from None
+    process = run_pulumi("config", "--json", stack=stack, may_be_other_stack=True)
     if process.returncode != 0:
         reason = process.stderr.strip()
         raise OperationError(f"the configuration of {stack} cannot be read: {reason}")

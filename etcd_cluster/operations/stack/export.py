@@ -2,7 +2,6 @@
 
 import json
 import re
-import subprocess
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any
@@ -13,6 +12,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import clusters, version
 from etcd_cluster.operations.stack.clusters import RecordedCluster, Resource
+from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT
 from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED
 from etcd_cluster.operations.state.desired import Delivered, Desired, DesiredMember
@@ -30,11 +30,6 @@ ROLLOUT = clusters.ROLLOUT
 MEMBERSHIP = "-membership"
 BOOTSTRAP = "-bootstrap"  # it keeps the input of its only run
 VACATE = "-vacate"  # its input has one member, on an existing host
-
-NO_PULUMI = (
-    "the stack {} cannot be read: the program pulumi is not on PATH. "
-    "Install Pulumi, or correct PATH"
-)
 
 
 def read_desired(stack: str, cluster: str = "") -> Desired:
@@ -71,17 +66,10 @@ def _unless_later_version(stack: str, cluster: RecordedCluster) -> RecordedClust
 def export_stack(stack: str, *, secrets: bool = True) -> dict[str, Any]:
     """The output of `pulumi stack export`; OperationError if the stack cannot be read.
 
-    Secrets are read from a pipe: they are never in an argument, an environment variable or a file.
     Without `secrets`, it needs no passphrase.
     """
-    argv = ["pulumi", "stack", "export"]
-    if secrets:
-        argv.append("--show-secrets")
-    argv += ["--non-interactive", "--stack", stack]
-    try:
-        process = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
-    except FileNotFoundError:
-        raise OperationError(NO_PULUMI.format(stack)) from None
+    options = ["--show-secrets"] if secrets else []
+    process = run_pulumi("stack", "export", *options, stack=stack)
     if process.returncode != 0:
         reason = process.stderr.strip() or process.stdout.strip()
         raise OperationError(f"the stack {stack} cannot be read: {reason}")

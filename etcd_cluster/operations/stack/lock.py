@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.state_home import state_home
 
 if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.desired import Desired
@@ -63,8 +64,7 @@ def _lock_name(stack: str, cluster: str) -> str:
 
 def lock_path(stack: str) -> Path:
     """The lock file of the stack."""
-    state = Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local" / "state")
-    return state / "etcd-cluster" / "locks" / hashlib.sha256(stack.encode()).hexdigest()[:16]
+    return state_home() / "locks" / hashlib.sha256(stack.encode()).hexdigest()[:16]
 
 
 def change_under_lock(stack: str, verb: str, seconds: float, change: Callable[[], T]) -> T:

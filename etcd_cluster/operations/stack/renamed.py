@@ -4,12 +4,12 @@ Pulumi does not tell a command its stack, and another stack can have the previou
 """
 
 import json
-import subprocess
 from collections.abc import Iterator
 from contextlib import suppress
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
 from etcd_cluster.operations.state.desired import Desired
 
 # The characters of the operator key's fingerprint that tokens and names on a hypervisor have. They
@@ -43,11 +43,10 @@ def _candidates(recorded: str) -> Iterator[str]:
 
 def read_stack_names() -> list[str]:
     """The stacks of this project, the selected one first; empty if they cannot be listed."""
-    argv = ["pulumi", "stack", "ls", "--json", "--non-interactive"]
+    process = run_pulumi("stack", "ls", "--json")
     try:
-        process = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
         stacks = json.loads(process.stdout)
-    except (OSError, ValueError):
+    except ValueError:
         return []
     return [stack["name"] for stack in sorted(stacks, key=lambda stack: not stack.get("current"))]
 

@@ -1,8 +1,8 @@
 """The version of this program that changed a stack last. The stack has it among its outputs."""
 
-import re
 from collections.abc import Mapping
 
+from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 from etcd_cluster.version import VERSION
@@ -13,7 +13,7 @@ OUTPUT = "etcd_cluster_version"
 def version_refusal(stack: str, outputs: Mapping[str, object]) -> RefusalError | None:
     """Why this version may not change the stack, which has these outputs; None if it may."""
     previous = str(outputs.get(OUTPUT) or "")
-    if _numbers(previous) <= _numbers(VERSION):
+    if version_numbers(previous) <= version_numbers(VERSION):
         return None
     return RefusalError(
         f"etcd-cluster {previous} has changed the stack {stack}. "
@@ -23,7 +23,3 @@ def version_refusal(stack: str, outputs: Mapping[str, object]) -> RefusalError |
             ByHand(task="update_program", words=f"install etcd-cluster {previous} or later"), AGAIN
         ),
     )
-
-
-def _numbers(version: str) -> list[int]:
-    return [int(number) for number in re.findall(r"\d+", version)]

@@ -26,7 +26,6 @@ from etcd_cluster.operations.state.member_list import (
     unrestored_hosts,
 )
 from etcd_cluster.operations.state.observed import (
-    OTHER_HOST_KEY,
     EndpointStatus,
     Observation,
     ObservedHost,
@@ -48,11 +47,6 @@ class HealthIssue(Record):
     def headline(self) -> str:
         """The member and the reason in one line."""
         return f"{self.member}: {self.words}"
-
-    @property
-    def has_other_host_key(self) -> bool:
-        """Whether the host of the member is unreachable because it has another SSH host key."""
-        return OTHER_HOST_KEY in self.words
 
     def without_journal(self) -> "HealthIssue":
         """The same issue, for a text that needs only its cause and its fix."""

@@ -7,6 +7,7 @@ from statistics import median_low
 from pydantic import Field, computed_field
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED, FormerEtcd, Takeover
 from etcd_cluster.operations.state.backups.reports import (
@@ -20,11 +21,6 @@ from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 
 NOT_YET_VALID = "certificate is not yet valid"  # text of openssl
 OTHER_HOST_KEY = "the host has another SSH host key than expected"  # the beginning of the reason
-
-
-def minor_version(version: str) -> str:
-    """The minor version, such as 3.6 for 3.6.16; empty if the version is empty."""
-    return ".".join(version.split(".")[:2])
 
 
 def _is_none(value: object) -> bool:

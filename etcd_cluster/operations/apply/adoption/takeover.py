@@ -6,6 +6,7 @@ from typing import NoReturn
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.render import render_initial
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.apply.adoption.checks import (
     ask_former,
     compare_data,
@@ -25,7 +26,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, ByHand, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.member_list import without_members
-from etcd_cluster.operations.state.observed import Identity, Observation, minor_version
+from etcd_cluster.operations.state.observed import Identity, Observation
 
 LOCKED = 75  # exit code: another run has the host, so the script has changed nothing
 STOP_SECONDS = 90  # a kubelet reads its manifests every 20 s, and gives a pod 30 s to end

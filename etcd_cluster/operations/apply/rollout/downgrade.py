@@ -2,6 +2,7 @@
 
 from functools import partial
 
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.apply.leader import keep_snapshot, leader_among
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.rollout.downgrade import WITHOUT_DATA_VERSION, downgrade_target
@@ -14,7 +15,7 @@ from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
-from etcd_cluster.operations.state.observed import Observation, minor_version
+from etcd_cluster.operations.state.observed import Observation
 
 DowngradeStep = Downgrade | CancelDowngrade | FinishVersionChange
 

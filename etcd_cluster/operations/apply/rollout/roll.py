@@ -4,6 +4,7 @@ from functools import partial
 from typing import NoReturn
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.apply.rollout.upgrade import check_before_upgrade
 from etcd_cluster.operations.apply.scripts import switch_script
 from etcd_cluster.operations.errors import NotHealthyError
@@ -23,7 +24,7 @@ from etcd_cluster.operations.state.health import (
     is_restart_needed,
 )
 from etcd_cluster.operations.state.member_list import without_members
-from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 ABOUT_OTHERS = (
     "Members that were changed before keep their new file set. "

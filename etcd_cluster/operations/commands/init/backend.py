@@ -3,11 +3,11 @@
 import json
 import os
 import shutil
-import subprocess
 import tempfile
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +16,7 @@ from etcd_cluster.operations.commands.init.terminal import ask_secret, tell
 from etcd_cluster.operations.commands.shared.own_package import plugin_versions
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
 from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.stack.pulumi_cli import Finished, run_pulumi
 
 # Without `metadata=skip`, a killed run can leave a state that Pulumi does not read any more.
 LOCAL_BACKEND = "file://~?metadata=skip"
@@ -54,12 +55,12 @@ def current_backend(project: Mapping[str, Any]) -> str:
 
 def log_in() -> None:
     """Chooses the backend on this machine. In Pulumi.yaml, it would overrule every later login."""
-    _require_success(_run_pulumi("login", LOCAL_BACKEND), "keep the state on this machine")
+    _require_success(run_pulumi("login", LOCAL_BACKEND), "keep the state on this machine")
 
 
 def log_out() -> None:
     """Undoes `log_in`."""
-    _run_pulumi("logout", LOCAL_BACKEND)
+    run_pulumi("logout", LOCAL_BACKEND)
 
 
 def needs_passphrase(backend: str) -> bool:
@@ -115,35 +116,27 @@ class NewStack:
         """Removes the stack, which has no resources."""
         self._run("stack", "rm", "--yes", "--preserve-config", self.name)
 
-    def _run(self, *arguments: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
+    def _run(self, *arguments: str, stdin: str = "") -> Finished:
+        run = partial(run_pulumi, *arguments, stdin=stdin, may_be_other_stack=True)
         if self.passphrase is None:
-            return _run_pulumi(*arguments, stdin=stdin)
+            return run()
         with tempfile.NamedTemporaryFile("w") as file:  # only its owner can read it
             file.write(self.passphrase)
             file.flush()
-            return _run_pulumi(*arguments, stdin=stdin, variables={PASSPHRASE_FILE: file.name})
+            return run(variables={PASSPHRASE_FILE: file.name})
 
 
 def missing_plugins() -> list[str]:
     """The plugins that the first `pulumi up` has to download."""
     try:
-        listed = json.loads(_run_pulumi("plugin", "ls", "--json").stdout)
+        listed = json.loads(run_pulumi("plugin", "ls", "--json").stdout)
     except ValueError:
         return []
     installed = {(plugin["name"], plugin.get("version")) for plugin in listed}
     return [name for name, version in plugin_versions().items() if (name, version) not in installed]
 
 
-def _run_pulumi(
-    *arguments: str, stdin: str = "", variables: Mapping[str, str] | None = None
-) -> subprocess.CompletedProcess[str]:
-    environment = {**os.environ, "PULUMI_SKIP_UPDATE_CHECK": "true", **(variables or {})}
-    environment.pop("PULUMI_OPTION_CONFIG_FILE", None)  # names the file of another stack
-    argv = ["pulumi", *arguments, "--non-interactive"]
-    return subprocess.run(argv, input=stdin, capture_output=True, text=True, env=environment)
-
-
-def _require_success(process: subprocess.CompletedProcess[str], task: str) -> None:
+def _require_success(process: Finished, task: str) -> None:
     if process.returncode != 0:
         reason = process.stderr.strip().removeprefix("error: ")
         raise OperationError(f"Pulumi cannot {task}, so nothing was written: {reason}")

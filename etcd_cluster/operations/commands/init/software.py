@@ -15,7 +15,7 @@ from urllib.parse import unquote, urlsplit
 from etcd_cluster.config.files import CHECKSUMS, LocalFiles, checksum_beside, parse_checksums
 from etcd_cluster.config.rules.releases import BINARIES
 from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
-from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION
+from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION, version_numbers
 from etcd_cluster.operations.commands.bundle.install import RELEASES
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.downloads import DownloadError, open_url
@@ -49,7 +49,7 @@ class Publisher:
         for name in names:
             version = _version_in(name)
             if version and name == self.file.format(version=version, architecture=architecture):
-                by_version[tuple(map(int, version.split(".")))] = name
+                by_version[tuple(version_numbers(version))] = name
         return by_version[max(by_version)] if by_version else ""
 
 

@@ -3,7 +3,6 @@
 import asyncio
 import json
 import platform
-import subprocess
 from argparse import ArgumentParser
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -30,6 +29,7 @@ from etcd_cluster.operations.commands.status.model import (
 from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
 from etcd_cluster.operations.state.accounts import ROOT, Accounts
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
@@ -57,7 +57,7 @@ async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) ->
     (status, accounts), (configuration, private), pulumi_version = await asyncio.gather(
         read_status_and_accounts(desired, hosts),
         asyncio.to_thread(_read_configuration, stack),
-        asyncio.to_thread(_run_pulumi, "version"),
+        asyncio.to_thread(_pulumi_output, "version"),
     )
     journals = await asyncio.gather(*(_journal_text(name, lines, hosts) for name in desired.names))
     versions = (
@@ -82,7 +82,7 @@ async def _journal_text(name: str, lines: int, hosts: Hosts) -> str:
 
 def _read_configuration(stack: str) -> tuple[str, PrivateWords]:
     """The keys of this program. The user's own keys belong in no report."""
-    printed = _run_pulumi("config", "--json", "--non-interactive", "--stack", stack)
+    printed = _pulumi_output("config", "--json", "--stack", stack)
     try:
         entries = json.loads(printed)
     except ValueError:
@@ -98,10 +98,9 @@ def _read_configuration(stack: str) -> tuple[str, PrivateWords]:
     return json.dumps(with_namespace, indent=2), private
 
 
-def _run_pulumi(*arguments: str) -> str:
+def _pulumi_output(*arguments: str) -> str:
     """The output of this command of Pulumi; empty if it fails."""
-    argv = ["pulumi", *arguments]
-    process = subprocess.run(argv, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    process = run_pulumi(*arguments)
     return process.stdout.strip() if process.returncode == 0 else ""
 
 

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, field
 
+from etcd_cluster.etcd import paths
 from etcd_cluster.operations.commands.restore.client_hosts import (
     OTHER_COMPONENTS,
     ClientsAfterRestore,
@@ -12,7 +13,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, Fix, Pulumi, RemoveMembers, ReplaceHosts, way
 from etcd_cluster.operations.state.observed import Observation
 
-PREVIOUS_DATA = "/opt/etcd/data/before-"  # and then the token of the restore
+PREVIOUS_DATA = f"{paths.DATA}/before-"  # and then the token of the restore
 RESTART_KUBERNETES = f"start the API servers, then {OTHER_COMPONENTS}"
 
 

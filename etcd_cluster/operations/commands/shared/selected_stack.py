@@ -7,7 +7,7 @@ from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 
 # In Pulumi Cloud, the short name would mean a stack in the default organization of the user.
-SHOW_NAME = ("pulumi", "stack", "--show-name", "--fully-qualify-stack-names", "--non-interactive")
+SHOW_NAME = ("stack", "--show-name", "--fully-qualify-stack-names")
 VARIABLE = "PULUMI_STACK"  # Pulumi prefers it to the stack of `pulumi stack select`
 NAME_IT = "name the stack with --stack NAME"
 
@@ -19,15 +19,10 @@ def is_terminal() -> bool:
 
 def read_selected_stack() -> str:
     """The stack that `pulumi` itself would use here; OperationError if there is none."""
-    import subprocess  # noqa: PLC0415  the commands of `pulumi up` do not need it
+    # Slow to import, and the commands of `pulumi up` do not need it.
+    from etcd_cluster.operations.stack.pulumi_cli import run_pulumi  # noqa: PLC0415
 
-    try:
-        pulumi = subprocess.run(SHOW_NAME, capture_output=True, text=True, stdin=subprocess.DEVNULL)
-    except FileNotFoundError:
-        raise OperationError(
-            "the selected stack cannot be read: the program pulumi is not on PATH. "
-            "Install Pulumi, or correct PATH"
-        ) from None
+    pulumi = run_pulumi(*SHOW_NAME)
     if pulumi.returncode == 0:
         return typed_name(pulumi.stdout.strip())
     if "no stack selected" not in pulumi.stderr:

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.plan.adoption.look import OLDEST_MINOR
 from etcd_cluster.operations.plan.adoption.settings import (
     differing_settings,
@@ -14,7 +15,6 @@ from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.operations.state.fixes import UP, ByHand, RemoveKey, SetKey, way
-from etcd_cluster.operations.state.observed import minor_version
 
 LATER = "You can change this after the adoption."
 

@@ -7,10 +7,11 @@ from urllib.parse import urlsplit
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.settings import Settings
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.plan.adoption.settings import differing_settings, settings_lines
 from etcd_cluster.operations.state.adoption.former_etcd import KEPT, FormerCertificate, FormerEtcd
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Observation, minor_version
+from etcd_cluster.operations.state.observed import Observation
 
 OLDEST_MINOR, NEXT_MINOR = "3.4", "3.5"  # the takeover of the first is the upgrade to the second
 

@@ -1,6 +1,7 @@
 """Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total."""
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.plan.adoption.accounts import refuse_former_accounts
 from etcd_cluster.operations.plan.adoption.look import former_etcds
 from etcd_cluster.operations.plan.adoption.refusals import refuse_release, refuse_takeover
@@ -15,7 +16,7 @@ from etcd_cluster.operations.state.adoption.stages import (
     unfinished_takeover,
 )
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Observation, minor_version
+from etcd_cluster.operations.state.observed import Observation
 
 INTERRUPTED = "its takeover was interrupted"
 

@@ -10,11 +10,12 @@ from collections.abc import Mapping
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.etcd.versions import minor_version, version_numbers
 from etcd_cluster.operations.plan.questions import names_of
 from etcd_cluster.operations.state.accounts import tools_user
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, DesiredUser, FileSet
 from etcd_cluster.operations.state.health import is_outdated
-from etcd_cluster.operations.state.observed import Observation, ObservedHost, minor_version
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.restores import LastGood
 
 
@@ -61,7 +62,7 @@ def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
 
 def can_read(file_set: FileSet, snapshot_minor: str) -> bool:
     """Whether etcd of this file set starts with data of that minor version."""
-    return _version_numbers(minor_version(file_set.version)) >= _version_numbers(snapshot_minor)
+    return version_numbers(minor_version(file_set.version)) >= version_numbers(snapshot_minor)
 
 
 def _is_serving_desired(host: ObservedHost, target: DesiredMember) -> bool:
@@ -75,7 +76,3 @@ def _can_work(previous: LastGood, host: ObservedHost, member: Member, snapshot_m
     )
     has_expired = previous.expires <= host.clock
     return has_same_urls and can_read(previous.file_set, snapshot_minor) and not has_expired
-
-
-def _version_numbers(version: str) -> list[int]:
-    return [int(part) for part in version.split(".") if part.isdigit()]

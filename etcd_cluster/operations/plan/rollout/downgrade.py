@@ -8,9 +8,10 @@ downgrade that is not configured is cancelled: an upgrade to 3.7 begins one for 
 
 from collections.abc import Collection
 
+from etcd_cluster.etcd.versions import minor_version, version_numbers
 from etcd_cluster.operations.plan.steps import CancelDowngrade, Downgrade, FinishVersionChange, Plan
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Observation, minor_version
+from etcd_cluster.operations.state.observed import Observation
 
 WITHOUT_DATA_VERSION = {"", "3.5"}  # minor versions that do not report the version of their data
 
@@ -35,7 +36,7 @@ def steps_before_restarts(seen: Observation, desired: Desired, unhealthy: Collec
         reason = f"the desired version is {wanted}"
         return (CancelDowngrade(members=names, minor=target, reason=reason),)
     downgrade = Downgrade(members=names, minor=wanted)
-    is_downgrade = all(_minor_numbers(minor) > _minor_numbers(wanted) for minor in running)
+    is_downgrade = all(version_numbers(minor) > version_numbers(wanted) for minor in running)
     if is_downgrade and target:
         return () if _data_minors(seen) <= {wanted} else (downgrade,)
     # While a member is down, etcd does not migrate any data.
@@ -80,7 +81,3 @@ def _desired_minor(desired: Desired) -> str:
     """The desired minor version of all members; empty if it is not known yet."""
     minor = minor_version(desired.members[0].revision.version)
     return minor if minor.replace(".", "").isdigit() else ""
-
-
-def _minor_numbers(minor: str) -> tuple[int, ...]:
-    return tuple(map(int, minor.split(".")))

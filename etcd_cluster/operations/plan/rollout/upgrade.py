@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from functools import lru_cache
 
+from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.upgrades import Obstacle, upgrade_obstacle
 from etcd_cluster.etcd.versions import Version
@@ -25,7 +26,7 @@ from etcd_cluster.operations.state.fixes import (
 from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
-SNAPSHOTS = "/opt/etcd/snapshots"
+SNAPSHOTS = f"{paths.ROOT}/snapshots"
 
 
 def refuse_release(seen: Observation, desired: Desired) -> Refusal | None:
