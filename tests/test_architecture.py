@@ -203,12 +203,9 @@ def test_the_core_of_the_planner_imports_no_feature() -> None:
     for path in core:
         names = {part for name in imported_from(ast.parse(path.read_text())) for part in name.split(".")}
         assert not names & {*features, "planner"}, path.relative_to(PROJECT)
-<<<<<<< Updated upstream
-=======
 
 
 @pytest.mark.parametrize(("text", "module"), [("['pulumi', ", "stack.pulumi_cli"), ("urlopen(", "downloads")])
 def test_one_module_runs_pulumi_and_one_downloads(text: str, module: str) -> None:
     found = [name for name, tree in package_modules().items() if text in ast.unparse(tree)]
     assert found == [f"{PACKAGE}.operations.{module}"]
->>>>>>> Stashed changes

@@ -6,6 +6,8 @@ Every member must be a healthy voter of one cluster, and have the desired member
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from pydantic import Field
+
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import lasting_errors
@@ -42,6 +44,7 @@ class HealthIssue(Record):
     journal: str = ""
     restarts: int = 0
     final: bool = False  # waiting does not help
+    has_other_host_key: bool = Field(default=False, exclude=True)  # so its host is unreachable
 
     @property
     def headline(self) -> str:
@@ -109,6 +112,7 @@ def unreachable_issue(seen: Observation, desired: Desired, target: DesiredMember
         fix=unreachable_fix(seen, desired, [target.name], again=False),
         # A new VM refuses the login only until cloud-init has run.
         final=host.refused and not target.data_volume,
+        has_other_host_key=host.has_other_host_key,
     )
 
 
