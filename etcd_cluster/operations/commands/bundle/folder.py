@@ -36,6 +36,7 @@ def write_bundle(request: BundleRequest) -> dict[str, str]:
     """The checksum of each file. What an earlier run has fetched is checked, and stays."""
     folder = request.folder
     wheels.require_pip()
+    wheels.require_other_source(folder, request.wheels)
     print_progress("reading the published checksums")
     releases = [
         archives.release_archive(software.ETCD, request.release, request.hosts),

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from etcd_cluster.operations.commands.bundle.install import OLDEST_GLIBC, OLDEST_MACOS
 from etcd_cluster.operations.commands.shared import own_package
-from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.progress import print_progress
 
 TOOLS = ("pip", "setuptools", "wheel")  # `pulumi install` always upgrades them
@@ -32,6 +32,16 @@ def require_pip() -> None:
         raise OperationError(
             "a bundle needs pip, and this Python has none.\n"
             f"Run '{sys.executable} -m ensurepip', then run the command again."
+        )
+
+
+def require_other_source(folder: Path, source: str | None) -> None:
+    """RefusalError if the packages should come from the bundle itself."""
+    wheels = (folder / own_package.WHEEL).parent
+    if source and Path(source).expanduser().resolve().is_relative_to(wheels.resolve()):
+        raise RefusalError(
+            f"--wheels names {source}, which this command would empty.\n"
+            "Copy it to a place outside of the bundle, and name the copy."
         )
 
 

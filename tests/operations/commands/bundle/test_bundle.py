@@ -164,3 +164,11 @@ def test_a_folder_with_files_of_the_user_is_refused(mirror: Mirror) -> None:
 def test_platform_and_python_are_understood_as_other_programs_print_them(typed: str, platform: str) -> None:
     _, options = parse_arguments(["bundle", "--platform", typed, "--python", "Python 3.12.3"])
     assert (options.platform, options.python) == (platform, "3.12")
+
+
+def test_the_wheels_of_the_bundle_itself_are_no_source_and_stay(mirror: Mirror) -> None:
+    mirror.bundle()
+    before = sorted(Path("the bundle").rglob("*"))
+    with pytest.raises(RefusalError, match="would empty"):
+        mirror.bundle("--wheels", "the bundle/wheels")
+    assert sorted(Path("the bundle").rglob("*")) == before
