@@ -46,6 +46,10 @@ format: venv ## format the sources
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
 
+generate: venv ## write docs/configuration.md and components/arguments.py from the schema
+	$(BIN)/python -m etcd_cluster.config.reference >docs/configuration.md
+	$(BIN)/python -m etcd_cluster.components.arguments_source >components/arguments.py
+
 lint: venv ## check format, types, shell scripts and Go
 	$(BIN)/ruff format --check .
 	$(BIN)/ruff check .
@@ -101,4 +105,4 @@ lock: venv ## write requirements*.txt from pyproject.toml
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml -o requirements.txt
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' --extra dev pyproject.toml -o requirements-dev.txt
 
-.PHONY: help venv up preview status down clean format lint lint-types lint-shell lint-go test-unit test-slow without-machines engine-builds test-engine test-vm test soak soak-scenarios bench lock
+.PHONY: help venv up preview status down clean format generate lint lint-types lint-shell lint-go test-unit test-slow without-machines engine-builds test-engine test-vm test soak soak-scenarios bench lock

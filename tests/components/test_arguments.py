@@ -9,6 +9,7 @@ from typing import get_args, is_typeddict
 import pytest
 
 from etcd_cluster.components.arguments import ClusterArgs
+from etcd_cluster.components.arguments_source import arguments_source
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import is_model, keys_of
 from tests.program import PROJECT
@@ -36,6 +37,10 @@ def typed_keys(annotation: object, place: str = "") -> Iterator[tuple[str, bool]
 def test_the_arguments_are_the_keys_of_the_configuration() -> None:
     """The name of the resource is the default of `name`."""
     assert set(typed_keys(ClusterArgs)) ^ set(configured_keys(Configuration)) == {("name", True), ("name", False)}
+
+
+def test_the_file_of_the_arguments_is_current() -> None:
+    assert (PROJECT / "components/arguments.py").read_text() == arguments_source(), "run `make generate`"
 
 
 PROGRAM = """\

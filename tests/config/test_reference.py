@@ -9,7 +9,7 @@ ROOT = HERE.parent.parent
 
 def test_the_reference_is_up_to_date() -> None:
     page = (ROOT / "docs" / "configuration.md").read_text()
-    assert page == reference(), "outdated, run: .venv/bin/python -m config.reference > docs/configuration.md"
+    assert page == reference(), "outdated, run: make generate"
 
 
 def test_the_reference_describes_each_value_of_allow() -> None:
