@@ -251,6 +251,7 @@ class ClientArgs(TypedDict, total=False):
     check: str
     timeout: Duration
     switch_to: str
+    update_kubeadm_config: bool
 
 
 class LimitsArgs(TypedDict, total=False):

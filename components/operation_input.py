@@ -133,6 +133,7 @@ class ClientInput(InputRecord):
     check: str
     timeout: float
     switch_to: str
+    update_kubeadm_config: bool | None = None
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -54,6 +54,12 @@ class ClientConfig(Strict):
         "authorities and endpoints current there, on one host at a time "
         "([clients.md](clients.md)).",
     )
+    update_kubeadm_config: bool = Field(
+        default=False,
+        description="For the kind `kubeadm`: `true` lets `pulumi up` and `restore` keep the part "
+        "`etcd` of the ConfigMap `kubeadm-config` current. Otherwise, they print the lines to "
+        "write ([kubernetes.md](kubernetes.md#the-configmap-kubeadm-config)).",
+    )
     directory: ClientDirectory | None = Field(
         default=None,
         description="The directory on each host that gets ca.crt, client.crt, client.key and "

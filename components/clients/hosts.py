@@ -50,7 +50,13 @@ def _client_input(
 ) -> ClientInput:
     client = late.spec.clients[name]
     hosts = [_host_input(late, name, host, members) for host in sorted(client.hosts)]
-    return ClientInput(name=name, hosts=hosts, files=pki.client_files[name], **client.on_hosts)
+    return ClientInput(
+        name=name,
+        hosts=hosts,
+        files=pki.client_files[name],
+        update_kubeadm_config=client.update_kubeadm_config or None,
+        **client.on_hosts,
+    )
 
 
 def _host_input(

@@ -17,6 +17,12 @@ def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
     """kubeadm has its own paths, restart and check. All other clients name their directory."""
     for name, client in draft.clients.items():
         written = [key for key in OF_PLAIN if getattr(client, key) is not None]
+        if client.update_kubeadm_config and client.kind != "kubeadm":
+            yield _violation(
+                ("clients", name, "update_kubeadm_config"),
+                "has no effect, because this client is not of the kind kubeadm",
+                "write kind: kubeadm, or remove this key",
+            )
         if client.kind == "kubeadm":
             problem = "has no effect, because the kind kubeadm has the paths and the restart"
             for key in written:

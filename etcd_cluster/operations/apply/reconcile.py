@@ -27,7 +27,7 @@ from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.plan.accounts.order import watch_reminders
 from etcd_cluster.operations.plan.accounts.reads import begins_unrelated, next_steps
 from etcd_cluster.operations.plan.accounts.steps import AccountStep
-from etcd_cluster.operations.plan.client_hosts.order import config_map_reminders
+from etcd_cluster.operations.plan.client_hosts.kubeadm_config import config_map_reminders
 from etcd_cluster.operations.plan.links import needs_links, unless_links_block
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.summary import (
@@ -84,16 +84,18 @@ async def converge(
         seen = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
         if await wait_for_new_machines(seen, desired, hosts):
             seen = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
+        started = await wait_for_api_servers(started_api_servers(done), desired, hosts)
+        if not all(started.values()):  # only a ready API server shows kubeadm's ConfigMap
+            seen = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
     except NotHealthyError as error:
         raise await _with_fix_of_next_run(error, desired, hosts) from None
-    started = await wait_for_api_servers(started_api_servers(done), desired, hosts)
     not_ready = [
         f"{name} was started, but is not ready: {why}" for name, why in started.items() if why
     ]
     reminders = (
         *endpoint_reminders(done, seen, desired),
         *missing_name_warnings(seen, desired),
-        *config_map_reminders(done, desired),
+        *config_map_reminders(done, seen, desired),
         *(() if is_new else watch_reminders(done)),
         *([left_out_warning(seen, desired)] if seen.unreachable else ()),
     )

@@ -15,6 +15,7 @@ def client_script(verb: str, target: ClientTarget, **values: str) -> Script:
         "FILES": file_lines(target, target.paths).rstrip("\n"),
         "MANIFEST": kubeadm.MANIFEST if target.is_kubeadm else "",
         "STOPPED": kubeadm.STOPPED_MANIFEST if target.is_kubeadm else "",
+        "ADMIN_CONF": kubeadm.ADMIN_CONF,
     }
     return Script(f"client_hosts_{verb}", {**places, **values})
 

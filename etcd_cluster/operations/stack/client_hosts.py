@@ -62,7 +62,8 @@ def with_configured_clients(desired: Desired, spec: "ClusterSpec", *, drops_host
         )
         values = configured.on_hosts if configured else {}
         commands = {key: values[key] for key in values.keys() & {"reload", "check", "timeout"}}
-        clients.append(copy_with(client, hosts=hosts, **commands))
+        updates = (configured or client).update_kubeadm_config
+        clients.append(copy_with(client, hosts=hosts, update_kubeadm_config=updates, **commands))
     return copy_with(desired, declared=tuple(clients))
 
 

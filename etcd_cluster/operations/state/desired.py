@@ -150,6 +150,7 @@ class DesiredClient(Record):
     check: str = ""
     timeout: float
     switch_to: str = ""
+    update_kubeadm_config: bool = False
 
 
 class Delivered(Record):

@@ -61,7 +61,8 @@ SENTENCES = {
     "foreign_link": Sentence(
         "{path} is a symbolic link in a directory that another user than root can write, "
         "so root does not follow it",
-        f"Remove the link, or put the real file or directory in its place, {_AGAIN}",
+        "Let only root own and write that directory, remove the link, "
+        f"or put the real file or directory in its place, {_AGAIN}",
     ),
     "link_loop": Sentence("the symbolic links in {path} form a loop", f"Correct them, {_AGAIN}"),
     "not_mounted": Sentence("{path} cannot be mounted", _ATTACH),

@@ -34,7 +34,7 @@ ADOPTION_TASKS = {
 }
 ADOPTION_KEYS = {"adopt", "adopted_certificates", "certificates.authority.revoke_former"}
 ACCOUNT_TASKS = {"disable_auth", "grant_root", "name_clients", "delete_users", "write_passwords"}
-CLIENT_TASKS = {"correct_client", "reach_members"}
+CLIENT_TASKS = {"correct_client", "reach_members", "allow_kubeadm_config", "move_manifest_copies"}
 VALUED = ("--from", "--lost")
 
 
@@ -82,6 +82,10 @@ def _client_work(world: World, action: fixes.Action) -> list[Work] | None:
             return [partial(setattr, world.nodes[action.host], "is_broken", False)]
         case fixes.ByHand(task="correct_client") if world.configuration.check != "check":
             return [partial(_set, world, check="check")]
+        case fixes.ByHand(task="allow_kubeadm_config"):
+            return [partial(_set, world, update_kubeadm_config=True)]
+        case fixes.ByHand(task="move_manifest_copies"):
+            return [partial(setattr, world.nodes[action.words.split()[-1]], "has_copy", False)]
         case fixes.SetKey():
             return [partial(_set, world, switch_to=action.value)]
         case fixes.RemoveKey():

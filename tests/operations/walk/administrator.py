@@ -24,6 +24,10 @@ def lead_out(world: World, first: Line) -> None:
     _follow(world, first)
     if unhealthy := [name for name in world.configuration.names if not world.serves(name)]:
         raise BrokenLawError(f"law 4: no advice is left, but a client cannot write at {', '.join(unhealthy)}")
+    config = client_hosts.kubeadm_config(world)
+    is_read = {*client_hosts.working(world)} & {*world.configuration.clients} - {"db1"}
+    if config and is_read and list(client_hosts.members_in(world, config)) != world.configuration.names:
+        raise BrokenLawError("law 4: no advice is left, but kubeadm-config has other members")
     for name in world.configuration.clients:
         node = world.nodes[name]
         node.is_broken = False  # with the right files, that is no matter of etcd

@@ -2,6 +2,7 @@
 
 import base64
 import hashlib
+import json
 import re
 from dataclasses import dataclass
 
@@ -12,7 +13,7 @@ from tests.operations.walk.observed import CLOCK
 from tests.operations.walk.stack import address, pem_names, served_names
 from tests.operations.walk.world import Cluster, Node, World
 
-READING = {"client_hosts_observe", "client_hosts_try", "client_hosts_names"}
+READING = {"client_hosts_observe", "client_hosts_try", "client_hosts_names", "client_hosts_log"}
 MANIFEST = """\
 spec:
   containers:
@@ -23,6 +24,22 @@ spec:
     - --etcd-keyfile=/etc/kubernetes/pki/apiserver-etcd-client.key
     - --etcd-servers={}
     name: kube-apiserver
+    volumeMounts:
+    - mountPath: /etc/kubernetes/pki
+      name: k8s-certs
+  volumes:
+  - hostPath:
+      path: /etc/kubernetes/pki
+    name: k8s-certs
+"""
+CLUSTER_CONFIGURATION = """\
+etcd:
+  external:
+    caFile: /etc/kubernetes/pki/etcd/ca.crt
+    certFile: /etc/kubernetes/pki/apiserver-etcd-client.crt
+    endpoints: {}
+    keyFile: /etc/kubernetes/pki/apiserver-etcd-client.key
+kind: ClusterConfiguration
 """
 
 
@@ -56,6 +73,17 @@ def kubeadm_init(world: World) -> None:
         if name.startswith("cp") and node.files and not node.manifest and name in world.configuration.clients:
             node.manifest = MANIFEST.format(",".join(map(url, world.configuration.names)))
             start(world, node)
+            if world.serving and not kubeadm_config(world):
+                write_kubeadm_config(world, CLUSTER_CONFIGURATION.format([*map(url, world.configuration.names)]))
+
+
+def kubeadm_config(world: World, member: str = "") -> str:
+    return world.machines[member or world.serving[0]].data.kubeadm_config
+
+
+def write_kubeadm_config(world: World, text: str, member: str = "") -> None:
+    for name in world.cluster_of(member or world.serving[0]).joined:
+        world.machines[name].data = world.machines[name].data._replace(kubeadm_config=text)
 
 
 def accepts(world: World, member: str, authorities: str, certificate: str) -> bool:
@@ -78,6 +106,9 @@ def _finds(world: World, node: Node, member: str) -> bool:
 
 def works(world: World, node: Node) -> bool:
     if node.loaded is None or node.is_broken or node.power == "lost":
+        return False
+    mounts = tuple(re.findall(r"mountPath: (.*)", node.manifest))
+    if not all(path.startswith(mounts) for path in re.findall(r"file=(.*)", node.manifest)):
         return False
     authorities, members = node.loaded
     members = [member for member in members if _finds(world, node, member)]
@@ -127,7 +158,31 @@ class ClientShell:
             lines += [f"manifest {_encoded(node.manifest)}", "kubelet yes", f"readyz {_encoded(answer)}"]
             flags = "\0".join(word for word in node.manifest.split() if word.startswith("--"))
             lines.append("stopped yes" if node.is_stopped else f"process {node.process} {_encoded(flags)}")
+            lines += [f"real {kubeadm.PKI}{below} {node.pki}{below}" for below in ("", "/etcd")]
+            if answer == "ok":
+                lines.append(f"kubeadm_config {_encoded(self._config_map())}")
+        lines += [f"copy {kubeadm.MANIFEST}.bak"] * node.has_copy
         return "\n".join(lines)
+
+    @property
+    def member(self) -> str:
+        """The one that answers the API server."""
+        return next(filter(self.world.has_quorum, self.node.loaded[1]))
+
+    def _config_map(self) -> str:
+        text = kubeadm_config(self.world, self.member)
+        config_map = {"metadata": {"uid": "u", "resourceVersion": "1"}, "data": {"ClusterConfiguration": text}}
+        return json.dumps(config_map if text else {"code": 404})
+
+    def _kubeadm_config(self) -> str:
+        text = json.loads(self["PATCH"])["data"]["ClusterConfiguration"]
+        voters = self.world.cluster_of(self.member).voters
+        assert {*members_in(self.world, text)} <= {*voters}, "kubeadm-config has got an endpoint that is of no voter"
+        write_kubeadm_config(self.world, text, self.member)
+        return self._config_map()
+
+    def _log(self) -> str:
+        return f"kube-apiserver: the log of process {self.node.process}"
 
     def _try(self) -> str:
         members = members_in(self.world, self["URLS"])
@@ -163,6 +218,7 @@ class ClientShell:
 
     def _set_manifest(self, manifest: str) -> None:
         if manifest != self.node.manifest:
+            assert not self.node.has_copy, f"{self.name} may run the copy of its manifest"
             self.node.manifest = manifest
             start(self.world, self.node)
 
@@ -199,6 +255,7 @@ class ClientShell:
         self.node.former, self.node.needs_reload = None, False
 
     def _stop(self) -> None:
+        assert not self.node.has_copy, f"{self.name} starts again from the copy of its manifest"
         self.node.is_stopped, self.node.loaded = True, None
 
     def _start(self) -> None:

@@ -38,6 +38,7 @@ def _spec(configuration: Configuration) -> ClusterSpec:
 def _configured(*_: object) -> ClusterSpec:
     configuration = runs[-1].world.configuration
     clients = {"clients": configuration.clients, "check": configuration.check}
+    clients["update_kubeadm_config"] = configuration.update_kubeadm_config
     return _spec(Configuration(configuration.members, configuration.version, vms=configuration.vms, **clients))
 
 

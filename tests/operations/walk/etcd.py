@@ -182,7 +182,10 @@ def _govern(world: World, cluster: Cluster) -> None:
 
 def _replicate(world: World, cluster: Cluster) -> None:
     writes, users = world.machines[cluster.leader].data.writes, world.machines[cluster.leader].data.users
+    config = world.machines[cluster.leader].data.kubeadm_config
     for name in cluster.joined:
         data = world.machines[name].data
+        if data.kubeadm_config != config:
+            data = world.machines[name].data = data._replace(kubeadm_config=config)
         if data.writes != writes or data.minor != cluster.minor or data.users.changes != users.changes:
             world.machines[name].data = data._replace(writes=writes, minor=cluster.minor, users=users)

@@ -54,6 +54,7 @@ class Configuration(NamedTuple):
     leaf: int = 1  # another number renews the certificates of clients
     check: str = "check"  # of the plain client. Any other command fails
     switch_to: str = ""
+    update_kubeadm_config: bool = True
     domain: str = ""  # each member has the endpoint_name MEMBER.DOMAIN
     kept_domain: str = ""  # and this one in `names`
     renewals: int = 0  # of the certificates of members. Time causes them, so no edit takes one back
@@ -234,7 +235,7 @@ def pem_names(text: str) -> list[str]:
 def _clients(configuration: Configuration) -> dict[str, dict[str, Any]]:
     """The key `clients`."""
     clients = {
-        "apiserver": {"kind": "kubeadm", "hosts": {}},
+        "apiserver": {"kind": "kubeadm", "update_kubeadm_config": configuration.update_kubeadm_config, "hosts": {}},
         "db": {"directory": "/etc/db", "reload": "reload", "check": configuration.check, "hosts": {}},
     }
     for name in configuration.clients:

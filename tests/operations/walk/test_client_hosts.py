@@ -7,7 +7,15 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.operations.walk.client_hosts import MANIFEST, endpoints, url, working
+from tests.operations.walk.client_hosts import (
+    MANIFEST,
+    endpoints,
+    kubeadm_config,
+    members_in,
+    url,
+    working,
+    write_kubeadm_config,
+)
 from tests.operations.walk.commands import KILLED, STATUS, UP, command
 from tests.operations.walk.events import CLIENT_EVENTS, EVENTS, lose_state
 from tests.operations.walk.histories import (
@@ -100,7 +108,8 @@ def test_a_new_member_reaches_clients_after_it_votes_and_a_former_one_leaves_the
         "remove m1 (it is not in the configuration)",
         "stop m1",
     ]
-    assert "edit configmap kubeadm-config" in progress
+    assert members_in(world, kubeadm_config(world)) == ("m2", "m3", "m4")
+    assert "edit configmap" not in progress
 
 
 def test_a_healthy_member_that_is_rebuilt_leaves_the_clients_first_and_returns_to_them() -> None:
@@ -131,6 +140,8 @@ def test_a_check_that_fails_brings_the_former_files_back_and_ends_the_run() -> N
     configure(world, generation=2)
     failed = command(world, *UP)
     assert "apiserver on cp1: after clients.apiserver.timeout, 2 s: the API server is not ready" in failed.words
+    assert "the log of process 2\nIt has its" in failed.words, "the log is from before the rollback"
+    assert "raise clients.apiserver.timeout to 120s" in failed.words
     assert [node.files for node in world.nodes.values()] == [node.files for node in before.nodes.values()]
     assert processes(world)[1:] == processes(before)[1:]
     assert_leads_out(world)
@@ -363,3 +374,133 @@ def test_a_member_stays_until_the_new_endpoints_of_a_killed_run_have_passed_thei
     configure(world, check="false")
     assert "has its former files again" in command(world, *UP).words
     assert "m1" in world.serving
+
+
+def status_of(world: World) -> tuple[int, str]:
+    done = command(world, "status")
+    return done.code, " ".join(done.words.split())
+
+
+def with_snapshot_before_m4() -> World:
+    world = with_clients()
+    old = kubeadm_config(world)
+    add_m4(world)
+    up(world)
+    write_kubeadm_config(world, old)
+    return world
+
+
+def test_status_reports_an_outdated_config_map_and_up_repairs_it_without_a_restart() -> None:
+    world = with_snapshot_before_m4()
+    before = processes(world)
+    code, words = status_of(world)
+    assert (code, words.count("kubeadm-config: OUTDATED (endpoints with m4)")) == (4, 1)
+    up(world)
+    code, words = status_of(world)
+    assert (code, words.count("kubeadm-config: current"), processes(world)) == (0, 1, before)
+
+
+def test_a_restore_gives_the_config_map_of_the_snapshot_the_members_that_are_left() -> None:
+    world = with_snapshot_before_m4()
+    lose_host(world, "m3")
+    assert "edit configmap" not in command(world, *RESTORE, "--lost", "m3").words
+    assert members_in(world, kubeadm_config(world)) == ("m1", "m2", "m4")
+
+
+def test_without_the_key_each_command_prints_the_lines_and_none_writes_the_config_map() -> None:
+    world = cluster(clients=CLIENT_HOSTS, update_kubeadm_config=False)
+    before = kubeadm_config(world)
+    add_m4(world)
+    for words in (up(world), command(world, *RESTORE).words, status_of(world)[1]):
+        assert "this ConfigMap is outdated (endpoints with m4)" in words
+        assert f'"{url("m4")}"]' in words
+    assert (status_of(world)[0], kubeadm_config(world)) == (4, before)
+    assert_leads_out(world)
+
+
+def test_a_config_map_that_was_not_read_is_named_after_a_change_and_after_a_restore() -> None:
+    world = with_clients()
+    write_kubeadm_config(world, "")
+    add_m4(world)
+    for words in (up(world), command(world, *RESTORE).words):
+        assert words.count("The ConfigMap kubeadm-config was not checked") == 1
+
+
+@pytest.mark.parametrize(("updates", "code"), [(True, 4), (False, 0)])
+def test_a_config_map_that_cannot_be_read_is_a_problem_only_with_the_key(updates: bool, code: int) -> None:
+    world = cluster(clients=CLIENT_HOSTS, update_kubeadm_config=updates)
+    write_kubeadm_config(world, "[")
+    assert "kubeadm-config: not checked (it has no valid ClusterConfiguration)" in status_of(world)[1]
+    assert status_of(world)[0] == code
+
+
+def test_the_config_map_follows_also_if_the_last_api_server_cannot_restart() -> None:
+    world = with_clients()
+    world.nodes["cp2"].power = "lost"
+    remove_m1(world)
+    up(world)
+    assert members_in(world, kubeadm_config(world)) == ("m2", "m3")
+
+
+def test_before_an_adoption_no_client_is_said_to_use_another_etcd_and_after_it_etcd_is_external() -> None:
+    world = with_clients()
+    write_kubeadm_config(world, "etcd:\n  local: {}\n")
+    cluster_id = world.stack.cluster_id
+    lose_state(world)
+    refused = command(world, *UP)
+    assert "another etcd" not in refused.progress + refused.words
+    configure(world, adopt=cluster_id)
+    up(world)
+    assert "local" not in kubeadm_config(world)
+    assert members_in(world, kubeadm_config(world)) == ("m1", "m2", "m3")
+
+
+def with_mount_of_ssl(world: World, pki: str) -> None:
+    for node in (world.nodes["cp1"], world.nodes["cp2"]):
+        node.manifest = node.manifest.replace("/pki", "/ssl").replace("apiserver-etcd-client", "node")
+        node.pki = pki
+
+
+def test_in_the_layout_of_kubespray_flags_and_config_map_get_the_paths_that_the_pod_sees() -> None:
+    world = with_clients()
+    with_mount_of_ssl(world, "/etc/kubernetes/ssl")
+    up(world)
+    for text in (world.nodes["cp1"].manifest, kubeadm_config(world)):
+        assert "/etc/kubernetes/ssl/apiserver-etcd-client.key" in text
+    assert (working(world), status_of(world)[0]) == (ALL, 0)
+
+
+def test_a_pod_that_does_not_mount_the_files_is_not_restarted() -> None:
+    world = with_clients()
+    with_mount_of_ssl(world, "/etc/kubernetes/pki")
+    add_m4(world)
+    assert "Add a hostPath volume for the directory /etc/kubernetes/pki" in up(world)
+    assert processes(world)[:2] == [1, 1]
+
+
+def test_a_copy_of_a_manifest_is_named_by_status_and_before_a_restore_stops_anything() -> None:
+    world = with_clients()
+    world.nodes["cp2"].has_copy = True
+    refused = command(world, *RESTORE)
+    for words in (refused.words, status_of(world)[1]):
+        assert "apiserver on cp2: the kubelet can also start the API server from /etc/kubernetes/manifests/" in words
+    assert (refused.code, working(world)) == (3, ALL)
+    assert "stop now" not in refused.progress
+    assert_leads_out(world)
+
+
+def test_a_copy_that_is_made_during_a_restore_is_named_before_the_data_are_replaced() -> None:
+    world = killed_restore()
+    world.nodes["cp2"].has_copy, world.nodes["cp2"].is_stopped = True, False
+    assert "kube-apiserver.yaml.bak" in command(world, "restore").words
+    assert_leads_out(world)
+
+
+def test_a_node_with_a_copy_of_its_manifest_gets_a_renewal_but_no_other_flags() -> None:
+    world = with_clients()
+    world.nodes["cp1"].has_copy = True
+    add_m4(world)
+    configure(world, leaf=2)
+    assert "kube-apiserver.yaml.bak" in up(world)
+    assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2")
+    assert_leads_out(world)

@@ -25,6 +25,7 @@ class Data(NamedTuple):
     writes: frozenset[int] = frozenset()
     damaged: bool = False
     users: Users = Users()
+    kubeadm_config: str = ""  # the ClusterConfiguration in that ConfigMap
 
 
 @dataclass
@@ -134,6 +135,8 @@ class Node:
     power: str = "on"  # or "silent", or "lost"
     files: dict[str, str] = field(default_factory=dict)
     manifest: str = ""
+    has_copy: bool = False  # of its manifest, beside it
+    pki: str = "/etc/kubernetes/pki"  # where that path leads
     is_stopped: bool = False  # its manifest is moved away
     record: str = ""
     former: tuple[dict[str, str], str, str] | None = None  # files, manifest and record before an unchecked change

@@ -3,18 +3,24 @@
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 from math import ceil
 
-from etcd_cluster.operations.errors import UnreachableError
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.client_hosts.read import observe_client
 from etcd_cluster.operations.observe.wait import EVERY, QUIET, STABLE_SECONDS
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.client_script import client_script
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.client_hosts.hosts import ClientTarget, ObservedClientHost
+from etcd_cluster.operations.state.client_hosts.hosts import (
+    ClientTarget,
+    ObservedClientHost,
+    client_key,
+)
 from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY
 from etcd_cluster.operations.state.desired import Desired
 
 TRY_SECONDS = 5  # for each member
 SPARE = 20  # seconds for a script, besides those of its command
+LONGEST_LOG_LINE = 400
 TIMED_OUT = {"124", "137"}  # exit codes of `timeout`
 
 
@@ -42,7 +48,7 @@ async def reload_client(target: ClientTarget, hosts: Hosts) -> None:
     """Runs `reload` once; ClientFailedError if it fails."""
     client = target.client
     if failure := await _run_command(target, client.reload, client.timeout, hosts):
-        raise ClientFailedError(f"clients.{client.name}.reload {failure}")
+        raise ClientFailedError(f"{client_key(client.name)}.reload {failure}")
 
 
 async def wait_for_check(target: ClientTarget, hosts: Hosts) -> None:
@@ -50,7 +56,7 @@ async def wait_for_check(target: ClientTarget, hosts: Hosts) -> None:
 
     async def run_check(seconds_left: float) -> str:
         failure = await _run_command(target, target.client.check, seconds_left, hosts)
-        return failure and f"clients.{target.client.name}.check {failure}"
+        return failure and f"{client_key(target.client.name)}.check {failure}"
 
     await _wait_until_passed(run_check, target, hosts)
 
@@ -63,7 +69,22 @@ async def wait_until_ready(
     async def ask_api_server(_seconds_left: float) -> str:
         return _why_not_ready(await observe_reachable(target, desired, hosts), ending)
 
-    await _wait_until_passed(ask_api_server, target, hosts)
+    begun = hosts.clock()
+    try:
+        await _wait_until_passed(ask_api_server, target, hosts)
+    except ClientFailedError as failure:
+        log = await _read_log(target, hosts.clock() - begun, hosts)
+        raise ClientFailedError(f"{failure}{log}") from None
+
+
+async def _read_log(target: ClientTarget, seconds: float, hosts: Hosts) -> str:
+    """The kubelet deletes the log of a pod when a rollback replaces its manifest."""
+    script = client_script("log", target, POD_LOGS=kubeadm.POD_LOGS, AGE=str(ceil(seconds) + SPARE))
+    try:
+        printed = await hosts.run(target.name, script, SPARE)
+    except (ScriptError, UnreachableError):
+        return ""  # the rollback must go on
+    return "".join(f"\n  {line[:LONGEST_LOG_LINE]}" for line in printed.splitlines())
 
 
 async def observe_reachable(
@@ -81,7 +102,7 @@ def _why_not_ready(host: ObservedClientHost, ending: Iterable[str]) -> str:
     if server is None:
         return "the manifest of the API server does not exist any more"
     if not server.processes:
-        return "no API server runs. 'journalctl -u kubelet' and 'crictl ps --all' show why"
+        return "no API server runs ('journalctl -u kubelet' has more)"
     has_former_flags = bool(server.flags) and not server.runs_manifest
     if has_former_flags or not set(ending).isdisjoint(server.processes):
         return "the kubelet has not restarted the API server"
@@ -102,7 +123,7 @@ async def _wait_until_passed(
             return
         has_passed = not failure
         if failure and hosts.clock() >= end:
-            key = f"clients.{target.client.name}.timeout"
+            key = client_key(target.client.name, "timeout")
             raise ClientFailedError(f"after {key}, {limit:g} s: {failure}")
         if failure and hosts.clock() >= report_at:
             print_progress(f"waiting: {target.name}: {failure.splitlines()[0]}")

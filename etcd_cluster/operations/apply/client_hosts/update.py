@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.operations.apply.client_hosts import checks
 from etcd_cluster.operations.apply.client_hosts.checks import ClientFailedError
+from etcd_cluster.operations.apply.client_hosts.kubeadm_config import update_kubeadm_config
 from etcd_cluster.operations.apply.client_hosts.names import require_names
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
 from etcd_cluster.operations.plan.client_hosts.problems import remove_host_way, repair_action
@@ -14,6 +15,7 @@ from etcd_cluster.operations.plan.client_hosts.steps import (
     StartApiServers,
     StopApiServers,
     UpdateClient,
+    UpdateKubeadmConfig,
 )
 from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS
 from etcd_cluster.operations.progress import print_progress
@@ -27,6 +29,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
     ClientTarget,
     ObservedClientHost,
     changed_texts,
+    client_key,
     client_targets,
     dropped_files,
     has_other_password,
@@ -43,6 +46,7 @@ from etcd_cluster.operations.state.observed import Observation
 # Seconds. A kubelet sees a manifest within 20, and kills a pod that has not ended 30 later.
 POD_GRACE = 30
 KUBELET_GRACE = 60
+RESTART_SECONDS = 120  # an API server uses the whole grace period, and then has to start
 NO_OTHER = "No other host of a client was changed after it."
 
 
@@ -57,6 +61,8 @@ async def apply_client_step(
     match step:
         case UpdateClient():
             await update_client(step, seen, desired, hosts)
+        case UpdateKubeadmConfig(members=[node]):
+            await update_kubeadm_config(step, targets[node], observed[node], hosts)
         case StopApiServers():
             await run_on_hosts(hosts, step.members, lambda name: _stop_script(targets[name]), 120)
         case StartApiServers():
@@ -206,8 +212,12 @@ class _ClientChange:
         client = self.target.client
         ways = [way(repair_action(self.target, "client"), UP)]
         if not self.target.is_kubeadm:
-            correct = ByHand(task="correct_client", words=f"correct clients.{client.name}")
+            correct = ByHand(task="correct_client", words=f"correct {client_key(client.name)}")
             ways.append(way(correct, UP, when="its owner, reload, check or timeout is wrong"))
+        elif self.step.reload and client.timeout < RESTART_SECONDS:
+            words = f"raise {client_key(client.name)}.timeout to {RESTART_SECONDS}s or more"
+            wait_longer = ByHand(task="correct_client", words=words)
+            ways.append(way(wait_longer, UP, when="the restart has only taken longer"))
         if self.drops_member and self.step.keeps_certificates:
             note = "That run brings them. Change the members after it."
             when = "it needs new certificates, which this step does not bring"
@@ -240,7 +250,7 @@ class _ClientChange:
             return ""
         flags = {kubeadm.SERVERS: ",".join(self.step.endpoints)}
         if self.target.texts:
-            flags |= kubeadm.FILE_FLAGS
+            flags |= server.paths
         return with_flags(server.manifest, flags)
 
     def _record(self) -> ClientRecord:

@@ -42,7 +42,9 @@ async def abort_restore(
     seen = await observe(desired, hosts)
     is_healthy = not health_issues(seen, desired)
     state = health_summary(seen, desired)
-    clients = await finish_clients(done, desired, hosts, is_restored=False, waits=seen.has_quorum)
+    clients = await finish_clients(
+        done, seen, desired, hosts, is_restored=False, waits=seen.has_quorum
+    )
     if options.json:
         result = {
             "aborted": True,

@@ -8,16 +8,19 @@ from etcd_cluster.operations.apply.client_hosts.waits import (
     started_api_servers,
     wait_for_api_servers,
 )
-from etcd_cluster.operations.apply.reconcile import follow_plan
+from etcd_cluster.operations.apply.reconcile import Planner, follow_plan
 from etcd_cluster.operations.errors import OperationError, StoppedError
 from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
+from etcd_cluster.operations.plan.client_hosts.kubeadm_config import (
+    config_problems,
+    plan_kubeadm_configs,
+    uncompared_reminders,
+)
 from etcd_cluster.operations.plan.client_hosts.order import (
-    config_map_reminder,
     plan_plain_endpoints,
 )
 from etcd_cluster.operations.plan.client_hosts.passwords import password_notes
 from etcd_cluster.operations.plan.client_hosts.restore import own_api_servers
-from etcd_cluster.operations.plan.client_hosts.steps import StartApiServers
 from etcd_cluster.operations.plan.client_hosts.updates import observed_pairs
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.progress import print_progress
@@ -104,7 +107,13 @@ def declared_servers(seen: Observation, desired: Desired) -> DeclaredServers:
 
 
 async def finish_clients(
-    done: Sequence[Step], desired: Desired, hosts: Hosts, *, is_restored: bool, waits: bool = True
+    done: Sequence[Step],
+    seen: Observation,
+    desired: Desired,
+    hosts: Hosts,
+    *,
+    is_restored: bool,
+    waits: bool = True,
 ) -> ClientsAfterRestore:
     """Waits for the API servers that these steps have started, and updates other clients."""
     if not desired.declared:
@@ -113,25 +122,27 @@ async def finish_clients(
     if names:
         print_progress(f"wait until these API servers are ready: {', '.join(names)}")
     started = await wait_for_api_servers(names, desired, hosts)
-    notes = await _update_plain_clients(desired, hosts) if is_restored else []
-    seen = await with_client_hosts(Observation(hosts=()), desired, hosts)
+    notes = await _update_clients(plan_plain_endpoints, desired, hosts) if is_restored else []
+    if is_restored and any(client.update_kubeadm_config for client in desired.declared):
+        notes += await _update_clients(plan_kubeadm_configs, desired, hosts)
+    seen = await with_client_hosts(seen, desired, hosts)
     if is_restored:
         notes += password_notes(seen, desired)
+        notes += map(str, config_problems(seen, desired))
+        notes += uncompared_reminders(own_api_servers(seen, desired), seen, desired)
     servers = declared_servers(seen, desired)
     if servers.unreachable:
         notes.append(_unreachable_note(servers.unreachable))
     if servers.foreign and is_restored:
         problem = f"These API servers use another etcd: {', '.join(servers.foreign)}"
         notes.append(problem_with_fix(problem, [way(UP, note="It prints how to switch them.")]))
-    if any(isinstance(step, StartApiServers) and step.changes_endpoints for step in done):
-        notes.append(config_map_reminder(desired))
     return ClientsAfterRestore(started=started, notes=tuple(notes))
 
 
-async def _update_plain_clients(desired: Desired, hosts: Hosts) -> list[str]:
+async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> list[str]:
     """The data are restored, so a client that fails is a note, and no error."""
     try:
-        await follow_plan(plan_plain_endpoints, desired, hosts)
+        await follow_plan(planner, desired, hosts)
     except StoppedError:
         raise
     except OperationError as error:

@@ -131,7 +131,9 @@ async def _finish_restore(
         raise _unfinished_error(error, seen, desired, restored) from None
     await _test_as_client(seen, desired, hosts)
     result = restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
-    clients = await finish_clients(done, with_only_endpoints(desired), hosts, is_restored=True)
+    clients = await finish_clients(
+        done, seen, with_only_endpoints(desired), hosts, is_restored=True
+    )
     return replace(result, clients=clients)
 
 

@@ -26,6 +26,7 @@ from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.commands.shared.transfer import RESTORED
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.last_good import read_last_good
+from etcd_cluster.operations.plan.client_hosts.restore import refuse_manifest_copies
 from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.restore.file_sets import not_as_configured, with_healthy_file_sets
 from etcd_cluster.operations.plan.restore.installation import refuse_restore_without_files
@@ -71,6 +72,8 @@ async def prepare_restore(
     _check_hosts(seen, desired)
     if options.disable_auth and (contradiction := refuse_disabling(desired)):
         raise contradiction.error()
+    if copies := refuse_manifest_copies(seen, desired):
+        raise copies.error()
     servers = declared_servers(seen, desired)
     clients = await connected_clients(desired, hosts)
     await hosts.lock(desired.names)

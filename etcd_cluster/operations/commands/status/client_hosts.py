@@ -2,10 +2,18 @@
 
 from datetime import datetime
 
+from pydantic import Field
+
+from etcd_cluster.etcd import kubeadm
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.client_hosts.order import client_problems
+from etcd_cluster.operations.plan.client_hosts.kubeadm_config import (
+    ComparedConfig,
+    compare_configs,
+    config_problem,
+)
 from etcd_cluster.operations.plan.client_hosts.problems import ClientProblem
 from etcd_cluster.operations.plan.client_hosts.updates import observed_pairs
+from etcd_cluster.operations.plan.client_hosts.warnings import client_warnings
 from etcd_cluster.operations.state.client_copies import iso_date
 from etcd_cluster.operations.state.client_hosts.hosts import (
     ClientTarget,
@@ -53,9 +61,49 @@ class ClientHostStatus(Record):
         return f"{self.name}: {', '.join(filter(None, [*parts, self.api_server]))}"
 
 
+class KubeadmConfigStatus(Record):
+    """The ConfigMap kubeadm-config of one Kubernetes cluster."""
+
+    name: str = Field(exclude=True)
+    client: str
+    host: str  # that has read it
+    current: bool | None  # None if it cannot be read
+    reason: str  # what must change in it, or why it cannot be read
+    endpoints: tuple[str, ...]
+    problem: str  # why `pulumi up` does not make it current
+    fix: Fix
+
+    def __str__(self) -> str:
+        """In one line, without the problem."""
+        if self.current:
+            return f"{self.name}: current"
+        state = "not checked" if self.current is None else "OUTDATED"
+        return f"{self.name}: {state} ({self.reason})"
+
+
+def kubeadm_config_statuses(seen: Observation, desired: Desired) -> tuple[KubeadmConfigStatus, ...]:
+    """None while no API server of this cluster is ready."""
+    nodes = compare_configs(seen, desired)
+    return tuple(_config_status(node, is_only=len(nodes) == 1) for node in nodes)
+
+
+def _config_status(node: ComparedConfig, *, is_only: bool) -> KubeadmConfigStatus:
+    problem = config_problem(node)
+    return KubeadmConfigStatus(
+        name=kubeadm.CONFIG_MAP if is_only else f"{kubeadm.CONFIG_MAP} of {node.target.name}",
+        client=node.target.client.name,
+        host=node.target.host.name,
+        current=None if node.config.problem else not node.difference,
+        reason=node.config.problem or node.difference,
+        endpoints=node.config.endpoints,
+        problem=problem.words if problem else "",
+        fix=problem.fix if problem else (),
+    )
+
+
 def client_host_statuses(seen: Observation, desired: Desired) -> tuple[ClientHostStatus, ...]:
     """All hosts of all clients."""
-    problems = {problem.name: problem for problem in client_problems(seen, desired)}
+    problems = {problem.name: problem for problem in client_warnings(seen, desired)}
     return tuple(
         _host_status(target, host, problems.get(host.name), desired)
         for target, host in observed_pairs(seen, desired)

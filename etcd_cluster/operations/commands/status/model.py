@@ -17,7 +17,9 @@ from etcd_cluster.operations.commands.status.accounts import (
 )
 from etcd_cluster.operations.commands.status.client_hosts import (
     ClientHostStatus,
+    KubeadmConfigStatus,
     client_host_statuses,
+    kubeadm_config_statuses,
 )
 from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
@@ -97,6 +99,7 @@ class ClusterStatus(Record):
     # When the certificate of each client expires.
     clients: Mapping[str, datetime] = Field(default={})
     client_hosts: tuple[ClientHostStatus, ...] = Field(default=(), exclude_if=not_)
+    kubeadm_configs: tuple[KubeadmConfigStatus, ...] = Field(default=(), exclude_if=not_)
     # Clients whose certificates, or copies of them, must be replaced.
     expiring: tuple[ExpiryWarning, ...] = ()
     rejected: tuple[str, ...] = ()  # clients that cannot connect because of a certificate
@@ -111,13 +114,18 @@ class ClusterStatus(Record):
     backups: BackupSummary | None = Field(default=None, exclude_if=lambda value: value is None)
 
     @property
+    def client_parts(self) -> tuple[ClientHostStatus | KubeadmConfigStatus, ...]:
+        """All that follows the cluster outside of its members."""
+        return (*self.client_hosts, *self.kubeadm_configs)
+
+    @property
     def as_desired(self) -> bool:
         """Whether every member is as desired, no step is planned, and no client is locked out."""
         if self.denied or self.broken_links or self.preview.steps != NOTHING_TO_CHANGE:
             return False
         if self.authentication and self.authentication.open_users:
             return False
-        if any(host.problem for host in self.client_hosts):
+        if any(part.problem for part in self.client_parts):
             return False
         return all(member.is_as_desired for member in self.members)
 
@@ -167,6 +175,7 @@ def build_status(
         members=members,
         clients=desired.clients,
         client_hosts=client_hosts,
+        kubeadm_configs=kubeadm_config_statuses(seen, desired),
         denied=denied,
         authentication=authentication_status(seen, desired),
         expiring=expiry_warnings(desired, seen.clock),

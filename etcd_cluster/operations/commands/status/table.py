@@ -132,10 +132,10 @@ def _client_notes(status: ClusterStatus) -> Iterator[str]:
         yield from authentication_notes(authentication)
     for warning in (*status.warnings, *status.expiring):
         yield f"warning: {warning}"
-    yield from map(str, status.client_hosts)
-    for host in status.client_hosts:
-        if host.problem:
-            yield problem_with_fix(f"warning: {host.name}: {host.problem}", host.fix)
+    yield from map(str, status.client_parts)
+    for part in status.client_parts:
+        if part.problem:
+            yield problem_with_fix(f"warning: {part.name}: {part.problem}", part.fix)
     if status.clients:
         copies = "Copies on other hosts"
         if not status.client_hosts:

@@ -15,10 +15,12 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
     ObservedClientHost,
     ObservedFile,
 )
+from etcd_cluster.operations.state.client_hosts.kubeadm_config import parse_kubeadm_config
 from etcd_cluster.operations.state.client_hosts.manifest import (
     ManifestError,
     etcd_flags,
     parse_flags,
+    paths_in_pod,
 )
 from etcd_cluster.operations.state.client_hosts.texts import authority_digests
 from etcd_cluster.operations.state.lines import values_by_word
@@ -46,6 +48,7 @@ def parse_client_host(name: str, printed: str) -> ObservedClientHost:
         is_unchecked=bool(values["pending"]),
         needs_reload=bool(values["reload"]),
         api_server=server,
+        manifest_copies=tuple(values["copy"]),
     )
 
 
@@ -81,23 +84,28 @@ def _parse_api_server(values: Values) -> ApiServer:
     manifest = _text(values, "manifest")
     problem = "" if values["readyz"] else "curl is not installed, which asks /readyz"
     flags: dict[str, str] = {}
+    paths: dict[str, str] = {}
     try:
         flags = etcd_flags(manifest)
+        paths = paths_in_pod(manifest, dict(value.split(" ", 1) for value in values["real"]))
     except ManifestError as error:
         problem = f"{kubeadm.MANIFEST} {error}"
     if "\ufffd" in manifest:
         problem = f"{kubeadm.MANIFEST} is not valid UTF-8"
     command_lines = dict(value.split(" ", 1) for value in values["process"])
     running = [parse_flags(_decode(line).split("\0")) for line in command_lines.values()]
+    config = _text(values, "kubeadm_config")
     return ApiServer(
         manifest=manifest,
         flags=flags,
+        paths=paths,
         problem=problem,
         is_stopped=bool(values["stopped"]),
         has_kubelet=bool(values["kubelet"]),
         processes=tuple(command_lines),
         runs_manifest=bool(running) and all(one == flags for one in running),
         answer=_short_answer(_text(values, "readyz")),
+        config=parse_kubeadm_config(config) if config else None,
     )
 
 

@@ -6,15 +6,16 @@ earlier only if a step of a member would lock a client out.
 
 from collections.abc import Callable, Collection, Sequence
 
-from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.plan.client_hosts.kubeadm_config import plan_kubeadm_configs
 from etcd_cluster.operations.plan.client_hosts.problems import (
     ClientProblem,
     refuse_lock_out,
     refuse_lost_names,
 )
 from etcd_cluster.operations.plan.client_hosts.restore import plan_start
-from etcd_cluster.operations.plan.client_hosts.steps import UpdateClient
+from etcd_cluster.operations.plan.client_hosts.steps import ClientStep
 from etcd_cluster.operations.plan.client_hosts.updates import (
+    configured_urls,
     observed_pairs,
     plan_updates,
     renewal_step,
@@ -42,7 +43,6 @@ from etcd_cluster.operations.state.client_hosts.endpoints import (
 )
 from etcd_cluster.operations.state.client_hosts.hosts import (
     ENDPOINTS,
-    MANIFEST,
     changed_texts,
     client_targets,
     has_other_password,
@@ -62,11 +62,21 @@ def with_client_steps(
         return planned
     if isinstance(planned, Refusal):
         return _plan_renewals(planned, seen, desired) or planned
+    steps = _with_host_steps(planned, seen, desired)
+    if isinstance(steps, Refusal):
+        return steps
+    pause = first_place(steps, lambda step: isinstance(step, Pause))
+    if any(isinstance(step, ClientStep) for step in steps[pause:]):
+        return steps  # the ConfigMap follows the nodes
+    return (*steps[:pause], *plan_kubeadm_configs(seen, desired), *steps[pause:])
+
+
+def _with_host_steps(planned: Plan, seen: Observation, desired: Desired) -> Plan | Refusal:
     change = first_place(planned, is_change)
     leaving = _serving_entries(planned[:change], seen, desired)
     if leaving:
         return _with_steps_before_removal(planned, leaving, seen, desired)
-    steps = _client_steps(seen, desired, _configured_endpoints(desired))
+    steps = _client_steps(seen, desired, configured_urls(desired))
     if desired.revokes_clients or members_to_take_over(seen, desired):
         return (*planned, *steps)  # before that, members do not accept the files
     pause = first_place(planned, lambda step: isinstance(step, Pause))
@@ -76,7 +86,7 @@ def with_client_steps(
     first, _ = _split_steps(steps, urgent | _with_ending_names(seen, desired), desired)
     changed = {name for step in planned[:pause] for name in step.members}
     if (expected := with_next_names(seen, desired, changed)) is not seen:
-        steps = _client_steps(expected, desired, _configured_endpoints(desired))
+        steps = _client_steps(expected, desired, configured_urls(desired))
     last = [step for step in steps if step not in first]
     return (*planned[:change], *first, *planned[change:pause], *last, *planned[pause:])
 
@@ -98,13 +108,13 @@ def with_endpoint_steps(
 
 def plan_plain_endpoints(seen: Observation, desired: Desired) -> Plan:
     """After a restore, the steps that take the lost members from clients that it did not stop."""
-    updates = plan_updates(seen, with_only_endpoints(desired), _configured_endpoints(desired))
+    updates = plan_updates(seen, with_only_endpoints(desired), configured_urls(desired))
     return tuple(step for step in updates.steps if ENDPOINTS in step.files)
 
 
 def client_problems(seen: Observation, desired: Desired) -> list[ClientProblem]:
     """The hosts that are not current when the plan has ended."""
-    return plan_updates(seen, desired, _configured_endpoints(desired)).problems
+    return plan_updates(seen, desired, configured_urls(desired)).problems
 
 
 def hosts_without_files(seen: Observation, desired: Desired) -> list[ClientProblem]:
@@ -116,29 +126,6 @@ def hosts_without_files(seen: Observation, desired: Desired) -> list[ClientProbl
     }
     waiting = [problem for problem in client_problems(seen, desired) if problem.kind == "waits"]
     return [problem for problem in waiting if problem.name in lacking]
-
-
-def config_map_reminders(done: Collection[Step], desired: Desired) -> list[str]:
-    """What is left to do if these steps have changed the flags of an API server."""
-    changes = [step for step in done if isinstance(step, UpdateClient) and MANIFEST in step.files]
-    return [config_map_reminder(desired)] if changes else []
-
-
-def config_map_reminder(desired: Desired) -> str:
-    """kubeadm writes the manifest again from its ConfigMap, in `upgrade` and in `join`."""
-    return (
-        f"Make sure that the ConfigMap {kubeadm.CONFIG_MAP} has the endpoints of the API servers, "
-        "or 'kubeadm upgrade' and 'kubeadm join' use the former ones. "
-        f"Run:\n  {kubeadm.EDIT_CONFIG_MAP}\nIn ClusterConfiguration, etcd.external needs:\n"
-        f"  endpoints: [{', '.join(member.endpoint for member in desired.voters)}]\n"
-        f"  caFile: {kubeadm.CA_FILE}\n  certFile: {kubeadm.CERT_FILE}\n"
-        f"  keyFile: {kubeadm.KEY_FILE}"
-    )
-
-
-def _configured_endpoints(desired: Desired) -> list[str]:
-    """All of them vote when a step for clients is the first one: joins come before it."""
-    return [member.client_url for member in desired.voters]
 
 
 def _client_steps(seen: Observation, desired: Desired, endpoints: Sequence[str]) -> Plan:
@@ -230,7 +217,7 @@ def _with_steps_before_removal(
     urls = {entry.peer_url for entry in leaving}
     place = first_place(planned, lambda one: isinstance(one, RemoveMember) and one.peer_url in urls)
     # A member that is rebuilt stays in the configuration.
-    endpoints = [url for url in _configured_endpoints(desired) if url != leaving[0].client_url]
+    endpoints = [url for url in configured_urls(desired) if url != leaving[0].client_url]
     if place == 0:  # a new member whose host is unreachable has not joined
         voting = {entry.client_url for entry in voting_entries(seen.member_list)}
         endpoints = [url for url in endpoints if url in voting]

@@ -8,9 +8,14 @@ from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.client_hosts.hosts import ClientTarget, ObservedClientHost
+from etcd_cluster.operations.state.client_hosts.hosts import (
+    ClientTarget,
+    ObservedClientHost,
+    client_key,
+)
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import (
+    AGAIN,
     UP,
     ByHand,
     Fix,
@@ -74,7 +79,7 @@ def other_etcd(
 ) -> ClientProblem:
     """The client could lose its data if it got this cluster in the place of its own."""
     endpoints = f" ({comma_list(host.endpoints)})" if host.endpoints else ""
-    key = f"clients.{target.client.name}.switch_to"
+    key = client_key(target.client.name, "switch_to")
     when = "this cluster has the data that the client needs"
     note = EMPTY_ETCD if target.is_kubeadm else ""
     ways = [way(SetKey(key=key, value=one), UP, when=when, note=note) for one in cluster_ids]
@@ -106,6 +111,55 @@ def unusable_node(target: ClientTarget, problem: str) -> ClientProblem:
         words=f"{problem}, so the API server is not changed",
         fix=_repair_by_hand(target),
     )
+
+
+def not_mounted(target: ClientTarget) -> ClientProblem:
+    """With the paths of the files in its flags, the API server would not start."""
+    mount = ByHand(
+        task="mount_in_pod",
+        words=f"add a hostPath volume for the directory {kubeadm.PKI} to {kubeadm.MANIFEST} on "
+        f"{target.host.name}, and mount it at the same path",
+    )
+    note = "Below that directory, no link and no other mount may lead elsewhere."
+    return ClientProblem(
+        name=target.name,
+        words=f"the pod of the API server does not mount the files for etcd in {kubeadm.PKI}, "
+        "so the API server is not changed",
+        fix=(
+            way(mount, UP, note=note),
+            remove_host_way(target, "you keep its files current yourself"),
+        ),
+    )
+
+
+def manifest_copies(target: ClientTarget, host: ObservedClientHost) -> ClientProblem:
+    """The API server could keep its flags, or run on, whatever happens to its manifest."""
+    note = "The API server can restart then, so do this on one node at a time."
+    return ClientProblem(
+        name=target.name,
+        words=f"{_copies_text(host)}, so no run can change its flags or stop it",
+        fix=(way(_move_copies_action(target, host), UP, note=note),),
+    )
+
+
+def refuse_running_copies(nodes: Collection[tuple[ClientTarget, ObservedClientHost]]) -> Refusal:
+    """The refusal of a restore, which cannot stop these API servers."""
+    lines = "".join(f"{host.name}: {_copies_text(host)}.\n" for _, host in nodes)
+    moves = [_move_copies_action(target, host) for target, host in nodes]
+    return refusal(
+        f"these API servers cannot be stopped for the restore:\n{lines}", way(*moves, AGAIN)
+    )
+
+
+def _copies_text(host: ObservedClientHost) -> str:
+    return f"the kubelet can also start the API server from {comma_list(host.manifest_copies)}"
+
+
+def _move_copies_action(target: ClientTarget, host: ObservedClientHost) -> ByHand:
+    words = f"move each such file out of {kubeadm.MANIFESTS} on {target.host.name}"
+    if host.api_server is None:
+        words = f"rename the file that must stay to {kubeadm.MANIFEST} on {target.host.name}"
+    return ByHand(task="move_manifest_copies", words=words)
 
 
 def no_kubelet(target: ClientTarget) -> ClientProblem:
@@ -187,7 +241,7 @@ def refuse_missing_password(problem: ClientProblem) -> Refusal:
 
 def refuse_password_change(client: str, key: str, problem: ClientProblem) -> Refusal:
     """The refusal if a host needs the present password. `key` has asked for its end."""
-    revert = RevertKeys(keys=(f"clients.{client}.{key}",))
+    revert = RevertKeys(keys=(client_key(client, key),))
     return refusal(
         f"the password of {client} is not changed: {problem.name} would be locked out "
         f"without its new files.\n{problem.name}: {problem.words}.",

@@ -7,6 +7,7 @@ command reports, and both ways out start them.
 
 from collections.abc import Iterable, Sequence
 
+from etcd_cluster.operations.plan.client_hosts.problems import refuse_running_copies
 from etcd_cluster.operations.plan.client_hosts.steps import StartApiServers, StopApiServers
 from etcd_cluster.operations.plan.client_hosts.updates import may_switch, observed_pairs
 from etcd_cluster.operations.plan.restore.steps import BeginRestore, FinishAbort
@@ -24,6 +25,16 @@ def own_api_servers(seen: Observation, desired: Desired) -> dict[str, ApiServer]
         for _, host in observed_pairs(seen, desired)
         if host.api_server and uses_this_cluster(host, desired)
     }
+
+
+def refuse_manifest_copies(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if an API server of this cluster would run on without its manifest."""
+    nodes = [
+        (target, host)
+        for target, host in observed_pairs(seen, desired)
+        if host.manifest_copies and uses_this_cluster(host, desired)
+    ]
+    return refuse_running_copies(nodes) if nodes else None
 
 
 def plan_start(
@@ -55,7 +66,6 @@ def _start_step(
     return StartApiServers(
         members=members,
         endpoints=endpoints,
-        changes_endpoints=changes_endpoints,
         reason="with other endpoints" if changes_endpoints else "",
     )
 
@@ -75,6 +85,8 @@ def with_api_server_steps(
         return (*plan_start(seen, desired, endpoints), last)
     running = tuple(name for name, one in servers.items() if one.processes or not one.is_stopped)
     if running:
+        if refusal := refuse_manifest_copies(seen, desired):
+            return refusal
         begun = [place for place, step in enumerate(earlier, 1) if isinstance(step, BeginRestore)]
         earlier.insert(max(begun, default=0), StopApiServers(members=running))
     return (*earlier, _start_step(servers, endpoints, seen, desired), last)

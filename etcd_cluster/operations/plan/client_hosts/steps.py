@@ -35,7 +35,13 @@ class StartApiServers(Step):
 
     template = "start {names}"
     endpoints: tuple[str, ...] = ()  # none: each API server keeps its own
-    changes_endpoints: bool = False
 
 
-ClientStep = UpdateClient | StopApiServers | StartApiServers
+class UpdateKubeadmConfig(Step):
+    """Gives kubeadm's ConfigMap these endpoints, and the paths of this node."""
+
+    template = "update the ConfigMap kubeadm-config through {names}"
+    endpoints: tuple[str, ...]
+
+
+ClientStep = UpdateClient | StopApiServers | StartApiServers | UpdateKubeadmConfig

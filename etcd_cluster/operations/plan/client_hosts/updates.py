@@ -44,6 +44,11 @@ def observed_pairs(seen: Observation, desired: Desired) -> list[Pair]:
     return [(targets[host.name], host) for host in seen.client_hosts if host.name in targets]
 
 
+def configured_urls(desired: Desired) -> list[str]:
+    """All of them vote when a step for clients is the first one: joins come before it."""
+    return [member.client_url for member in desired.voters]
+
+
 def plan_updates(seen: Observation, desired: Desired, urls: Sequence[str]) -> ClientUpdates:
     """What makes all hosts current with the endpoints for these client URLs."""
     updates = ClientUpdates()
@@ -54,7 +59,7 @@ def plan_updates(seen: Observation, desired: Desired, urls: Sequence[str]) -> Cl
         )
         planned = _why_left_alone(target, host, seen, desired) or _update(target, host, endpoints)
         if isinstance(planned, UpdateClient) and planned.reload == "restart":
-            obstacle = _restart_obstacle(target, host, pairs, updates.steps)
+            obstacle = _restart_obstacle(planned, target, host, pairs, updates.steps)
             if obstacle:
                 updates.problems.append(obstacle)
                 planned = renewal_step(target, host, desired)
@@ -114,6 +119,8 @@ def _why_left_alone(
         return problems.unusable_node(target, server.problem)
     if server and kubeadm.OVERRIDES in server.flags:
         return problems.second_cluster(target)
+    if server and target.texts and not server.paths:
+        return problems.not_mounted(target)
     return None
 
 
@@ -190,6 +197,7 @@ def _reload(target: ClientTarget, host: ObservedClientHost, files: Collection[st
 
 
 def _restart_obstacle(
+    step: UpdateClient,
     target: ClientTarget,
     host: ObservedClientHost,
     pairs: Sequence[Pair],
@@ -199,6 +207,8 @@ def _restart_obstacle(
     server = host.api_server
     if server and not server.has_kubelet:
         return problems.no_kubelet(target)
+    if server and host.manifest_copies and (MANIFEST in step.files or not server.runs_manifest):
+        return problems.manifest_copies(target, host)
     others = [
         (other, observed)
         for other, observed in pairs
@@ -207,7 +217,7 @@ def _restart_obstacle(
     ]
     if not others or not (server and server.is_ready):
         return None
-    repaired = {step.members[0] for step in earlier}
+    repaired = {done.members[0] for done in earlier}
     if any(other.name in repaired or _stays_ready(observed) for other, observed in others):
         return None
     return problems.last_ready(target, others)
@@ -226,15 +236,16 @@ def _reason(
     if set(host.endpoints) == set(step.endpoints) or not host.endpoints:
         parts += [name for name in step.files if name in {ENDPOINTS, MANIFEST}]
     elif not {ENDPOINTS, MANIFEST}.isdisjoint(step.files):
-        parts += _endpoint_changes(host.endpoints, step.endpoints, seen, desired)
+        parts += endpoint_changes(host.endpoints, step.endpoints, seen, desired)
     if parts:
         return ", ".join(parts)
     return "an earlier run has not finished" if host.is_unchecked else "its files are current"
 
 
-def _endpoint_changes(
+def endpoint_changes(
     before: Collection[str], after: Collection[str], seen: Observation, desired: Desired
 ) -> list[str]:
+    """How the endpoints change, as part of the reason of a step."""
     served = {name for host in seen.hosts for name in host.names} - {"localhost"}
     has_names = any(member.endpoint_name for member in desired.voters)
     if has_names or not served.isdisjoint(map(host_in, before)):

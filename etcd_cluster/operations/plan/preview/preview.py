@@ -8,11 +8,11 @@ from etcd_cluster.operations.plan.adoption.look import (
     describe_takeovers,
     former_etcds,
 )
-from etcd_cluster.operations.plan.client_hosts.order import client_problems
 from etcd_cluster.operations.plan.client_hosts.preview import (
     describe_leaving,
     with_steps_after_leaving,
 )
+from etcd_cluster.operations.plan.client_hosts.warnings import client_warnings
 from etcd_cluster.operations.plan.members.departures import refuse_departed
 from etcd_cluster.operations.plan.planner import plan, refuse_foreign
 from etcd_cluster.operations.plan.preview.blocked import refuse_replacements
@@ -103,7 +103,7 @@ def preview(
 
 def _way_for_clients(seen: Observation, desired: Desired) -> Fix:
     """The warning about this host has the text."""
-    return next((problem.fix for problem in client_problems(seen, desired)), ())
+    return next((problem.fix for problem in client_warnings(seen, desired)), ())
 
 
 def _preview_adoption(seen: Observation, desired: Desired) -> Preview:

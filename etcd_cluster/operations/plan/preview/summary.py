@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from etcd_cluster.operations.plan.accounts.order import account_warnings
 from etcd_cluster.operations.plan.adoption.kubeadm import reset_warnings
 from etcd_cluster.operations.plan.adoption.steps import TakeOver
-from etcd_cluster.operations.plan.client_hosts.order import client_problems
+from etcd_cluster.operations.plan.client_hosts.warnings import client_warnings
 from etcd_cluster.operations.plan.questions import names_of, quorum_of
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Roll, Step
@@ -94,7 +94,7 @@ def warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
     if backups and backups.warnings:
         heading = f"the backups of {desired.cluster} need attention:"
         texts.append("\n".join([heading, *backups.warnings]))
-    return (*texts, *space_warnings(seen, desired), *map(str, client_problems(seen, desired)))
+    return (*texts, *space_warnings(seen, desired), *map(str, client_warnings(seen, desired)))
 
 
 def describe_steps(steps: tuple[Step | str, ...], size: int) -> str:

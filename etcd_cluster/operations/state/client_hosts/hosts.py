@@ -33,6 +33,12 @@ def client_host_name(client: str, host: str) -> str:
     return f"{client} on {host}"
 
 
+def client_key(client: str, *below: str) -> str:
+    """A key of this client, as `pulumi config set --path` takes it."""
+    parts = [f'["{part}"]' if "." in part else f".{part}" for part in (client, *below)]
+    return "".join(["clients", *parts])
+
+
 def text_digest(text: str) -> str:
     """What sha256sum prints for a file with this text."""
     return hashlib.sha256(text.encode()).hexdigest()
@@ -58,9 +64,7 @@ class ClientTarget:
     @property
     def key(self) -> str:
         """Its place in the configuration."""
-        host = self.host.name
-        entry = f'["{host}"]' if "." in host else f".{host}"
-        return f"clients.{self.client.name}.hosts{entry}"
+        return client_key(self.client.name, "hosts", self.host.name)
 
     @property
     def is_kubeadm(self) -> bool:
@@ -152,17 +156,33 @@ class ClientRecord(Record):
     files: Mapping[str, str] = Field(default={})  # their digests
 
 
+class KubeadmConfig(Record):
+    """The ConfigMap kubeadm-config, and what it has about etcd."""
+
+    problem: str = ""  # why it was not read. Then all other fields are empty
+    uid: str = ""
+    version: str = ""
+    text: str = Field(default="", exclude=True)  # its ClusterConfiguration, which can have secrets
+    is_local: bool = False
+    endpoints: tuple[str, ...] = ()
+    http_endpoints: tuple[str, ...] = ()
+    paths: Mapping[str, str] = Field(default={})  # by their flags
+
+
 class ApiServer(Record):
     """The static pod of an API server."""
 
     manifest: str = Field(exclude=True)  # it can have secrets
     flags: Mapping[str, str] = Field(default={})  # those for etcd
+    # Where the pod sees the files that this program writes, by their flags; none if it does not.
+    paths: Mapping[str, str] = Field(default={})
     problem: str = ""  # why this program cannot change the manifest, or check the result
     is_stopped: bool = False  # a restore has moved the manifest away
     has_kubelet: bool = True  # it runs, so it starts the API server again
     processes: tuple[str, ...] = ()
     runs_manifest: bool = False  # each process has these flags
     answer: str = ""  # of /readyz
+    config: KubeadmConfig | None = None  # None also while the API server is not ready
 
     @property
     def is_ready(self) -> bool:
@@ -185,6 +205,7 @@ class ObservedClientHost(Record):
     is_unchecked: bool = False  # a run has changed files, and ended before its check
     needs_reload: bool = False  # that change needs a reload or a restart
     api_server: ApiServer | None = None  # None also on a node without a manifest
+    manifest_copies: tuple[str, ...] = ()  # other files from which the kubelet starts that pod
 
     def digest(self, name: str) -> str:
         """The digest of this file; empty if it does not exist."""
@@ -227,7 +248,7 @@ def has_wrong_rights(host: ObservedClientHost, target: ClientTarget, name: str) 
 
 def has_other_paths(server: ApiServer) -> bool:
     """Whether the manifest names other files than those that this program writes."""
-    return any(server.flags.get(flag) != path for flag, path in kubeadm.FILE_FLAGS.items())
+    return not server.paths or not server.paths.items() <= server.flags.items()
 
 
 def uses_this_cluster(host: ObservedClientHost, desired: Desired) -> bool:
@@ -240,8 +261,10 @@ def uses_this_cluster(host: ObservedClientHost, desired: Desired) -> bool:
         return True
     if not host.record.stack or host.record.stack != desired.token_prefix:
         return False
-    if host.api_server and host.api_server.flags.get(kubeadm.CA_FLAG) != kubeadm.CA_FILE:
-        return False
+    if server := host.api_server:
+        own_paths = {kubeadm.CA_FILE, server.paths.get(kubeadm.CA_FLAG, kubeadm.CA_FILE)}
+        if server.flags.get(kubeadm.CA_FLAG) not in own_paths:
+            return False
     return not host.authorities or host.digest(CA) == host.record.files.get(CA)
 
 

@@ -6,6 +6,8 @@ stay, and the kubelet sees no other change.
 
 import json
 from collections.abc import Iterator, Mapping
+from functools import lru_cache
+from posixpath import join, normpath
 
 import yaml
 
@@ -15,6 +17,8 @@ CONTAINER = "kube-apiserver"
 FLAGS = (kubeadm.SERVERS, *kubeadm.FILE_FLAGS)
 
 Word = tuple[yaml.ScalarNode, yaml.SequenceNode]  # of the command line, and the list that has it
+# By its place in the pod, the real path on the host; None if the host has other files there.
+Mounts = Mapping[str, str | None]
 
 
 class ManifestError(ValueError):
@@ -79,17 +83,71 @@ def _with_words(
     return f"{manifest[:start]}{separator.join(texts)}{manifest[end:]}"
 
 
-def _words(manifest: str) -> Iterator[Word]:
+def paths_in_pod(manifest: str, real: Mapping[str, str]) -> dict[str, str]:
+    """The flags with which the pod finds the files of this program; none if it misses one.
+
+    `real` has directories of the host without their links. Each path is also right on the host,
+    where kubeadm opens it.
+    """
+    mounts = _mounts(manifest, real)
+    flags = etcd_flags(manifest)
+    paths = {}
+    for flag, path in kubeadm.FILE_FLAGS.items():
+        directory, _, name = path.rpartition("/")
+        file = join(real.get(directory, directory), name)
+        candidates = [
+            place + file.removeprefix(source)
+            for place, source in mounts.items()
+            if source and file.startswith(f"{source}/")
+        ]
+        if flags.get(flag) == path:  # a pod can also follow a link within its mounts
+            candidates.append(path)
+        visible = [one for one in candidates if _is_mounted(one, mounts)]
+        if not visible:
+            return {}
+        paths[flag] = flags[flag] if flags.get(flag) in visible else visible[0]
+    return paths
+
+
+def _is_mounted(path: str, mounts: Mounts) -> bool:
+    """The deepest mount counts. That of a single file keeps the previous file after a rename."""
+    above = [place for place in mounts if path.startswith(f"{place}/")]
+    return path not in mounts and mounts.get(max(above, key=len, default="")) is not None
+
+
+def _mounts(manifest: str, real: Mapping[str, str]) -> Mounts:
+    spec = _spec(manifest)
+    sources = {
+        _text(volume, "name"): _text(_child(volume, "hostPath"), "path")
+        for volume in _items(spec, "volumes")
+    }
+    mounts = {}
+    for mount in _items(_container(spec), "volumeMounts"):
+        place = _text(mount, "mountPath")
+        host_path = sources.get(_text(mount, "name"), "")
+        source = normpath(join(real.get(host_path, host_path), _text(mount, "subPath")))
+        is_as_on_host = source == normpath(real.get(place, place))
+        mounts[normpath(place)] = source if is_as_on_host else None
+    return mounts
+
+
+@lru_cache(maxsize=32)
+def _spec(manifest: str) -> yaml.Node | None:
     try:
-        pod = yaml.compose(manifest, Loader=yaml.SafeLoader)
+        return _child(yaml.compose(manifest, Loader=yaml.SafeLoader), "spec")
     except (yaml.YAMLError, RecursionError):
         raise ManifestError("is not one valid YAML document") from None
-    containers = _child(_child(pod, "spec"), "containers")
-    for container in containers.value if isinstance(containers, yaml.SequenceNode) else ():
-        name = _child(container, "name")
-        if name is not None and name.value == CONTAINER:
-            yield from _words_in(_child(container, "command"))
-            yield from _words_in(_child(container, "args"))
+
+
+def _container(spec: yaml.Node | None) -> yaml.Node | None:
+    containers = _items(spec, "containers")
+    return next((one for one in containers if _text(one, "name") == CONTAINER), None)
+
+
+def _words(manifest: str) -> Iterator[Word]:
+    container = _container(_spec(manifest))
+    yield from _words_in(_child(container, "command"))
+    yield from _words_in(_child(container, "args"))
 
 
 def _words_in(sequence: yaml.Node | None) -> Iterator[Word]:
@@ -101,3 +159,13 @@ def _child(node: yaml.Node | None, key: str) -> yaml.Node | None:
     if not isinstance(node, yaml.MappingNode):
         return None
     return next((value for name, value in node.value if name.value == key), None)
+
+
+def _items(node: yaml.Node | None, key: str) -> list[yaml.Node]:
+    child = _child(node, key)
+    return child.value if isinstance(child, yaml.SequenceNode) else []
+
+
+def _text(node: yaml.Node | None, key: str) -> str:
+    child = _child(node, key)
+    return child.value if isinstance(child, yaml.ScalarNode) else ""

@@ -1,8 +1,7 @@
 """The real scripts and steps for the host of a client, on a directory of this machine."""
 
 import asyncio
-import getpass
-import time
+import os
 from pathlib import Path
 
 import pytest
@@ -11,87 +10,17 @@ from etcd_cluster.etcd import kubeadm
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.client_hosts.update import apply_client_step
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
-from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.plan.client_hosts.steps import StartApiServers, StopApiServers, UpdateClient
 from etcd_cluster.operations.plan.client_hosts.updates import ClientUpdates, plan_updates
 from etcd_cluster.operations.ssh.client_script import client_script
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.client_hosts import hosts as client_hosts
-from etcd_cluster.operations.state.client_hosts.texts import authority_digests
-from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Observation
 from tests.operations.directory import Place
+from tests.operations.ssh.client_hosts.node import CA, NAME, URLS, Node
 from tests.operations.walk.client_hosts import MANIFEST
-from tests.operations.walk.stack import pems
 from tests.operations.world import KilledError
 
 pytestmark = pytest.mark.slow
-
-CA = pems(["1g1"])
-URLS = ["https://192.0.2.1:2379", "https://192.0.2.2:2379"]
-NAME = "app on h"
-
-
-class Node:
-    """Implements `Hosts` for one client."""
-
-    def __init__(self, place: Place, folder: Path) -> None:
-        self.place, self.folder, self.directory = place, folder, folder / "it's $(a) `dir`"
-        self.killed_at = ""
-        self.keys: dict[str, object] = {"reload": "cat client.crt >>../reloads", "check": "grep -qv bad client.crt"}
-
-    async def run(self, name: str, script: Script, _seconds: float = 0) -> str:
-        if script.name.endswith(f"_{self.killed_at}"):
-            raise KilledError
-        done = self.place.run(script.name, **script.values)
-        if done.returncode:
-            raise ScriptError(name, script.name, done.returncode, done.stderr.strip())
-        return done.stdout
-
-    async def sleep(self, _seconds: float) -> None:
-        """Nothing here changes by itself."""
-
-    def clock(self) -> float:
-        return time.monotonic()
-
-    def desired(self, certificate: str = "one") -> Desired:
-        client = {
-            "name": "app",
-            "kind": "plain",
-            "hosts": [{"name": "h", "login": {"address": "", "user": "root", "host_key": ""}}],
-            "files": {"ca.crt": CA, "client.crt": f"{certificate}\n", "client.key": "'$secret' \\n\n"},
-            "directory": str(self.directory),
-            "owner": getpass.getuser(),
-            "timeout": 0.1,
-        }
-        authorities = tuple(authority_digests(CA))
-        declared = [client | self.keys]
-        return Desired(
-            cluster="c", stack="s", founder="p", members=(), declared=declared, client_authorities=authorities
-        )
-
-    def observe(self, desired: Desired) -> Observation:
-        return asyncio.run(with_client_hosts(Observation(hosts=()), desired, self))
-
-    def plan(self, certificate: str = "one") -> ClientUpdates:
-        desired = self.desired(certificate)
-        return plan_updates(self.observe(desired), desired, URLS)
-
-    def update(self, certificate: str = "one") -> None:
-        [step] = self.plan(certificate).steps
-        self.apply(step, certificate)
-
-    def apply(self, step, certificate: str = "one") -> None:
-        desired = self.desired(certificate)
-        asyncio.run(apply_client_step(step, self.observe(desired), desired, self))
-
-    @property
-    def files(self) -> dict[str, tuple[str, str]]:
-        return {path.name: (path.read_text(), f"{path.stat().st_mode:o}"[-3:]) for path in self.directory.iterdir()}
-
-    @property
-    def reloads(self) -> list[str]:
-        return (self.folder / "reloads").read_text().split()
 
 
 @pytest.fixture
@@ -237,6 +166,8 @@ def manifest(node: Node, monkeypatch: pytest.MonkeyPatch) -> Path:
     path.parent.mkdir()
     monkeypatch.setattr(kubeadm, "MANIFEST", str(path))
     monkeypatch.setattr(kubeadm, "STOPPED_MANIFEST", str(node.folder / "stopped.yaml"))
+    monkeypatch.setattr(kubeadm, "ADMIN_CONF", str(node.folder / "admin.conf"))
+    monkeypatch.setattr(kubeadm, "POD_LOGS", str(node.folder / "pods"))
     for name in client_hosts.KUBEADM_PATHS:
         monkeypatch.setitem(client_hosts.KUBEADM_PATHS, name, f"{node.folder}/pki/{name}")
     (node.place.bin / "curl").write_text("#!/bin/bash\nprintf ok\n")
@@ -307,6 +238,46 @@ def test_no_api_server_is_restarted_without_its_kubelet(node: Node) -> None:
     planned = node.plan()
     assert planned.steps == []
     assert "Start the kubelet on h" in str(*planned.problems)
+
+
+@pytest.mark.usefixtures("manifest")
+def test_the_error_has_the_end_of_the_log_of_the_pod_unless_that_is_old(node: Node) -> None:
+    log = node.folder / "pods/kube-system_kube-apiserver-h_1/kube-apiserver/10.log"
+    log.parent.mkdir(parents=True)
+    log.with_name("9.log").write_text("earlier\n")
+    os.utime(log.with_name("9.log"), (1, 1))
+    with pytest.raises(OperationError) as failure:
+        node.update()
+    assert "earlier" not in str(failure.value)
+    log.write_text("2026-01-01T00:00:00Z stderr F open ca.crt: no such file\n")
+    os.utime(log, (2**32, 2**32))
+    with pytest.raises(OperationError, match=r"\n  kube-apiserver: open ca\.crt: no such file\n"):
+        node.update()
+
+
+def test_the_flags_get_the_directory_that_pki_links_to(
+    node: Node, manifest: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (node.folder / "pki").symlink_to("ssl")
+    monkeypatch.setattr(kubeadm, "FILE_FLAGS", {"--etcd-cafile": f"{node.folder}/pki/ca.crt"})
+    (node.folder / "mounted").symlink_to("ssl")
+    manifest.write_text(manifest.read_text().replace(kubeadm.PKI, f"{node.folder}/mounted"))
+    node.killed_at = "undo"
+    with pytest.raises(KilledError):
+        node.update()
+    assert f"--etcd-cafile={node.folder}/mounted/ca.crt\n" in manifest.read_text()
+    assert (node.folder / "mounted/ca.crt").read_text() == CA
+
+
+def test_a_copy_is_each_file_from_which_the_kubelet_starts_the_same_pod(node: Node, manifest: Path) -> None:
+    pod = "metadata:\n  labels:\n    app.kubernetes.io/name: other\n  # name: old\n  name: kube-apiserver\n"
+    copies = {"a b": pod.replace("\n", "\r\n"), "j": '{"metadata":{"name":"kube-apiserver"}}', "k.yaml.bak": pod}
+    others = {".hidden": pod, "lb.yaml": "metadata: {name: kube-apiserver-lb}\nspec: {name: kube-apiserver}"}
+    for name, text in (copies | others | {manifest.name: pod}).items():
+        manifest.with_name(name).write_text(text)
+    manifest.with_name("kube-apiserver.d").mkdir()
+    [host] = node.observe(node.desired()).client_hosts
+    assert host.manifest_copies == tuple(str(manifest.with_name(name)) for name in copies)
 
 
 def test_no_secret_is_an_argument_of_a_program(node: Node) -> None:

@@ -3,8 +3,8 @@
 import pytest
 import yaml
 
-from etcd_cluster.etcd.kubeadm import FILE_FLAGS
-from etcd_cluster.operations.state.client_hosts.manifest import ManifestError, etcd_flags, with_flags
+from etcd_cluster.etcd.kubeadm import FILE_FLAGS, PKI
+from etcd_cluster.operations.state.client_hosts.manifest import ManifestError, etcd_flags, paths_in_pod, with_flags
 
 SERVERS = "https://192.0.2.1:2379,https://[2001:db8::2]:2379"
 FLAGS = {"--etcd-servers": SERVERS, **FILE_FLAGS}
@@ -69,3 +69,38 @@ def test_other_endpoints_change_one_line_and_the_same_ones_none() -> None:
 def test_a_manifest_whose_flags_cannot_be_set_is_named(manifest: str, problem: str) -> None:
     with pytest.raises(ManifestError, match=problem):
         etcd_flags(manifest)
+
+
+SSL = "/etc/kubernetes/ssl"
+LINKED = {PKI: SSL, f"{PKI}/etcd": f"{SSL}/etcd"}
+
+
+@pytest.mark.parametrize(
+    ("mounts", "real", "before", "after"),
+    [
+        ({PKI: PKI}, {}, "/old", PKI),
+        ({f"{PKI}/": f"{PKI}/"}, {}, "/old", PKI),
+        ({SSL: SSL}, LINKED, "/old", SSL),
+        ({SSL: SSL}, LINKED, PKI, SSL),
+        ({PKI: PKI}, LINKED, "/old", PKI),
+        ({PKI: SSL}, LINKED, "/old", PKI),
+        ({PKI: PKI, SSL: SSL}, LINKED, SSL, SSL),
+        ({"/etc/kubernetes": "/etc/kubernetes"}, LINKED, PKI, PKI),
+        ({SSL: SSL}, {}, "/old", None),
+        ({PKI: SSL}, {}, PKI, None),
+        ({PKI: PKI}, {f"{PKI}/etcd": "/elsewhere"}, "/old", None),
+        ({PKI: PKI, f"{PKI}/etcd": "/elsewhere"}, {}, PKI, None),
+        ({PKI: PKI, f"{PKI}/etcd/ca.crt": f"{PKI}/etcd/ca.crt"}, {}, PKI, None),
+    ],
+)
+def test_the_paths_are_those_that_the_pod_sees(mounts: dict, real: dict, before: str, after: str | None) -> None:
+    container = {
+        "name": "kube-apiserver",
+        "command": [f"{flag}={value.replace(PKI, before)}" for flag, value in FLAGS.items()],
+        "volumeMounts": [{"name": place, "mountPath": place} for place in mounts],
+    }
+    volumes = [{"name": place, "hostPath": {"path": source}} for place, source in mounts.items()]
+    manifest = yaml.safe_dump({"spec": {"containers": [container], "volumes": volumes}})
+    assert paths_in_pod(manifest, real) == {
+        flag: path.replace(PKI, after) for flag, path in FILE_FLAGS.items() if after
+    }

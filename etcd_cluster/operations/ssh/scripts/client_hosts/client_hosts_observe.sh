@@ -1,7 +1,9 @@
 # shellcheck shell=bash
 # Prints what a host has of one client: in each line a word, then values. Prints no key, and changes
 # nothing. Needs CA, CERTIFICATE and ENDPOINTS, which are paths, and SECONDS_EACH.
+source "$LIBRARY/api_server.sh"
 source "$LIBRARY/client_hosts.sh"
+source "$LIBRARY/static_pods.sh"
 
 print_text() { # WORD FILE
   local text
@@ -10,38 +12,37 @@ print_text() { # WORD FILE
   echo "$1 $text"
 }
 
-flag() { # NAME: its last value in the manifest
-  sed -n "s/^[^#]*--$1=\([^\"',[:space:]]*\).*/\1/p" "$manifest" | tail -n 1
+# The directories of the files, and the paths in the mounts of the pod.
+print_paths() {
+  local path
+  while read -r _ _ path; do echo "${path%/*}"; done <<<"$FILES"
+  grep -oE "(path|mountPath)\"?: *[\"']?/[^\"',}[:space:]]*" "$manifest" | sed 's,^[^/]*,,' || true
 }
 
-# The certificate of an API server does not have the address 127.0.0.1.
-ask_readyz() { # [OPTION...]
-  local address port
-  address=$(flag bind-address)
-  port=$(flag secure-port)
-  case "$address" in
-    "" | 0.0.0.0) address=127.0.0.1 ;;
-    ::) address="[::1]" ;;
-    *:*) address="[$address]" ;;
-  esac
-  curl --disable --silent --show-error --globoff --insecure --noproxy '*' \
-    --max-time "$SECONDS_EACH" "$@" "https://$address:${port:-6443}/readyz" 2>&1 || true
+print_real_paths() {
+  local paths real index
+  mapfile -t paths < <(print_paths)
+  mapfile -d '' real < <(readlink -zm "${paths[@]}")
+  for index in "${!real[@]}"; do echo "real ${paths[index]} ${real[index]//$'\n'/ }"; done
 }
 
 print_api_server() {
   local process answer
   print_text manifest "$manifest"
+  print_real_paths
   [[ "$manifest" == "$MANIFEST" ]] || echo "stopped yes"
   ! systemctl is-active --quiet kubelet || echo "kubelet yes"
   for process in $(api_servers); do
     echo "process $process $({ grep -az '^--etcd-' "/proc/$process/cmdline" || true; } | base64 -w 0)"
   done 2>/dev/null
   command -v curl >/dev/null || return 0
-  answer=$(ask_readyz)
+  answer=$(ask_api_server /readyz)
   if [[ "$answer" == *Unauthorized* ]]; then # with --anonymous-auth=false
-    answer=$(ask_readyz --cert "$(flag kubelet-client-certificate)" --key "$(flag kubelet-client-key)")
+    answer=$(ask_api_server /readyz \
+      --cert "$(flag kubelet-client-certificate)" --key "$(flag kubelet-client-key)")
   fi
   echo "readyz $(printf %s "${answer:0:8000}" | base64 -w 0)"
+  [[ "$answer" != ok ]] || echo "kubeadm_config $(ask_kubeadm_config --get | base64 -w 0)"
 }
 
 printf 'clock %(%s)T\n' -1
@@ -57,8 +58,7 @@ print_text record "$RECORDS/record.json"
 [[ ! -e "$PENDING/reload" ]] || echo "reload yes"
 print_text certificate "$CERTIFICATE"
 print_text endpoints "$ENDPOINTS"
-manifest=$MANIFEST
-[[ -f "$manifest" ]] || manifest=$STOPPED
+[[ -z "$MANIFEST" ]] || manifest_copies "$MANIFEST" | sed 's/^/copy /'
 if [[ -f "$manifest" ]]; then
   CA=$(flag etcd-cafile)
   print_api_server

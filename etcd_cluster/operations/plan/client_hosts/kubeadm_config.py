@@ -1,0 +1,180 @@
+"""Compares the ConfigMap kubeadm-config with what the API servers use. Pure.
+
+kubeadm writes their manifests again from it, in `upgrade` and in `join`.
+"""
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.plan.client_hosts.problems import ClientProblem
+from etcd_cluster.operations.plan.client_hosts.steps import UpdateClient, UpdateKubeadmConfig
+from etcd_cluster.operations.plan.client_hosts.updates import (
+    configured_urls,
+    endpoint_changes,
+    observed_pairs,
+    plan_updates,
+)
+from etcd_cluster.operations.plan.steps import Plan, Step
+from etcd_cluster.operations.state.adoption.stages import members_to_take_over
+from etcd_cluster.operations.state.client_hosts.endpoints import named_endpoints
+from etcd_cluster.operations.state.client_hosts.hosts import (
+    MANIFEST,
+    ClientTarget,
+    KubeadmConfig,
+    client_key,
+    has_other_paths,
+    uses_this_cluster,
+)
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, way
+from etcd_cluster.operations.state.observed import Observation
+
+
+@dataclass(frozen=True, kw_only=True)
+class ComparedConfig:
+    """The ConfigMap as one node has read it, and what that node needs in it."""
+
+    target: ClientTarget
+    config: KubeadmConfig
+    endpoints: tuple[str, ...]
+    paths: Mapping[str, str]
+    difference: str  # empty if it is current, or was not read
+    is_early: bool  # the node or the members must be changed first
+
+
+def compare_configs(seen: Observation, desired: Desired) -> list[ComparedConfig]:
+    """One for each Kubernetes cluster, and one for each client whose nodes all fail to read it.
+
+    Nodes can differ in paths and in DNS names. The ConfigMap is current if it is right for one.
+    """
+    nodes = sorted(_compare_on_nodes(seen, desired), key=_rank)
+    readers = {node.target.client.name for node in nodes if not node.config.problem}
+    chosen: dict[str, ComparedConfig] = {}
+    for node in nodes:
+        client = node.target.client.name
+        if not node.config.problem or client not in readers:
+            chosen.setdefault(node.config.uid or client, node)
+    return list(chosen.values())
+
+
+def _rank(node: ComparedConfig) -> tuple[bool, bool]:
+    return bool(node.difference), not node.target.client.update_kubeadm_config
+
+
+def _compare_on_nodes(seen: Observation, desired: Desired) -> Iterator[ComparedConfig]:
+    """Only nodes that use the files of this stack, or will after their step."""
+    urls = configured_urls(desired)
+    steps = plan_updates(seen, desired, urls).steps
+    restarting = {step.members[0] for step in steps if step.reload and not step.keeps_certificates}
+    for target, host in observed_pairs(seen, desired):
+        server = host.api_server
+        if server is None or server.config is None or kubeadm.OVERRIDES in server.flags:
+            continue
+        has_step = host.name in restarting
+        if not has_step and (has_other_paths(server) or not uses_this_cluster(host, desired)):
+            continue
+        endpoints = named_endpoints(urls, host.endpoints, seen, desired, adds_names=has_step)
+        yield ComparedConfig(
+            target=target,
+            config=server.config,
+            endpoints=endpoints,
+            paths=server.paths,
+            difference=_difference(server.config, endpoints, server.paths, seen, desired),
+            is_early=has_step or bool(members_to_take_over(seen, desired)),
+        )
+
+
+def _difference(
+    config: KubeadmConfig,
+    endpoints: Sequence[str],
+    paths: Mapping[str, str],
+    seen: Observation,
+    desired: Desired,
+) -> str:
+    if config.problem:
+        return ""
+    if config.is_local:
+        return "etcd.external in place of etcd.local"
+    parts = [key for flag, key in kubeadm.FILE_KEYS.items() if config.paths[flag] != paths[flag]]
+    if set(config.endpoints) != set(endpoints):
+        parts += endpoint_changes(config.endpoints, endpoints, seen, desired)
+    elif not set(config.http_endpoints).issubset(endpoints):
+        parts.append("httpEndpoints")
+    return ", ".join(parts)
+
+
+def plan_kubeadm_configs(seen: Observation, desired: Desired) -> Plan:
+    """The steps that follow those on the nodes."""
+    return tuple(
+        UpdateKubeadmConfig(
+            members=(node.target.name,), endpoints=node.endpoints, reason=node.difference
+        )
+        for node in compare_configs(seen, desired)
+        if node.difference and node.target.client.update_kubeadm_config
+    )
+
+
+def config_problem(node: ComparedConfig) -> ClientProblem | None:
+    """What a person must do for this ConfigMap, if anything."""
+    client = node.target.client
+    if client.update_kubeadm_config and node.config.problem:
+        words = f"this ConfigMap cannot be read on {node.target.host.name}: {node.config.problem}"
+        return ClientProblem(name=kubeadm.CONFIG_MAP, words=words, fix=config_fix(node.target))
+    if client.update_kubeadm_config or node.is_early or not node.difference:
+        return None
+    allow = ByHand(
+        task="allow_kubeadm_config",
+        words=f"write `update_kubeadm_config: true` into {client_key(client.name)}",
+    )
+    edit = ByHand(task="edit_kubeadm_config", words=_edit_text(node.endpoints, node.paths))
+    return ClientProblem(
+        name=kubeadm.CONFIG_MAP,
+        kind="by_hand",
+        words=f"this ConfigMap is outdated ({node.difference}), "
+        "and 'kubeadm upgrade' and 'kubeadm join' write manifests from it",
+        fix=(way(allow, UP), way(edit, when="you keep it current yourself")),
+    )
+
+
+def config_problems(seen: Observation, desired: Desired) -> list[ClientProblem]:
+    """The same for all of them."""
+    return list(filter(None, map(config_problem, compare_configs(seen, desired))))
+
+
+def config_fix(target: ClientTarget) -> Fix:
+    """The ways out if this node cannot read or write the ConfigMap."""
+    repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
+    remove = RemoveKey(key=client_key(target.client.name, "update_kubeadm_config"))
+    return way(repair, UP), way(remove, UP, when="you keep the ConfigMap current yourself")
+
+
+def config_map_reminders(done: Collection[Step], seen: Observation, desired: Desired) -> list[str]:
+    """What is left to do if these steps have changed the flags of an API server."""
+    updates = [step for step in done if isinstance(step, UpdateClient)]
+    changed = [step.members[0] for step in updates if MANIFEST in step.files]
+    return uncompared_reminders(changed, seen, desired)
+
+
+def uncompared_reminders(names: Collection[str], seen: Observation, desired: Desired) -> list[str]:
+    """What these API servers need in their ConfigMap, if it was not compared."""
+    compared = compare_configs(seen, desired)
+    readers = {node.target.client.name for node in compared if not node.config.problem}
+    reminders = {}
+    for target, host in observed_pairs(seen, desired):
+        if host.name in names and host.api_server and target.client.name not in readers:
+            reminders[target.client.name] = (
+                f"The ConfigMap {kubeadm.CONFIG_MAP} was not checked. Before the next "
+                "'kubeadm upgrade' or 'kubeadm join', "
+                f"{_edit_text(host.endpoints, host.api_server.flags).rstrip()}"
+            )
+    return list(reminders.values())
+
+
+def _edit_text(endpoints: Sequence[str], paths: Mapping[str, str]) -> str:
+    urls = ", ".join(f'"{url}"' for url in endpoints)  # an IPv6 address has brackets
+    files = [f"      {key}: {paths.get(flag, '')}\n" for flag, key in kubeadm.FILE_KEYS.items()]
+    return (
+        f"run:\n  {kubeadm.EDIT_CONFIG_MAP}\nand replace `etcd` in ClusterConfiguration by:\n"
+        f"  etcd:\n    external:\n      endpoints: [{urls}]\n{''.join(files)}"
+    )
