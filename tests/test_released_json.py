@@ -32,15 +32,15 @@ RELEASED_MODELS = {
         "observe": "etcd_cluster.operations.state.observed:Observation",
         "status": "etcd_cluster.operations.commands.status:Status",
         "preflight": "etcd_cluster.operations.preflight.finding:Finding",
-        "backups": "etcd_cluster.operations.state.backups.reports:Backup",
-        "drill": "etcd_cluster.operations.state.backups.reports:Drill",
+        "backups": "etcd_cluster.operations.state.backups:Backup",
+        "drill": "etcd_cluster.operations.state.backups:Drill",
     },
     released.THIRD: {
         "observe": "etcd_cluster.operations.state.observed:Observation",
         "status": "etcd_cluster.operations.commands.status.model:ClusterStatus",
         "preflight": "etcd_cluster.operations.preflight.finding:Finding",
-        "backups": "etcd_cluster.operations.state.backups.reports:Backup",
-        "drill": "etcd_cluster.operations.state.backups.reports:Drill",
+        "backups": "etcd_cluster.operations.state.backups:Backup",
+        "drill": "etcd_cluster.operations.state.backups:Drill",
     },
 }
 PRINT_SCHEMAS = """
