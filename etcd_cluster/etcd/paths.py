@@ -20,7 +20,6 @@ INSTALLED = ROOT / "installed"  # the other files that `install` has written, on
 IDENTITY = ROOT / "identity.json"  # cluster ID, member ID, token: written when first healthy
 # The `initial-*` settings: written by operations, never part of the settings' digest.
 INITIAL = ROOT / "initial.yml"
-FIREWALL = ROOT / "firewall.nft"  # written by operations, as is `endpoints` in the same directory
 
 CONFIG_FILE = CFG / "etcd.yml"
 UNIT = PurePosixPath("/etc/systemd/system/etcd.service")

@@ -18,10 +18,13 @@ from etcd_cluster.operations.state.member_list import listed_entry
 from etcd_cluster.operations.state.observed import BrokenLink, Observation
 
 Route = tuple[str, str]  # from the first member to the second
+FRESH_SECONDS = 2.0  # for which links that have all worked are not tried again
 
 
 async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
     """The observation with the links that have failed twice, while their members ran."""
+    if seen.links_worked_at is not None and hosts.clock() < seen.links_worked_at + FRESH_SECONDS:
+        return seen
     everyone, desired = await _with_departed_voters(seen, desired, hosts)
     routes = _expected_routes(everyone, desired)
     failed = await _failed_routes(routes, desired, hosts, handshake=True)
@@ -35,6 +38,13 @@ async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Obser
         for source, target in sorted(failed)
     )
     return copy_with(seen, broken_links=links)
+
+
+async def do_all_links_work(seen: Observation, desired: Desired, hosts: Hosts) -> bool:
+    """Whether every link works at the first try, which takes at most about a second."""
+    everyone, desired = await _with_departed_voters(seen, desired, hosts)
+    routes = _expected_routes(everyone, desired)
+    return not await _failed_routes(routes, desired, hosts, handshake=True)
 
 
 async def _with_departed_voters(

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.links import do_all_links_work
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits, LimitName
@@ -43,13 +44,15 @@ async def wait_healthy(
     *,
     stable_seconds: float = STABLE_SECONDS,
     first: Observation | None = None,
+    tries_links: bool = False,
 ) -> Observation:
     """The last observation, when the cluster has passed two health checks this far apart.
 
     Raises NotHealthyError otherwise. `first` is an observation that was just made. The first
-    check uses it.
+    check uses it. With `tries_links`, the pause between the checks does that for the next plan.
     """
     observations: list[Observation] = []
+    links_worked_at: float | None = None
 
     async def check() -> tuple[HealthIssue, ...]:
         previous = observations[-1] if observations else None
@@ -57,8 +60,13 @@ async def wait_healthy(
         observations.append(seen)
         return judge(seen, desired) or disagreements(seen, previous, desired)
 
-    await wait_until(check, hosts, desired.limits, limit, stable_seconds)
-    return observations[-1]
+    async def try_links() -> None:
+        nonlocal links_worked_at
+        have_worked = tries_links and await do_all_links_work(observations[-1], desired, hosts)
+        links_worked_at = hosts.clock() if have_worked else None
+
+    await wait_until(check, hosts, desired.limits, limit, stable_seconds, in_pause=try_links)
+    return copy_with(observations[-1], links_worked_at=links_worked_at)
 
 
 async def wait_for_reachable(
@@ -77,11 +85,12 @@ async def wait_until(
     stable_seconds: float = STABLE_SECONDS,
     *,
     limit_per_issue: bool = False,
+    in_pause: Callable[[], Awaitable[None]] | None = None,
 ) -> None:
     """Returns when all checks within `stable_seconds` have passed; NotHealthyError otherwise.
 
     The limit is for the whole wait. With `limit_per_issue` it starts again whenever the issues
-    change.
+    change. `in_pause` runs after the first check that passes.
     """
     began = hosts.clock()
     passing_since: float | None = None
@@ -95,6 +104,8 @@ async def wait_until(
         if not issues:
             if passing_since is None:
                 passing_since = now
+                if in_pause:
+                    await in_pause()
             elif now - passing_since >= stable_seconds:
                 return
             await hosts.sleep(max(passing_since + stable_seconds - hosts.clock(), 0.01))

@@ -286,8 +286,9 @@ class Observation(Record):
     authentication: ObservedAccounts | None = Field(default=None, exclude_if=_is_none)
     # Only if a plan needs them: no health check waits for a client.
     client_hosts: tuple[ObservedClientHost, ...] = Field(default=(), exclude_if=not_)
-    # Only if a plan needs them: no health check tries the links.
+    # Only if a plan needs them: no health check judges the links.
     broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
+    links_worked_at: float | None = Field(default=None, exclude=True)  # by `Hosts.clock`
     # The hosts of `Desired.departed`. No health check reads them either.
     departed: "Observation | None" = Field(default=None, exclude_if=_is_none)
 

@@ -112,3 +112,27 @@ def test_the_links_of_a_removed_member_do_not_block_the_next_removal():
     place = maintained(5, cut_routes={("m4", "m1")})
     shrink(place, 3)
     assert place.voters() == ["m1", "m2", "m3"]
+
+
+def test_a_link_that_breaks_with_a_restart_stops_the_rollout(monkeypatch):
+    place = maintained()
+    run_script = place.run
+
+    async def breaks(name, script, seconds=None):
+        if script.name == "switch_file_set":
+            place.cut_routes.add(("m2", "m1"))
+        return await run_script(name, script, seconds)
+
+    monkeypatch.setattr(place, "run", breaks)
+    with pytest.raises(RefusalError, match="m2 cannot connect to m1"):
+        roll_out(place)
+    assert len(place.ran("switch_file_set")) == 1
+
+
+def test_links_that_worked_in_the_pause_of_a_health_check_count_only_for_a_moment():
+    place = maintained()
+    seen = asyncio.run(wait_healthy(place.wanted, place, "step", tries_links=True))
+    place.cut_routes.add(("m3", "m2"))
+    assert not asyncio.run(with_links(seen, place.wanted, place)).broken_links
+    asyncio.run(place.sleep(1.5))
+    assert asyncio.run(with_links(seen, place.wanted, place)).broken_links

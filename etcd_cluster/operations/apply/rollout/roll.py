@@ -53,8 +53,9 @@ async def roll_member(
     if name not in unhealthy:
         host = await _record_running_file_set(host, hosts)
     await hosts.run(name, switch_script(desired, name, restarted=step.restarted))
+    judge = partial(_issues_after_switch, target)
     try:
-        healthy = await wait_healthy(checked, hosts, "step", partial(_issues_after_switch, target))
+        healthy = await wait_healthy(checked, hosts, "step", judge, tries_links=checked == desired)
     except NotHealthyError as error:
         if (host.last_good or host.current) == target.revision.id:
             raise
