@@ -25,7 +25,18 @@ MEMBERS = 3
 PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
 LONGEST = {
     f"test_{name}"
-    for name in ("adoption", "backups", "everyday", "killed", "ladder", "members", "released", "repairs", "restore")
+    for name in (
+        "adoption",
+        "backups",
+        "everyday",
+        "killed",
+        "kubernetes_page",
+        "ladder",
+        "members",
+        "released",
+        "repairs",
+        "restore",
+    )
 }
 
 

@@ -1,6 +1,7 @@
 """Real control plane nodes on container machines: kubeadm, the kubelet, containerd and runc. See docs/lab.md."""
 
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -24,6 +25,10 @@ API_SERVER = f"{MANIFESTS}/kube-apiserver.yaml"
 
 def address(machines: Machines, node: str) -> str:
     return next(machine["address"] for machine in machines.machines if machine["name"] == node)
+
+
+def endpoints(machines: Machines, *members: str) -> list[str]:
+    return [f"https://{address(machines, member)}:2379" for member in members]
 
 
 def logins(machines: Machines, *nodes: str) -> dict[str, dict[str, str]]:
@@ -97,6 +102,13 @@ def config_maps(machines: Machines, node: str) -> set[str]:
 
 def manifest(machines: Machines, node: str) -> str:
     return machines.run(node, f"cat {API_SERVER}")
+
+
+def etcd_of_manifest(machines: Machines, node: str) -> dict[str, Any]:
+    """The flags of the API server, in the form of the key `etcd` in ClusterConfiguration."""
+    flags = dict(re.findall(r"--etcd-(\w+)=(\S+)", manifest(machines, node)))
+    files = {f"{kind}File": flags[f"{kind}file"] for kind in ("ca", "cert", "key")}
+    return {"external": {"endpoints": flags["servers"].split(","), **files}}
 
 
 def process(machines: Machines, node: str) -> str:
