@@ -7,7 +7,7 @@ Each command gets only the fields that it needs, so that other changes do not ru
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, fields, replace
+from dataclasses import Field, dataclass, fields, replace
 from typing import Any, Literal
 
 import pulumi
@@ -30,42 +30,29 @@ class InputRecord:
 
     def as_dict(self) -> dict[str, Any]:
         """The keys that are written. Their values can be Outputs."""
-        written = {}
-        for field in fields(self):
-            value = getattr(self, field.name)
-            is_left_out = value is None and field.default is None
-            if not is_left_out:
-                written[field.name] = _json_value(value)
-        return written
+        return _written_keys(self, fields(self))
+
+
+def _written_keys(record: object, known_fields: Sequence[Field[Any]]) -> dict[str, Any]:
+    written = {}
+    for field in known_fields:
+        value = getattr(record, field.name)
+        is_left_out = value is None and field.default is None
+        if not is_left_out:
+            written[field.name] = _json_value(value)
+    return written
 
 
 def _json_value(value: object) -> object:
     if isinstance(value, InputRecord):
         return value.as_dict()
+    if isinstance(value, SshLogin):  # an SshTarget has more fields, which are not written
+        return _written_keys(value, fields(SshLogin))
     if isinstance(value, Rotation):
         return value.model_dump(mode="json")
     if isinstance(value, list | tuple):
         return [_json_value(item) for item in value]
     return value
-
-
-@dataclass(frozen=True, kw_only=True)
-class AccessInput(InputRecord):
-    """Becomes an `SshAccess`."""
-
-    address: pulumi.Input[str]
-    port: int
-    user: str
-    host_key: pulumi.Input[str]
-    private_key: pulumi.Input[str] | None
-    jump: "AccessInput | None" = None
-    key_name: str | None = None
-    identity_file: str | None = None
-    agent: str | None = None
-    proxy_command: str | None = None
-    has_own_proxy: bool | None = None
-    sudo_password: pulumi.Input[str] | None = None
-    password_name: str | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -84,7 +71,7 @@ class MemberInput(InputRecord):
 
     name: str
     address: pulumi.Input[str]
-    host: AccessInput
+    host: SshLogin
     host_identity: pulumi.Input[str]
     data_volume: bool
     revision: RevisionInput | None = None
@@ -115,7 +102,7 @@ class ClientHostInput(InputRecord):
     """Becomes a `DesiredClientHost`."""
 
     name: str
-    login: AccessInput
+    login: SshLogin
     patience: float | None = None
 
 
@@ -287,16 +274,10 @@ def member_input(host: SshTarget) -> MemberInput:
     return MemberInput(
         name=host.name,
         address=host.address if host.member_address is None else host.member_address,
-        host=access_input(host),
+        host=host,
         host_identity=host.identity,
         data_volume=bool(host.data_device),
     )
-
-
-def access_input(login: SshLogin) -> AccessInput:
-    """The login, with its jump hosts."""
-    values = {field.name: getattr(login, field.name) for field in fields(SshLogin)}
-    return replace(AccessInput(**values), jump=access_input(login.jump) if login.jump else None)
 
 
 async def resolve_member(host: SshTarget) -> DesiredMember | None:

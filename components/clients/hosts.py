@@ -12,8 +12,6 @@ from etcd_cluster.components.operation_input import (
     ClientHostInput,
     ClientHostsInput,
     ClientInput,
-    access_input,
-    member_input,
 )
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.memory import Memory
@@ -67,10 +65,10 @@ def _host_input(
 
     host = declared(late.spec)
     if host.address is None:
-        return ClientHostInput(name=name, login=member_input(members[name]).host)
+        return ClientHostInput(name=name, login=members[name])
     place = ("clients", client, "hosts", name)
     address = late.value(lambda known: str(declared(known).address), (*place, "address"))
-    login = access_input(host_login(late, place, declared, address=address))
+    login = host_login(late, place, declared, address=address)
     patience = late.spec.limits.boot if late.is_late(place) else None
     return ClientHostInput(name=name, login=login, patience=patience)
 

@@ -10,13 +10,17 @@ SECONDS_PER_DIAL = 5  # each later attempt
 
 @dataclass(frozen=True, kw_only=True)
 class SshLogin:
-    """The login to a host or a jump host. It has the fields of an `SshAccess`."""
+    """The login to a host or a jump host.
+
+    It becomes an `SshAccess`. Stacks have recorded its fields, by the rules of
+    components/operation_input.py.
+    """
 
     address: pulumi.Input[str]  # for SSH
+    port: int = 22
     user: str
     host_key: pulumi.Input[str]  # in OpenSSH format; it is pinned, so no other key is accepted
-    port: int = 22
-    private_key: pulumi.Input[str] | None = None  # None: the SSH agent provides the key
+    private_key: pulumi.Input[str] | None  # None, which is written too: the SSH agent has the key
     jump: "SshLogin | None" = None
     key_name: str | None = None
     identity_file: str | None = None

@@ -17,7 +17,13 @@ from etcd_cluster.remote.shell_input import shell_input
 from tests.components import stacks
 
 HOST = SshTarget(
-    name="m1", address="192.0.2.1", user="root", host_key="key", identity="machine", data_identity="machine"
+    name="m1",
+    address="192.0.2.1",
+    user="root",
+    host_key="key",
+    private_key=None,
+    identity="machine",
+    data_identity="machine",
 )
 RELEASE, SETTINGS = "/opt/etcd/releases/3.6.16-0c5e1f2a", "/opt/etcd/settings/00000000000000aa"
 CREDENTIALS = "/opt/etcd/credentials/00000000000000bb"
