@@ -1,6 +1,6 @@
 """The layout of a bbolt database, which is the same from etcd 3.5 to 3.7.
 
-snapshot.py and pages.py read it, and say why they do not ask etcdutl.
+contents.py and pages.py read it, and say why they do not ask etcdutl.
 """
 
 import struct

@@ -16,7 +16,7 @@ import base64
 import struct
 from collections import defaultdict
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from etcd_cluster.etcd.versions import minor_version
@@ -105,15 +105,11 @@ class _Database:
         corrupt = any(alarm.numbers[ALARM_TYPE] == CORRUPT for alarm in alarms)
         data_minor = minor_version(version.data.decode()) if version else ""
         size = meta.page_count * meta.page_size
+        contents = SnapshotContents(minor=data_minor, corrupt=corrupt, size=size)
         if switch is None or switch.data != b"\x01":
-            return SnapshotContents(minor=data_minor, corrupt=corrupt, size=size)
-        return SnapshotContents(
-            minor=data_minor,
-            accounts=await self._read_accounts(),
-            auth_switch=switch.offset,
-            corrupt=corrupt,
-            size=size,
-        )
+            return contents
+        accounts = await self._read_accounts()
+        return replace(contents, accounts=accounts, auth_switch=switch.offset)
 
     async def _read_accounts(self) -> Accounts:
         stored_users = await self._read_bucket(b"authUsers")

@@ -51,13 +51,7 @@ class RestoreRecord(Record):
 
     @classmethod
     def read(
-        cls,
-        prepared: str,
-        begun: str,
-        *,
-        beside: bool,
-        undo: str = "",
-        former_data_lost: bool = False,
+        cls, prepared: str, begun: str, *, beside: bool, undo: str, former_data_lost: bool
     ) -> Self | None:
         """The record of the host; None if it has none.
 

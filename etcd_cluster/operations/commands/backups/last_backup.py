@@ -35,7 +35,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.roster import read_roster
-from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Backup
+from etcd_cluster.operations.state.backups.reports import Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Way, way
 from etcd_cluster.operations.state.observed import Observation
@@ -59,7 +59,7 @@ class LastBackupOptions(CommandOptions):
         parser.add_argument("--required", action="store_true", help="fail if no member answers")
 
 
-async def save_last_backup(desired: Desired, hosts: Hosts, *, required: bool) -> None:
+async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Puts a snapshot into `.recovery`, and a backup into the store.
 
     RefusalError if data would be lost without need. It never restarts a member: without quorum, a
@@ -70,13 +70,13 @@ async def save_last_backup(desired: Desired, hosts: Hosts, *, required: bool) ->
     # An unreachable host may make backups, unless a member answers whose host makes none: then the
     # key was removed.
     if not members_with_backups(seen) and (names or not seen.unreachable):
-        return
+        return NO_RESULT
     folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
     stem = f"{folder / desired.cluster}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
     saved, problems = await _save_copies(Path(f"{stem}.db"), names, desired, seen, hosts)
     if not saved:
         problems = [f"{desired.cluster} has no last backup: {'; '.join(problems)}"]
-        if (names or required) and not _is_waived():
+        if (names or options.required) and not _is_waived():
             raise RefusalError(problems[0], _repair_way(names, seen, desired), _waiver_way())
     try:
         saved.append(_save_page(Path(f"{stem}.md"), desired))
@@ -87,6 +87,7 @@ async def save_last_backup(desired: Desired, hosts: Hosts, *, required: bool) ->
         warn(summary)
     else:
         inform(summary)
+    return NO_RESULT
 
 
 def snapshot_members(seen: Observation, desired: Desired) -> list[str]:
@@ -147,7 +148,7 @@ async def _save_in_store(names: list[str], seen: Observation, hosts: Hosts) -> s
     if result.code:
         raise OperationError(f"{problem}: {name}: {result.cause}")
     backup = Backup.model_validate_json(result.output)
-    return f"the backup store has the last backup: {backup.id[:SHORT_ID_LENGTH]}"
+    return f"the backup store has the last backup: {backup.short_id}"
 
 
 def _save_page(path: Path, desired: Desired) -> str:
@@ -178,11 +179,6 @@ def _waiver_way() -> Way:
     return way(WAIVE, AGAIN, when=when, note=note, loses_data=True)
 
 
-async def _save_data(options: LastBackupOptions, desired: Desired, hosts: Hosts) -> Answer:
-    await save_last_backup(desired, hosts, required=options.required)
-    return NO_RESULT
-
-
 COMMAND = Subcommand(
     name="last-backup",
     group=CommandGroup.PULUMI,
@@ -190,7 +186,7 @@ COMMAND = Subcommand(
     example="--required --stack production",
     options=LastBackupOptions,
     action=OnHosts(
-        _save_data,
+        save_last_backup,
         waits_for_boot=True,
         runs_on_delete=True,
         # An interrupted run may have recorded more members, which never ran.

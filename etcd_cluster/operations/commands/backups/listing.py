@@ -19,7 +19,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.backups.history import own_cluster_ids, split_backups
+from etcd_cluster.operations.state.backups.history import split_backups
 from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Backup, Drill
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
@@ -36,7 +36,7 @@ async def list_backups(options: CommandOptions, desired: Desired, hosts: Hosts) 
     """All backups, as a table or as JSON."""
     seen, names = await observe_with_backups(desired, hosts)
     backups = await stored_backups(names, hosts)
-    histories = split_backups(backups, own_cluster_ids(seen, desired))
+    histories = split_backups(backups, seen, desired)
     if options.json:
         entries = [
             {**_backup_json(backup, seen), "own": backup.cluster_id not in histories.others}
@@ -75,7 +75,7 @@ def _backup_json(backup: Backup, seen: Observation) -> dict[str, Any]:
 def _backup_row(backup: Backup, seen: Observation) -> tuple[str, ...]:
     drill = _last_drill(backup, seen)
     return (
-        backup.id[:SHORT_ID_LENGTH],
+        backup.short_id,
         _age_text(backup.time, seen),
         f"{backup.time:%Y-%m-%d %H:%M}",
         size_text(backup.size),
@@ -91,7 +91,7 @@ def _last_drill(backup: Backup, seen: Observation) -> Drill | None:
     drills = []
     for host in seen.hosts:
         drill = host.backups.drill if host.backups else None
-        if drill and drill.id[:SHORT_ID_LENGTH] == backup.id[:SHORT_ID_LENGTH]:
+        if drill and drill.id[:SHORT_ID_LENGTH] == backup.short_id:
             drills.append(drill)
     return max(drills, key=lambda drill: drill.time, default=None)
 

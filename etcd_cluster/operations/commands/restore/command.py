@@ -21,7 +21,7 @@ from etcd_cluster.operations.commands.restore.consent import (
 from etcd_cluster.operations.commands.restore.finish import (
     PreparedRestore,
     begin_restore,
-    continue_restore,
+    finish_restore,
 )
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
 from etcd_cluster.operations.commands.restore.prepare import (
@@ -119,7 +119,7 @@ async def _restore_until_question(
             f"a restore of {desired.cluster} from {begun.source} is not finished. Continuing it"
         )
         restored = await choose_file_sets(options, taking_part, seen, begun.minor, hosts)
-        return await continue_restore(options, taking_part, restored, reinstalled, hosts)
+        return await finish_restore(options, taking_part, restored, reinstalled, hosts)
     if not options.yes and is_unattended():
         raise no_terminal_refusal()
     still_lost = tuple(name for name in options.lost if name not in reinstalled)

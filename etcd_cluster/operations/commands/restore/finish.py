@@ -62,25 +62,43 @@ async def begin_restore(options: RestoreOptions, prepared: PreparedRestore, host
             return refusal("another run changed the cluster in the meantime.", way(AGAIN))
         return plan_restore(seen, desired, prepared.proposal.snapshot)
 
-    result = await _finish_restore(
-        plan_steps, prepared.desired, prepared.restored, prepared.proposal.reinstalled, hosts
+    reinstalled = prepared.proposal.reinstalled
+    return await finish_restore(
+        options, prepared.desired, prepared.restored, reinstalled, hosts, planner=plan_steps
     )
-    return _result_answer(options, result, str(result))
 
 
-async def continue_restore(
+async def finish_restore(
     options: RestoreOptions,
     desired: Desired,
     restored: Desired,
     reinstalled: tuple[str, ...],
     hosts: Hosts,
+    *,
+    planner: Planner = plan_restore,
 ) -> Answer:
-    """Does the rest of a restore that an earlier run has begun."""
+    """Does all steps that are left, also those of a restore that an earlier run has begun.
+
+    `restored` is `desired` with the file sets that the members start with.
+    """
 
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-        return plan_restore(seen, desired, None)
+        return with_api_server_steps(planner(seen, desired), seen, desired)
 
-    result = await _finish_restore(plan_steps, desired, restored, reinstalled, hosts)
+    done: list[Step] = []
+    try:
+        seen = await follow_plan(plan_steps, restored, hosts, done, reads_accounts=True)
+    except (NotHealthyError, ScriptError) as error:
+        seen = await observe(restored, hosts)
+        if begun_restore(seen) is None:
+            raise
+        raise _unfinished_error(error, seen, desired, restored) from None
+    await _test_as_client(seen, desired, hosts)
+    result = restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
+    clients = await finish_clients(
+        done, seen, with_only_endpoints(desired), hosts, is_restored=True
+    )
+    result = replace(result, clients=clients)
     return _result_answer(options, result, str(result))
 
 
@@ -107,34 +125,6 @@ def untried_members(seen: Observation, restored: Desired) -> tuple[str, ...]:
         for target in restored.members
         if seen[target.name].last_good != target.revision.id
     )
-
-
-async def _finish_restore(
-    planner: Planner,
-    desired: Desired,
-    restored: Desired,
-    reinstalled: tuple[str, ...],
-    hosts: Hosts,
-) -> RestoreResult:
-    """`restored` is `desired` with the file sets that the members start with."""
-
-    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-        return with_api_server_steps(planner(seen, desired), seen, desired)
-
-    done: list[Step] = []
-    try:
-        seen = await follow_plan(plan_steps, restored, hosts, done, reads_accounts=True)
-    except (NotHealthyError, ScriptError) as error:
-        seen = await observe(restored, hosts)
-        if begun_restore(seen) is None:
-            raise
-        raise _unfinished_error(error, seen, desired, restored) from None
-    await _test_as_client(seen, desired, hosts)
-    result = restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
-    clients = await finish_clients(
-        done, seen, with_only_endpoints(desired), hosts, is_restored=True
-    )
-    return replace(result, clients=clients)
 
 
 def _is_outdated(prepared: PreparedRestore, seen: Observation) -> bool:

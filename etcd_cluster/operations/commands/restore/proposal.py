@@ -7,7 +7,7 @@ from etcd_cluster.operations.commands.restore.client_hosts import OTHER_COMPONEN
 from etcd_cluster.operations.commands.restore.result import PREVIOUS_DATA, RESTART_KUBERNETES
 from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.operations.plan.restore.steps import Snapshot
-from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Backup
+from etcd_cluster.operations.state.backups.reports import Backup
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -227,9 +227,9 @@ class Proposal:
 
 
 def _backup_name(backup: Backup) -> str:
-    return f"backup {backup.id[:SHORT_ID_LENGTH]} of {backup.time:%Y-%m-%d %H:%M} UTC"
+    return f"backup {backup.short_id} of {backup.time:%Y-%m-%d %H:%M} UTC"
 
 
 def _how_to_use(backup: Backup) -> str:
-    short_id = backup.id[:SHORT_ID_LENGTH]
+    short_id = backup.short_id
     return f"To use {short_id}, do not continue, and run the command with --from {short_id}."

@@ -105,12 +105,10 @@ def restore_result(
     reinstalled: tuple[str, ...] = (),
 ) -> RestoreResult:
     """The result that this observation shows."""
-    identities = seen.identities.values()
-    [token] = {identity.token for identity in identities}
+    [token] = {identity.token for identity in seen.identities.values()}
     lost: set[str] = set()
-    for identity in identities:
-        if identity.origin:
-            lost.update(identity.origin.lost)
+    for origin in seen.origins:
+        lost.update(origin.lost)
     return RestoreResult(
         cluster=desired.cluster,
         cluster_id=seen.cluster_ids[0],

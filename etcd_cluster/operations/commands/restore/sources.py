@@ -33,11 +33,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.accounts import UNLOCK, is_denial
-from etcd_cluster.operations.state.backups.history import (
-    BackupHistories,
-    own_cluster_ids,
-    split_backups,
-)
+from etcd_cluster.operations.state.backups.history import BackupHistories, split_backups
 from etcd_cluster.operations.state.backups.reports import CLOCK_TOLERANCE, SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, OnHost, Way, way
@@ -146,14 +142,13 @@ async def _from_store(
         other_ways = _ways_without_store(seen, "the store cannot be repaired")
         record_login = [RECORD_LOGIN] if is_in_program(desired) and not seen.has_quorum else []
         raise OperationError(f"{error.problem}\n", *record_login, *error.fix, *other_ways) from None
-    histories = split_backups(backups, own_cluster_ids(seen, desired))
+    histories = split_backups(backups, seen, desired)
     if typed == LATEST:
         backup = _latest_backup(histories, desired, seen)
     else:
         backup = _backup_by_id(typed, backups, desired)
-    short_id = backup.id[:SHORT_ID_LENGTH]
     return SnapshotSource(
-        words=f"backup {short_id}, which {backup.member} made at {_time_text(backup.time)}",
+        words=f"backup {backup.short_id}, which {backup.member} made at {_time_text(backup.time)}",
         sha256=backup.sha256,
         revision=backup.revision or 0,
         newest=max(other.revision or 0 for other in backups),
@@ -199,7 +194,7 @@ def _latest_backup(histories: BackupHistories, desired: Desired, seen: Observati
         )
     backup = backups[0]
     if backup.time.timestamp() > seen.clock + CLOCK_TOLERANCE.total_seconds():
-        short_id = backup.id[:SHORT_ID_LENGTH]
+        short_id = backup.short_id
         raise RefusalError(
             f"the newest backup, {short_id}, has a time in the future: {_time_text(backup.time)}. "
             "A clock was wrong, so another backup can be newer.",
@@ -210,7 +205,7 @@ def _latest_backup(histories: BackupHistories, desired: Desired, seen: Observati
 
 def _choose_cluster_way(newest: Backup) -> Way:
     return way(
-        Again(add=("--from", newest.id[:SHORT_ID_LENGTH])),
+        Again(add=("--from", newest.short_id)),
         when=f"you want the data of cluster {newest.cluster_id}",
         note=f"{newest.member} made this backup at {_time_text(newest.time)}, "
         f"at revision {newest.revision}.",

@@ -3,7 +3,7 @@
 A second stack can have the same name, store and password. Only the ID of its cluster differs.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.operations.state.backups.reports import Backup
@@ -51,13 +51,12 @@ def recorded_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]
     return tuple(sorted(cluster_ids - {""}))
 
 
-def own_cluster_ids(seen: Observation, desired: Desired) -> set[str]:
-    """The same, and the ID after a restore by hand, which no host may have recorded yet."""
-    return {*recorded_cluster_ids(seen, desired), *seen.cluster_ids, desired.restored_cluster}
-
-
-def split_backups(backups: Sequence[Backup], own_ids: Collection[str]) -> BackupHistories:
-    """The backups of these clusters, and those of each other one."""
+def split_backups(
+    backups: Sequence[Backup], seen: Observation, desired: Desired
+) -> BackupHistories:
+    """The backups of this cluster, and those of each other one."""
+    # No host may have recorded the ID after a restore by hand yet.
+    own_ids = {*recorded_cluster_ids(seen, desired), *seen.cluster_ids, desired.restored_cluster}
     own = []
     others: dict[str, list[Backup]] = {}
     for backup in backups:

@@ -53,6 +53,11 @@ class Backup(HostReport):
     order: AwareDatetime | None = None
 
     @property
+    def short_id(self) -> str:
+        """The ID that people see and type."""
+        return self.id[:SHORT_ID_LENGTH]
+
+    @property
     def rank(self) -> datetime:
         """Greater for a backup that was made later, also if a clock was wrong."""
         return self.order or self.time
@@ -65,9 +70,8 @@ class BackupAttempt(HostReport):
     ended: Literal["done", "skipped", "failed"]
     reason: str = ""
     newest: Backup | None = None  # in the store; other members may have made it
-    awaits_restore: bool = (
-        False  # the cluster is empty, and the store has backups of a previous one
-    )
+    # The cluster is empty, and the store has backups of a previous one.
+    awaits_restore: bool = False
 
     @property
     def has_problem(self) -> bool:

@@ -18,6 +18,7 @@ from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.backups.reports import HostBackups
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.commands.backup_hosts import NEW, connections
+from tests.operations.commands.calls import options_of
 from tests.operations.drawn import confirmed
 from tests.snapshots import DAMAGES, Damage, snapshot_file
 
@@ -53,8 +54,9 @@ def end(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[Path]]:
             return seen
 
         async def use() -> None:
+            options = options_of("last-backup", *(["--required"] if required else []))
             async with connections() as hosts:
-                await last_backup.save_last_backup(WANTED, hosts, required=required)
+                await last_backup.save_last_backup(options, WANTED, hosts)
 
         monkeypatch.setattr(last_backup, "observe", observe)
         asyncio.run(use())
