@@ -155,6 +155,9 @@ class ClientShell:
         lines += ["pending yes"] * (node.former is not None) + ["reload yes"] * node.needs_reload
         if node.manifest:
             answer = "ok" if works(self.world, node) else "[-]etcd failed"
+            if answer == "ok" and node.slow_answers:
+                node.slow_answers -= 1
+                answer = "[-]informer-sync failed"
             lines += [f"manifest {_encoded(node.manifest)}", "kubelet yes", f"readyz {_encoded(answer)}"]
             flags = "\0".join(word for word in node.manifest.split() if word.startswith("--"))
             lines.append("stopped yes" if node.is_stopped else f"process {node.process} {_encoded(flags)}")

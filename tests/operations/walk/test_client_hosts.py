@@ -407,6 +407,14 @@ def test_a_restore_gives_the_config_map_of_the_snapshot_the_members_that_are_lef
     assert members_in(world, kubeadm_config(world)) == ("m1", "m2", "m4")
 
 
+def test_the_run_that_starts_the_api_servers_after_a_restore_also_updates_the_config_map() -> None:
+    world = with_snapshot_before_m4()
+    for node in (world.nodes["cp1"], world.nodes["cp2"]):
+        node.is_stopped, node.loaded, node.slow_answers = True, None, 1
+    up(world)
+    assert "m4" in members_in(world, kubeadm_config(world))
+
+
 def test_without_the_key_each_command_prints_the_lines_and_none_writes_the_config_map() -> None:
     world = cluster(clients=CLIENT_HOSTS, update_kubeadm_config=False)
     before = kubeadm_config(world)
@@ -442,15 +450,19 @@ def test_the_config_map_follows_also_if_the_last_api_server_cannot_restart() -> 
     assert members_in(world, kubeadm_config(world)) == ("m2", "m3")
 
 
-def test_before_an_adoption_no_client_is_said_to_use_another_etcd_and_after_it_etcd_is_external() -> None:
+def test_before_an_adoption_no_client_is_said_to_use_another_etcd_and_after_it_etcd_is_external(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     world = with_clients()
+    warned: list[str] = []
+    monkeypatch.setattr("pulumi.log.warn", warned.append)
     write_kubeadm_config(world, "etcd:\n  local: {}\n")
     cluster_id = world.stack.cluster_id
     lose_state(world)
-    refused = command(world, *UP)
-    assert "another etcd" not in refused.progress + refused.words
+    assert command(world, *UP).code == 3
     configure(world, adopt=cluster_id)
     up(world)
+    assert "another etcd" not in str(warned)
     assert "local" not in kubeadm_config(world)
     assert members_in(world, kubeadm_config(world)) == ("m1", "m2", "m3")
 

@@ -135,6 +135,7 @@ class Node:
     power: str = "on"  # or "silent", or "lost"
     files: dict[str, str] = field(default_factory=dict)
     manifest: str = ""
+    slow_answers: int = 0  # so often, /readyz of a working API server still fails
     has_copy: bool = False  # of its manifest, beside it
     pki: str = "/etc/kubernetes/pki"  # where that path leads
     is_stopped: bool = False  # its manifest is moved away
