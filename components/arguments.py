@@ -245,13 +245,13 @@ class ClientArgs(TypedDict, total=False):
     gateway: bool
     password: Input[str]
     hosts: Mapping[str, ClientHostArgs]
+    update_kubeadm_config: bool
     directory: str
     owner: str
     reload: str
     check: str
     timeout: Duration
     switch_to: str
-    update_kubeadm_config: bool
 
 
 class LimitsArgs(TypedDict, total=False):
@@ -343,6 +343,7 @@ class OptionalArgs(TypedDict, total=False):
     defrag: bool
     restored_cluster: str | None
     adopt: str | None
+    adopt_without: Sequence[str]
     adopted_certificates: Literal["keep", "replace"]
     allow: Sequence[Literal["even_size", "many_members", "large_quota", "small_memory"]]
 

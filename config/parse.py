@@ -142,6 +142,7 @@ def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
         pause_after=configuration.pause_after,
         restored_cluster=configuration.restored_cluster,
         adopt=configuration.adopt,
+        adopt_without=configuration.adopt_without,
         adopted_certificates=configuration.adopted_certificates,
         preflight=configuration.preflight,
         promotion=configuration.promotion,

@@ -23,6 +23,7 @@ from etcd_cluster.config.types import (
     Label,
     Port,
     ServerName,
+    Text,
 )
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.settings import Settings
@@ -183,6 +184,13 @@ class Configuration(Strict):
         "instead of bootstrapping one ([adoption.md](adoption.md)). "
         "`pulumi preview` prints the line. It adopts only this one cluster, so it can stay.",
         examples=["cdf818194e3a8c32"],
+    )
+    adopt_without: tuple[Text, ...] = Field(
+        default=(),
+        description="What the cluster to adopt offers, and no client needs: `gateway`, URLs, "
+        "names in certificates, and options of etcd. The adoption is refused until each of them "
+        "is kept or is in this list ([adoption.md](adoption.md#keep-or-give-up)).",
+        examples=[["gateway", "http://127.0.0.1:2379"]],
     )
     adopted_certificates: Literal["keep", "replace"] = Field(
         default="keep",

@@ -183,6 +183,7 @@ class ClusterSpec:
     metrics_textfile: str | None = None  # a directory on the hosts
     defrag: bool = True
     adopt: str | None = None  # the ID of a cluster that this stack has not bootstrapped
+    adopt_without: tuple[str, ...] = ()
     adopted_certificates: Literal["keep", "replace"] = "keep"
     profile: Profile | None = None
     from_arguments: bool = False  # a program describes it, not the file of the stack

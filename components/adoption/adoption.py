@@ -35,6 +35,7 @@ class Adoption:
         self._recorded = Adopted.model_validate_json(recorded) if recorded else None
         self._refuse_other_cluster()
         self.is_takeover = bool(late.spec.adopt) and not self._has_cluster
+        self._replaces_certificates = False
         self._found: asyncio.Future[tuple[Adopted, str]] | None = None
         if self.is_takeover:
             _refuse_configuration(late.spec)
@@ -56,6 +57,7 @@ class Adoption:
             revoked=spec.certificates.authority.revoke_former == "now",
             new_clients=wants_own and rotation.must_check_again(spec, completed, self._memory),
         )
+        self._replaces_certificates = completed.serves_adopted and now.phase != "trust"
         if now.serves_adopted:
             self._refuse_new_members(spec)
         if now.phase != "trust":
@@ -76,9 +78,13 @@ class Adoption:
         )
 
     async def check(self) -> None:
-        """RunError if the cluster cannot be taken over. No resource may change before this."""
+        """RunError if the adoption cannot go on. No resource may change before this."""
         if self.is_takeover:
             await self._find()
+        elif self._replaces_certificates:
+            from etcd_cluster.components.adoption import look  # noqa: PLC0415  slow to import
+
+            await look.check_names(self._late, self._memory)
 
     def record(self, spec: ClusterSpec, now: Rotation, opts: pulumi.ResourceOptions) -> None:
         """Keeps what the hosts have shown for all later runs, and warns of former certificates."""

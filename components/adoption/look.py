@@ -1,8 +1,6 @@
 """Reads the cluster to adopt from within the Pulumi program, also in a run without a preview."""
 
-import asyncio
-import shlex
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import replace
 
 import pulumi
@@ -14,26 +12,18 @@ from etcd_cluster.components.operation_input import RevisionInput, common_input,
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.observe.accounts import observe_with_accounts
-from etcd_cluster.operations.observe.adoption.former_etcd import read_values
-from etcd_cluster.operations.plan.adoption import configuration as adoption_configuration
-from etcd_cluster.operations.plan.adoption.configuration import FormerBackups
-from etcd_cluster.operations.plan.adoption.look import former_etcds
-from etcd_cluster.operations.plan.adoption.takeover import refuse_before_installation
-from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.observe.adoption.cluster import read_former_cluster
+from etcd_cluster.operations.plan.adoption.judge import judge_adoption
+from etcd_cluster.operations.plan.adoption.losses import refuse_lost_names
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.state.adoption.cluster import FormerCluster
 from etcd_cluster.operations.state.adoption.former_etcd import (
     NO_PREFIX,
     Adopted,
     FormerCertificate,
     FormerEtcd,
 )
-from etcd_cluster.operations.state.adoption.stages import own_takeover
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Observation
-
-Records = Mapping[str, Mapping[str, str]]  # the values of adoption_record.sh, by member
 
 
 async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
@@ -43,32 +33,45 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
     """
     spec = await late.checked()
     desired = await _desired(late, memory)
-    try:
-        seen, records = await _read_hosts(desired)
-    except OperationError as error:
-        raise pulumi.RunError(f"the cluster {desired.adopt} was not checked: {error}") from None
-    formers = {**_recorded_formers(seen, desired, records), **former_etcds(seen)}
-    backups = _former_backups(formers, records)
-    refusal = refuse_before_installation(
-        seen, desired
-    ) or adoption_configuration.refuse_configuration(spec, former_etcds(seen), backups)
-    if refusal:
-        raise pulumi.RunError(f"refused: {refusal}")
-    if not formers:
+    if desired is None:
+        raise pulumi.RunError(
+            "adopt: the addresses, host keys or logins of the members are not known yet. "
+            "Create their resources in a run without this cluster first"
+        )
+    cluster = await _read_cluster(desired)
+    if refusals := judge_adoption(cluster, desired, spec):
+        raise pulumi.RunError("\n\n".join(f"refused: {refusal}" for refusal in refusals))
+    if not cluster.formers:
         raise pulumi.RunError(
             "adopt: the hosts have a cluster that this stack has bootstrapped itself. "
             "Remove `adopt`, then run 'pulumi up'"
         )
-    if warning := adoption_configuration.settings_warning(spec, former_etcds(seen)):
-        pulumi.log.warn(warning)
-    return _adopted(spec, desired.adopt, formers.values()), backups.password if backups else ""
+    password = cluster.backups.password if cluster.backups else ""
+    return _adopted(spec, desired.adopt, cluster.formers.values()), password
 
 
-async def _desired(late: LateSpec, memory: Memory) -> Desired:
+async def check_names(late: LateSpec, memory: Memory) -> None:
+    """RunError if the certificates of this stack lack a name that the former ones have."""
+    desired = await _desired(late, memory)
+    if desired is None:
+        return  # `pulumi up` has the logins
+    if refusal := refuse_lost_names(await late.checked(), await _read_cluster(desired)):
+        raise pulumi.RunError(f"refused: {refusal}")
+
+
+async def _read_cluster(desired: Desired) -> FormerCluster:
+    try:
+        return await read_former_cluster(desired)
+    except OperationError as error:
+        raise pulumi.RunError(f"the cluster {desired.cluster} was not checked: {error}") from None
+
+
+async def _desired(late: LateSpec, memory: Memory) -> Desired | None:
     spec = late.spec
     revision = RevisionInput(release=spec.release.store, settings="", credentials="", restart="")
     no_identity = pulumi.Output.from_input("")
-    members = [member_input(ssh_target(name, late, no_identity)) for name in spec.members]
+    existing = [name for name, member in spec.members.items() if isinstance(member, SshMember)]
+    members = [member_input(ssh_target(name, late, no_identity)) for name in existing]
     recorded = (memory.recorded_input(f"-{name}{export.VACATE}") for name in spec.members)
     desired = replace(
         common_input(spec),
@@ -79,44 +82,7 @@ async def _desired(late: LateSpec, memory: Memory) -> Desired:
     )
     desired = with_users(desired, spec, configured_passwords(late))
     text = await desired.as_stdin().future()
-    if not text:
-        raise pulumi.RunError(
-            "adopt: the addresses, host keys or logins of the members are not known yet. "
-            "Create their resources in a run without this cluster first"
-        )
-    return export.parse_desired(text)
-
-
-async def _read_hosts(desired: Desired) -> tuple[Observation, Records]:
-    async with Connections(desired.members, desired.limits, patience=0) as hosts:
-        seen = await observe_with_accounts(desired, hosts)
-        script = Script("adoption_record")
-        values = await asyncio.gather(
-            *(read_values(name, script, desired, hosts) for name in seen.reached)
-        )
-    return seen, dict(zip(seen.reached, values, strict=True))
-
-
-def _recorded_formers(
-    seen: Observation, desired: Desired, records: Records
-) -> dict[str, FormerEtcd]:
-    """Of the members that an earlier run of this stack has taken over."""
-    return {
-        host.name: FormerEtcd.model_validate_json(records[host.name]["member.json"])
-        for host in seen.hosts
-        if own_takeover(host, desired)
-    }
-
-
-def _former_backups(formers: Mapping[str, FormerEtcd], records: Records) -> FormerBackups | None:
-    for name, former in formers.items():
-        values = records[name]
-        if former.process.starter == "stack" and values["password"]:
-            settings = dict(line.split("=", 1) for line in shlex.split(values["settings"]))
-            return FormerBackups(
-                cluster=settings["CLUSTER"], store=values["repository"], password=values["password"]
-            )
-    return None
+    return export.parse_desired(text) if text else None
 
 
 def _adopted(spec: ClusterSpec, cluster_id: str, formers: Iterable[FormerEtcd]) -> Adopted:

@@ -5,9 +5,7 @@ from collections.abc import Iterator
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema_walk import key_path
-
-# Recommended by etcd: more members make every write slower, and five already survive two failures.
-MOST_MEMBERS = 7
+from etcd_cluster.etcd.members import MOST_MEMBERS
 
 
 def check_has_members(draft: Draft) -> Iterator[Violation]:

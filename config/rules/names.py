@@ -23,6 +23,11 @@ IN_ETC_HOSTS = {
 }
 
 
+def is_member_name(name: str) -> bool:
+    """Whether the member on an existing host can have this name."""
+    return bool(re.fullmatch(HOST_NAME, name)) and name.lower() not in {*IN_ETC_HOSTS, "default"}
+
+
 def check_valid_names(draft: Draft) -> Iterator[Violation]:
     """An existing host keeps its host name. A VM's name is also in the names of its volumes."""
     for name in draft.member_names:

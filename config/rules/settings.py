@@ -7,10 +7,10 @@ from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.quantities import SIZES, format_duration, format_size
+from etcd_cluster.etcd.settings import LARGE_QUOTA
 
 HEARTBEATS = 5  # per election timeout; etcd does not start with fewer
 LONGEST_ELECTION = timedelta(seconds=50)  # etcd does not start with more
-LARGE_QUOTA = 8 * SIZES["GiB"]  # etcd warns above it
 SEGMENT = 64 * SIZES["MiB"]  # of the write-ahead log
 SNAPSHOTS = 128 * SIZES["MiB"]  # of Raft, in addition to the log
 HTTP2_SUITE = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"

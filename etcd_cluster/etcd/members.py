@@ -4,6 +4,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 LOOPBACK = "127.0.0.1"
+# Recommended by etcd: more members make every write slower, and five already survive two failures.
+MOST_MEMBERS = 7
 
 
 @dataclass(frozen=True, kw_only=True, order=True)

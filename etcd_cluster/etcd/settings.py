@@ -8,6 +8,7 @@ from pydantic import Field
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import SIZES, Duration, Size
 
+LARGE_QUOTA = 8 * SIZES["GiB"]  # etcd warns above it
 # etcd reads some counts into 32 bits: larger numbers stop it from starting.
 Count = Annotated[int, Field(ge=1, le=2**32 - 1)]
 

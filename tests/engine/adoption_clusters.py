@@ -15,7 +15,7 @@ import yaml
 from tests.engine import packages
 from tests.engine.conftest import Machines, lab
 from tests.engine.releases import FIRST, release
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.stack import PROJECT, Run, Stack
 from tests.engine.writes import Writer, writing_to
 
 SHARED = "/srv/shared"
@@ -65,12 +65,12 @@ def fetch_programs(machines: Machines) -> None:
     machines.run("m1", f"{unpack} && cp -r {packages.PLACE} {SHARED}")
 
 
-def make_one_certificate(machines: Machines) -> None:
-    """One RSA certificate for all members and clients, with the subject of its authority."""
+def make_one_certificate(machines: Machines, *names: str, authority: str = "etcd") -> None:
+    """One RSA certificate for all members and clients. By default, it has the subject of its authority."""
     request = {"CN": "etcd", "key": {"algo": "rsa", "size": 2048}, "names": [{"O": "etcd"}]}
     uses = ["signing", "key encipherment", "server auth", "client auth"]
-    write(machines, "m1", f"{PKI}/ca.json", json.dumps(request))
-    hosts = ["127.0.0.1", *addresses(machines).values()]
+    write(machines, "m1", f"{PKI}/ca.json", json.dumps(request | {"CN": authority}))
+    hosts = ["127.0.0.1", *addresses(machines).values(), *names]
     write(machines, "m1", f"{PKI}/server.json", json.dumps(request | {"hosts": hosts}))
     write(
         machines,
@@ -182,25 +182,37 @@ def writing_as_before(machines: Machines) -> AbstractContextManager[Writer]:
 
 
 def new_stack(name: str, machines: Machines, folder: Path, **config: Any) -> Stack:
-    """A stack with these machines and with etcd 3.5, but without `adopt`."""
+    """A stack with these machines and with etcd 3.5, but without `adopt`. It gives up the gateway."""
     lab("release", FIRST)
-    stack = Stack(name, folder, machines.config("test", release=release(FIRST)) | config)
+    stack = Stack(name, folder, machines.config("test", release=release(FIRST), adopt_without=["gateway"]) | config)
     stack.secret("ssh.private_key", machines.key)
     return stack
 
 
-def init(machines: Machines, folder: Path) -> dict[str, Any]:
-    """The JSON that `etcd-cluster init` prints for these machines, in this new folder."""
+def init(machines: Machines, folder: Path, *names: str) -> tuple[Run, dict[str, Any]]:
+    """`etcd-cluster init` with these machines in a new folder, and the keys that it writes for the cluster."""
+    lab("release", FIRST)
     folder.mkdir()
-    hosts = " ".join(f"root@{address}" for address in addresses(machines).values())
+    stack = f"{machines.name}-init"
+    hosts = " ".join(f"root@{addresses(machines)[name]}" for name in names)
     key = PROJECT / ".lab/machines" / machines.name / "id_ed25519"
-    options = f"--stack adoption-init --identity {key} --release {PROJECT / release(FIRST)['directory']} --yes --json"
-    remove = "pulumi stack rm --force --yes adoption-init >&2"
-    shell = f"cd {folder} && etcd-cluster init {options} {hosts} && {remove}"
+    options = f"--stack {stack} --identity {key} --release {PROJECT / release(FIRST)['directory']} --yes"
+    remove = f"pulumi stack rm --force --yes --preserve-config {stack} &>/dev/null"
+    shell = f"cd {folder} && trap '{remove}' EXIT && etcd-cluster init {options} {hosts} 2>&1"
     clean = ["env", "-u", "PULUMI_STACK", "-u", "PULUMI_OPTION_CONFIG_FILE", f"HOME={folder.parent}"]
     done = subprocess.run([PROJECT / "lab/run", *clean, "bash", "-c", shell], capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return json.loads(done.stdout)
+    print(done.stdout)  # noqa: T201
+    file = folder / f"Pulumi.{stack}.yaml"
+    written = yaml.safe_load(file.read_text())["config"] if file.exists() else {}
+    keys = {key.removeprefix("etcd-cluster:"): value for key, value in written.items()}
+    of_that_folder = {"ssh", "release"}
+    text = " ".join(done.stdout.split())
+    return Run(done.returncode, text), {key: keys[key] for key in keys.keys() - of_that_folder}
+
+
+def printed_losses(text: str) -> list[str]:
+    """The value of `adopt_without` that a refusal prints."""
+    return json.loads(re.findall(r"etcd-cluster:adopt_without: (\[.*?\"\])", text)[0])
 
 
 def refused_preview(stack: Stack) -> str:

@@ -1,9 +1,12 @@
-"""A cluster that was set up by hand with etcd 3.4 is adopted while a client writes to it."""
+"""A cluster of four members that was set up by hand with etcd 3.4 is adopted while a client writes to it."""
 
+from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+
 from tests.engine import adoption_clusters as former
-from tests.engine.conftest import VERSION, Machines
+from tests.engine.conftest import VERSION, Machines, made
 from tests.engine.members import etcdctl, listed, plan
 from tests.engine.releases import release
 from tests.engine.stack import kill_up_at
@@ -12,25 +15,35 @@ from tests.engine.writes import writing
 MOST_FAILED = 6  # a write that is under way can fail when leadership moves
 
 
-def test_a_cluster_by_hand_is_adopted_from_the_first_preview_to_its_own_certificates_and_the_next_release(
+@pytest.fixture
+def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
+    with made("adoption", 4) as those:
+        yield those
+
+
+def test_a_cluster_by_hand_is_adopted_from_init_to_its_own_certificates_and_the_next_release(
     machines: Machines, tmp_path: Path
 ) -> None:
     former.set_up_by_hand(machines)
     cluster_id, members = former.former_members(machines)
     before = former.on_all(machines, former.FILES)
+
+    look, written = former.init(machines, tmp_path / "init", "m2")
+    assert (look.code, former.printed_losses(look.text)) == (4, ["gateway"])
+    assert "started by /etc/systemd/system/etcd.service, as the user root" in look.text
+    assert "certificate for clients and peers: /opt/etcd/ssl/server.pem until 21" in look.text
+    assert f"pulumi config set etcd-cluster:adopt {cluster_id}" in look.text
+    assert {name: keys["address"] for name, keys in written["members"].items()} == former.addresses(machines)
+    assert written["settings"].items() >= {"quota": "3GiB", "election_timeout": "1500ms"}.items()
+    assert "adopt" not in written
     stack = former.new_stack("adoption", machines, tmp_path)
 
     with former.writing_as_before(machines) as writer:
-        look = former.refused_preview(stack)
-        assert "started by /etc/systemd/system/etcd.service, as the user root" in look
-        assert "certificate for clients and peers: /opt/etcd/ssl/server.pem until 21" in look
-        printed = former.printed_configuration(look)
-        assert printed["adopt"] == cluster_id
-        assert printed["settings"] == {"quota": "3GiB", "election_timeout": "1500ms"}
-
-        stack.configure({"adopt": cluster_id})
-        assert 'Set settings.quota to "3GiB"' in stack.failed_up()
-        stack.configure(printed)
+        stack.configure(written | {"adopt": cluster_id, "adopt_without": [], "settings": {}})
+        refused = stack.failed_up()
+        assert 'Set settings.quota to "3GiB"' in refused
+        assert former.printed_losses(refused) == ["gateway", "election-timeout"]
+        stack.configure(written | {"adopt_without": ["gateway"]})
         assert "after a snapshot (this cannot be undone)" in plan(stack.pulumi("preview"))
         assert former.on_all(machines, former.FILES) == before
 
@@ -40,7 +53,7 @@ def test_a_cluster_by_hand_is_adopted_from_the_first_preview_to_its_own_certific
         stack.configure({"preflight": {"skip": ["ports"]}, "limits": {"step": "12s"}})
         assert "was given back to its former etcd, and is healthy again" in stack.failed_up()
         programs = former.on_all(machines, "readlink /proc/$(pgrep -x etcd)/exe; ls /opt/etcd/data/*.wal | wc -l")
-        assert programs == ["/opt/etcd/bin/etcd\n1\n"] * 3
+        assert programs == ["/opt/etcd/bin/etcd\n1\n"] * 4
         former.on_all(machines, "systemctl stop occupier")
 
         stack.configure({"limits": {"quiet": "4s"}})
@@ -49,7 +62,7 @@ def test_a_cluster_by_hand_is_adopted_from_the_first_preview_to_its_own_certific
         assert (stack.output("cluster_id"), listed(machines)) == (cluster_id, members)
         assert (
             former.on_all(machines, "ps -o user= -C etcd; ls /opt/etcd/former/files/opt/etcd")
-            == ["etcd\ncfg\nssl\n"] * 3
+            == ["etcd\ncfg\nssl\n"] * 4
         )
         machines.run("m2", "cmp /opt/etcd/ssl/server.pem /opt/etcd/ssl/server.crt")  # for clients on the host
         stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")

@@ -68,7 +68,7 @@ def test_kubespray_and_the_package_are_adopted_although_each_first_start_fails_a
             "election_timeout": "2000ms",
             "auto_compaction": {"mode": "periodic", "retention": "8h"},
         }
-        stack.configure({"adopt": cluster_id, "limits": {"step": "25s"}})
+        stack.configure({"adopt": cluster_id, "settings": printed["settings"], "limits": {"step": "25s"}})
         for arguments in ("user add root:secret", "user grant-role root root", "auth enable"):
             former.former_etcdctl(machines, arguments)
         assert "authentication is enabled" in stack.failed_up()
@@ -116,14 +116,6 @@ def test_kubespray_and_the_package_are_adopted_although_each_first_start_fails_a
         stack.up()
         assert voters(machines) == ["m1", "m2", "m3"]
         stack.forget()
-
-
-def test_init_names_the_running_cluster_and_writes_its_settings_but_not_the_consent(tmp_path: Path) -> None:
-    with made("look") as machines:
-        former.set_up_by_hand(machines)
-        proposed = former.init(machines, tmp_path / "init")
-        assert f"pulumi config set etcd-cluster:adopt {former.former_members(machines)[0]}" in proposed["next"]
-        assert ("adopt" in proposed["config"], proposed["config"]["settings"]["quota"]) == (False, "3GiB")
 
 
 def test_the_static_pods_of_kubeadm_are_adopted_beside_an_api_server_and_the_check_finds_its_former_files(

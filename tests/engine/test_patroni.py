@@ -2,76 +2,17 @@
 
 import json
 import subprocess
-import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-import yaml
 
 from tests.engine import access
 from tests.engine.conftest import Machines, lab
-from tests.engine.stack import PROJECT, Stack, kill_tree
+from tests.engine.patroni import CURL, LEADER_KEY, is_primary, patroni_command, started, wait_for
+from tests.engine.stack import Stack
 
 pytestmark = pytest.mark.soak
-SECONDS = 120
 CONFIG_MAPS = "https://127.0.0.1:16443/api/v1/namespaces/default/configmaps"
-CURL = (PROJECT / "lab/run", "curl", "--silent", "--fail", "--noproxy", "*", "--max-time", "20")
-LEADER_KEY = "/service/orders/leader"
-
-
-@contextmanager
-def started(log: Path, *argv: object) -> Iterator[None]:
-    with log.open("w") as file:
-        command = [PROJECT / "lab/run", *map(str, argv)]
-        process = subprocess.Popen(command, cwd=log.parent, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
-    try:
-        yield
-    finally:
-        kill_tree(process)
-
-
-def wait_for(condition: Callable[[], object], log: Path) -> None:
-    end = time.monotonic() + SECONDS
-    while not condition():
-        assert time.monotonic() < end, log.read_text()[-4000:]
-        time.sleep(0.5)
-
-
-def patroni_command(stack: Stack, machines: Machines, folder: Path) -> list[object]:
-    """With the settings of docs/patroni.md."""
-    programs, files = Path(lab("patroni").strip()), access.files_of(stack, "patroni")
-    etcd = {
-        "hosts": [url.removeprefix("https://") for url in access.urls(machines).values()],
-        "protocol": "https",
-        "cacert": str(files / "ca.crt"),
-        "cert": str(files / "client.crt"),
-        "key": str(files / "client.key"),
-        "username": "patroni",
-        "password": (files / "password").read_text(),
-    }
-    postgresql = {
-        "listen": "127.0.0.1:15432",
-        "connect_address": "10.77.0.1:15432",
-        "data_dir": str(folder / "data"),
-        "bin_dir": str(programs),
-        "pgpass": str(folder / "pgpass"),
-        "parameters": {"unix_socket_directories": ""},
-        "authentication": {"superuser": {"username": "postgres"}, "replication": {"username": "replicator"}},
-    }
-    settings = {
-        "scope": "orders",
-        "namespace": "/service/",
-        "name": "db1",
-        "etcd3": etcd,
-        "restapi": {"listen": "127.0.0.1:18008", "connect_address": "10.77.0.1:18008"},
-        "bootstrap": {"dcs": {"ttl": 30, "loop_wait": 2, "retry_timeout": 10}},
-        "postgresql": postgresql,
-    }
-    (folder / "patroni.yml").write_text(yaml.safe_dump(settings))
-    # PostgreSQL does not run as root.
-    return ["unshare", "--map-user=nobody", "--map-group=nogroup", programs / "patroni", folder / "patroni.yml"]
 
 
 def api_server_command(stack: Stack, machines: Machines, folder: Path) -> list[object]:
@@ -102,15 +43,12 @@ def creates_config_map(name: str) -> bool:
     return subprocess.run(argv, stdout=subprocess.DEVNULL).returncode == 0
 
 
-def is_primary() -> bool:
-    return subprocess.run([*CURL, "http://127.0.0.1:18008/primary"], stdout=subprocess.DEVNULL).returncode == 0
-
-
 def test_patroni_keeps_its_leader_key_beside_an_api_server_that_compacts(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:
     stack.configure({"clients": access.CLIENTS})
     stack.up()
+    files = access.files_of(stack, "patroni")
     patroni_log, api_log = tmp_path / "patroni.log", tmp_path / "apiserver.log"
 
     def key(name: str) -> dict[str, object]:
@@ -126,7 +64,7 @@ def test_patroni_keeps_its_leader_key_beside_an_api_server_that_compacts(
         assert (is_primary(), key(LEADER_KEY)) == (True, leader)
 
     with (
-        started(patroni_log, *patroni_command(stack, machines, tmp_path)),
+        started(patroni_log, *patroni_command(access.urls(machines).values(), files, tmp_path)),
         started(api_log, *api_server_command(stack, machines, tmp_path)),
     ):
         wait_for(is_primary, patroni_log)

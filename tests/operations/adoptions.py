@@ -63,6 +63,7 @@ def _foreign_host(host: ObservedHost, wanted: Desired, version: str) -> Observed
         peer=certificate,
         cluster_id="c1",
         member_id=host.status.member_id,
+        name=host.name,
         version=version,
         members=tuple((one.name, one.peer_url, one.client_url) for one in wanted.voters),
     )

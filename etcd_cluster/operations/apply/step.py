@@ -23,7 +23,7 @@ from etcd_cluster.operations.errors import ChangedError, NotHealthyError
 from etcd_cluster.operations.observe.packets import find_packet_losses
 from etcd_cluster.operations.observe.wait import wait_for_reachable, wait_healthy
 from etcd_cluster.operations.plan.accounts.steps import AccountStep, ChangePassword
-from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver
+from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver, UpdatePeerUrls
 from etcd_cluster.operations.plan.client_hosts.steps import ClientStep
 from etcd_cluster.operations.plan.firewall import desired_firewall
 from etcd_cluster.operations.plan.restore.steps import FinishAbort, StartRestored
@@ -106,7 +106,7 @@ async def _change_accounts(
 def _is_adoption_step(step: Step, seen: Observation) -> bool:
     if isinstance(step, MoveLeader):
         return seen[step.members[0]].former is not None
-    return isinstance(step, TakeOver | GiveBack)
+    return isinstance(step, TakeOver | GiveBack | UpdatePeerUrls)
 
 
 def _starts_etcd(step: Step) -> bool:

@@ -20,6 +20,7 @@ NOT_COMPARED = (
     "promotion",
     "probe",
     "adopt",
+    "adopt_without",
     "restored_cluster",
     "profile",
     "root_tools",

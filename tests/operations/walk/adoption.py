@@ -42,7 +42,7 @@ class AdoptionScripts:
         urls = [f"--listen-client-urls={member.client_url}", f"--listen-peer-urls={member.peer_url}"]
         return _printed(
             pid="7",
-            arguments="\0".join(["etcd", *files, *urls]),
+            arguments="\0".join(["etcd", "--client-cert-auth", *files, *urls]),
             owner="1:1 etcd",
             data="/opt/etcd/data",
             log="/opt/etcd/data/member/wal",

@@ -23,7 +23,7 @@ from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.plan.adoption.phases import next_adoption_phase
 from etcd_cluster.operations.plan.adoption.refusals import no_former_certificates
-from etcd_cluster.operations.plan.adoption.takeover import refuse_before_installation
+from etcd_cluster.operations.plan.adoption.takeover import refusals_before_installation
 from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.rotation.phases import last_valid_phase, next_phase
@@ -107,8 +107,8 @@ class Up:
 
     def _look_at_former_cluster(self) -> Adopted:
         desired = Desired.model_validate(wanted(self.configuration, self.stack, self.renewal))
-        if refusal := refuse_before_installation(asyncio.run(probe.observe_now(desired)), desired):
-            raise refusal.error()
+        if refusals := refusals_before_installation(asyncio.run(probe.observe_now(desired)), desired):
+            raise refusals[0].error()
         trusted = set()
         for machine in map(self.world.machines.get, self.configuration.names):
             is_taken = machine.kept and machine.kept.stage and machine.kept.token.startswith(self.stack.prefix)

@@ -12,10 +12,11 @@ from etcd_cluster.operations.apply.adoption.checks import (
     compare_data,
     keep_former_snapshot,
 )
+from etcd_cluster.operations.apply.adoption.peer_urls import update_peer_urls
 from etcd_cluster.operations.errors import ChangedError, NotHealthyError, ScriptError
 from etcd_cluster.operations.observe.adoption.former_etcd import request_variables
 from etcd_cluster.operations.observe.wait import wait_healthy
-from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver
+from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver, UpdatePeerUrls
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -40,6 +41,9 @@ async def apply_adoption_step(
     step: Step, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Does the step. An OperationError has the reason if that fails."""
+    if isinstance(step, UpdatePeerUrls):
+        await update_peer_urls(step, seen, desired, hosts)
+        return
     name = step.members[0]
     takeover = unfinished_takeover(seen[name], desired)
     former = takeover.former if takeover else seen[name].former

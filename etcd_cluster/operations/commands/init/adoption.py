@@ -1,54 +1,163 @@
-"""The cluster that already runs on the hosts of a new stack, and the configuration that fits it."""
+"""Finds the cluster that already runs on the hosts of a new stack, with all its members."""
 
-from collections.abc import Mapping
-from dataclasses import dataclass
-from urllib.parse import urlsplit
+import asyncio
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import zip_longest
 
+from etcd_cluster.config.profile import KUBERNETES
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION, Version
-from etcd_cluster.operations.observe.cluster import observe
-from etcd_cluster.operations.plan.adoption import look as adoption_look
-from etcd_cluster.operations.plan.adoption.settings import differing_settings
-from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.state.adoption.former_etcd import NO_PREFIX
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.commands.init.checks import desired_state
+from etcd_cluster.operations.commands.init.members import SurveyedHost
+from etcd_cluster.operations.commands.init.survey import Survey
+from etcd_cluster.operations.errors import OperationError, RefusalError, StoppedError
+from etcd_cluster.operations.observe.adoption.cluster import read_former_cluster
+from etcd_cluster.operations.plan.adoption import look
+from etcd_cluster.operations.plan.adoption.judge import judge_adoption, refuse_member_names
+from etcd_cluster.operations.plan.adoption.names import peer_addresses
+from etcd_cluster.operations.plan.adoption.refusals import refuse_obstacles
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.state.adoption.cluster import FormerCluster
+from etcd_cluster.operations.state.adoption.former_etcd import NO_PREFIX, FormerEtcd
+from etcd_cluster.operations.state.adoption.urls import is_loopback, listens_on
+from etcd_cluster.operations.state.desired import UNDECIDED, Desired, DesiredMember
+
+NAME_HOSTS = (
+    "Name these hosts too, each as for ssh. If one is lost, remove its member with "
+    "'etcdctl member remove'. Then run the command again."
+)
 
 
 @dataclass(frozen=True, kw_only=True)
 class FoundCluster:
-    """A cluster that answers on the hosts."""
+    """A cluster that answers on the hosts. The keys are the names of its members."""
 
     cluster_id: str
-    description: str  # of each host
-    names: Mapping[str, str]  # of its members, by their addresses
-    settings: Mapping[str, object]  # those that differ from the defaults
-    version: str  # of the release that can take it over; empty if there is none
+    hosts: dict[str, SurveyedHost]
+    addresses: Mapping[str, str]
+    state: FormerCluster
+
+    @property
+    def answering(self) -> list[FormerEtcd]:
+        """The members that have reported the member list."""
+        formers = self.state.formers.values()
+        return [one for one in formers if one.cluster_id == self.cluster_id and one.members]
+
+    @property
+    def version(self) -> str | None:
+        """Of the release that can take it over."""
+        running = max(Version.parse(one.version.partition("-")[0]) for one in self.answering)
+        latest = DURABLE_DEFRAGMENTATION.get(look.minor_for_takeover(str(running)))
+        return str(max(latest, running)) if latest else None
+
+    def refusals(self, spec: ClusterSpec, *, has_backup: bool) -> list[Refusal]:
+        """Those of the first `pulumi up`. `spec` has no `backup`, whose login is set later."""
+        desired = desired_state(spec)
+        revision = copy_with(UNDECIDED, release=spec.release.store)
+        members = tuple(copy_with(member, revision=revision) for member in desired.members)
+        desired = copy_with(desired, members=members, token_prefix=NO_PREFIX)
+        state = replace(self.state, backups=None) if has_backup else self.state
+        return judge_adoption(state, desired, replace(spec, profile=KUBERNETES))
 
 
-async def find_cluster(desired: Desired) -> FoundCluster | None:
-    """None unless exactly one cluster answers. Then `pulumi preview` has the reason."""
-    # With any ID to adopt, the members of other stacks are read too.
-    looking = copy_with(desired, adopt="any", token_prefix=NO_PREFIX)
-    async with Connections(desired.members, desired.limits, patience=0) as hosts:
-        formers = adoption_look.former_etcds(await observe(looking, hosts))
-    answering = [former for former in formers.values() if former.cluster_id and former.members]
-    if len({former.cluster_id for former in answering}) != 1:
+def find_cluster(named: Sequence[SurveyedHost], survey: Survey) -> FoundCluster | None:
+    """None if no etcd has the peer port. OperationError if not all members can be found."""
+    former = _first_answer([host for host in named if host.description.has_etcd], survey)
+    if former is None:
         return None
-    former = answering[0]
-    names = {urlsplit(urls.split(",")[0]).hostname or "": name for name, urls, _ in former.members}
-    renamed = {
-        names.get(desired.member(name).address) or name: one for name, one in formers.items()
-    }
-    return FoundCluster(
-        cluster_id=former.cluster_id,
-        description=adoption_look.describe_formers(renamed),
-        names=names,
-        settings=differing_settings(former.process.options, Settings()),
-        version=_release_for(former.version),
+    if refusal := refuse_member_names([former]):
+        raise refusal.error()
+    hosts, addresses = _member_hosts(former, named, survey)
+    desired = _desired(hosts, addresses, survey, former.cluster_id)
+    state = asyncio.run(read_former_cluster(desired))
+    found = FoundCluster(
+        cluster_id=former.cluster_id, hosts=hosts, addresses=addresses, state=state
     )
+    if not found.answering:
+        raise _unreadable_error(state, desired)
+    return found
 
 
-def _release_for(running: str) -> str:
-    latest = DURABLE_DEFRAGMENTATION.get(adoption_look.minor_for_takeover(running))
-    return str(max(latest, Version.parse(running.partition("-")[0]))) if latest else ""
+def _first_answer(named: Sequence[SurveyedHost], survey: Survey) -> FormerEtcd | None:
+    """An etcd that reports its member list. It may do so at only one address of its host."""
+    hosts = {host.destination.typed: host for host in named}
+    errors: dict[bool, OperationError] = {}  # by whether etcd listens where it was asked
+    for row in zip_longest(*map(_host_addresses, named)):
+        addresses = {name: address for name, address in zip(hosts, row, strict=True) if address}
+        # With any ID to adopt, the members of other stacks are read too.
+        desired = _desired(hosts, addresses, survey, "any")
+        state = asyncio.run(read_former_cluster(desired))
+        if not state.formers:
+            break
+        for name, former in state.formers.items():
+            if former.cluster_id and former.members:
+                return former
+            listens = listens_on(former, "client", desired.member(name).client_url)
+            errors.setdefault(listens, _unreadable_error(state, desired))
+    if errors:
+        raise errors[max(errors)]
+    return None
+
+
+def _unreadable_error(state: FormerCluster, desired: Desired) -> OperationError:
+    refusal = refuse_obstacles(state.seen, desired, state.formers)
+    if refusal is None:
+        return OperationError("the etcd on the hosts does not answer. Run the command again.")
+    return refusal.error()
+
+
+def _host_addresses(host: SurveyedHost) -> list[str]:
+    addresses = [str(interface.ip) for interface in host.description.devices]
+    return sorted(addresses, key=lambda one: one != host.login_address) or [host.login_address]
+
+
+def _member_hosts(
+    former: FormerEtcd, named: Sequence[SurveyedHost], survey: Survey
+) -> tuple[dict[str, SurveyedHost], dict[str, str]]:
+    """The host and the address of each member. It logs in to those that the user has not named."""
+    by_address = {address: host for host in named for address in _host_addresses(host)}
+    addresses = {}
+    for name, peer_urls, _ in former.members:
+        possible = [one for one in peer_addresses(former, peer_urls) if not is_loopback(one)]
+        if not (name and possible):
+            raise RefusalError(
+                f"the member at {peer_urls} has never started, or has no address in a network.\n"
+                "Start it, correct its peer URL with 'etcdctl member update', or remove it with "
+                "'etcdctl member remove'. Then run the command again."
+            )
+        addresses[name] = max(possible, key=lambda one: one in by_address)
+    members = [by_address.get(address) for address in addresses.values()]
+    if others := [host.destination.typed for host in named if host not in members]:
+        raise RefusalError(
+            f"the cluster {former.cluster_id} runs on {', '.join(addresses.values())}, "
+            f"but has no member on {', '.join(others)}.\n"
+            "To adopt it, name only its hosts. For a new cluster, name only hosts without etcd."
+        )
+    if missing := [address for address in addresses.values() if address not in by_address]:
+        by_address.update(zip(missing, _add_hosts(missing, named[0], survey), strict=True))
+    return {name: by_address[address] for name, address in addresses.items()}, addresses
+
+
+def _add_hosts(addresses: Sequence[str], like: SurveyedHost, survey: Survey) -> list[SurveyedHost]:
+    print_progress(f"the running cluster also has members on {', '.join(addresses)}")
+    try:
+        return survey.add_hosts(addresses, like.destination)
+    except (RefusalError, StoppedError):
+        raise
+    except OperationError as error:
+        raise OperationError(f"{error}\n{NAME_HOSTS}") from None
+
+
+def _desired(
+    hosts: Mapping[str, SurveyedHost], addresses: Mapping[str, str], survey: Survey, adopt: str
+) -> Desired:
+    members = tuple(
+        DesiredMember(
+            name=name, address=address, host=survey.login(hosts[name].destination), host_identity=""
+        )
+        for name, address in addresses.items()
+    )
+    return Desired(cluster="", stack="", members=members, adopt=adopt, token_prefix=NO_PREFIX)

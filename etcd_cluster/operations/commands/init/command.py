@@ -22,7 +22,7 @@ class InitOptions(InitRequest):
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Declares the hosts, and what cannot be read from them."""
-        hosts = "a host for a member, named as for ssh"
+        hosts = "a host for a member, named as for ssh; of a running cluster, one is enough"
         parser.add_argument("hosts", nargs="+", metavar="[USER@]HOST[:PORT]", help=hosts)
         stack = f"the name of the stack and of its cluster (default: {DEFAULT_STACK})"
         parser.add_argument("--stack", type=str.strip, metavar="NAME", help=stack)

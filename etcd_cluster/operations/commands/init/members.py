@@ -8,8 +8,8 @@ from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 from typing import Any, NamedTuple
 
 from etcd_cluster.config.addresses import Subnet
-from etcd_cluster.config.rules.membership import MOST_MEMBERS
-from etcd_cluster.config.rules.names import HOST_NAME, IN_ETC_HOSTS
+from etcd_cluster.config.rules.names import is_member_name
+from etcd_cluster.etcd.members import MOST_MEMBERS
 from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination, with_tokens
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from etcd_cluster.operations.state.lines import values_by_word
@@ -31,6 +31,7 @@ class HostDescription:
     hostname: str
     architecture: str
     devices: Mapping[Interface, str]  # the device of each address
+    has_etcd: bool = False  # one that listens
 
 
 class SurveyedJump(NamedTuple):
@@ -60,6 +61,7 @@ def parse_description(printed: str) -> HostDescription:
         hostname="".join(values["hostname"]),
         architecture="".join(values["architecture"]),
         devices={ip_interface(address): device for device, address in addresses},
+        has_etcd=bool(values["etcd"]),
     )
 
 
@@ -132,10 +134,9 @@ def member_names(hosts: Sequence[SurveyedHost], taken: Collection[str] = ()) -> 
 def _possible_names(host: SurveyedHost) -> list[str]:
     hostname = host.description.hostname
     names = [hostname, hostname.partition(".")[0], host.destination.alias]
-    valid = [name for name in names if re.fullmatch(HOST_NAME, name)]
+    valid = [name for name in names if is_member_name(name)]
     by_lower_case = {name.lower(): name for name in reversed(valid)}
-    usable = [by_lower_case[name] for name in dict.fromkeys(map(str.lower, valid))]
-    return [name for name in usable if name.lower() not in {*IN_ETC_HOSTS, "default"}]
+    return [by_lower_case[name] for name in dict.fromkeys(map(str.lower, valid))]
 
 
 def member_keys(

@@ -10,7 +10,6 @@ from etcd_cluster.operations.commands.init import members, software
 from etcd_cluster.operations.commands.init.addresses import choose_addresses
 from etcd_cluster.operations.commands.init.adoption import FoundCluster, find_cluster
 from etcd_cluster.operations.commands.init.checks import (
-    desired_state,
     preflight_findings,
     valid_spec,
 )
@@ -30,6 +29,8 @@ from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.stack_file import KUBERNETES_SETTINGS, cluster_name
 from etcd_cluster.operations.commands.init.survey import SECONDS, Survey, resolve_hosts
 from etcd_cluster.operations.errors import InvalidInputError
+from etcd_cluster.operations.plan.adoption.proposal import adoption_keys
+from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.preflight.finding import Finding
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -46,12 +47,12 @@ class StackProposal:
     findings: Sequence[Finding]
     secrets: Secrets = field(default_factory=dict)
     cluster: FoundCluster | None = None  # it runs on the hosts already
+    refusals: Sequence[Refusal] = ()  # of its adoption
 
 
 def requested_hosts(request: InitRequest) -> list[Destination]:
     """The hosts; InvalidInputError for every mistake that shows without a connection."""
     hosts = resolve_hosts(request.typed_hosts)
-    members.require_usable_size(len(hosts))
     software.require_source(software.ETCD, request.release)
     software.require_source(software.RESTIC, request.restic)
     _backup_store(request)
@@ -70,16 +71,19 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
     )
     survey.trust_hosts(hosts, store_host)
     surveyed = survey.describe_hosts(hosts)
-    architecture = members.common_architecture(surveyed)
-    by_name = dict(zip(members.member_names(surveyed), surveyed, strict=True))
-    member_keys = _member_keys(by_name, request, survey)
+    cluster = find_cluster(surveyed, survey)
+    by_name, addresses = _members(surveyed, cluster, request)
+    architecture = members.common_architecture(list(by_name.values()))
+    destinations = [host.destination for host in by_name.values()]
+    member_keys = _member_keys(by_name, addresses, survey)
     secrets = _secrets(by_name, survey)
 
     def with_delivery(source: Keys) -> Keys:
-        return asyncio.run(_with_delivery(source, survey, hosts))
+        return asyncio.run(_with_delivery(source, survey, destinations))
 
     print_progress("reading the checksum of etcd")
-    release = software.find_etcd(request.release, architecture)
+    fitting = cluster.version if cluster else None
+    release = software.find_etcd(request.release or fitting, architecture)
     config: Keys = {"name": cluster_name(stack), "release": with_delivery(release), **member_keys}
     if store:
         print_progress("reading the checksum of restic")
@@ -90,49 +94,49 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
     if request.open_firewall:
         config["open_firewall"] = True
     config["settings"] = KUBERNETES_SETTINGS
+    if cluster:
+        config = _for_adoption(config, cluster)
     spec = valid_spec(with_secrets(config, secrets))
+    spec = replace(spec, adopt=cluster.cluster_id if cluster else None)
     print_progress("checking the hosts")
     findings = asyncio.run(preflight_findings(spec))
     if not request.open_firewall and agrees_to_open(findings, yes=request.yes):
         config["open_firewall"] = True
         findings = [finding for finding in findings if finding.check != "firewall"]
     keys = list(dict.fromkeys(_used_keys(by_name, survey).values()))
-    proposal = StackProposal(
-        config=config, hosts=by_name, keys=keys, findings=findings, secrets=secrets
-    )
-    has_other_etcd = any(one.check == "leftovers" and one.level == "error" for one in findings)
-    cluster = asyncio.run(find_cluster(desired_state(spec))) if has_other_etcd else None
-    if cluster is None:
-        return proposal
-    if not request.release and cluster.version not in {"", release["version"]}:
-        config["release"] = with_delivery(software.find_etcd(cluster.version, architecture))
-    return _for_adoption(proposal, cluster, survey)
-
-
-def _for_adoption(proposal: StackProposal, cluster: FoundCluster, survey: Survey) -> StackProposal:
-    """With the names and the settings of the cluster. Only the user writes the key `adopt`."""
-    declared = proposal.config["members"]
-    names = {name: cluster.names.get(keys["address"]) or name for name, keys in declared.items()}
-    config = proposal.config | {
-        "members": {names[name]: keys for name, keys in declared.items()},
-        "settings": {**proposal.config["settings"], **cluster.settings},
-    }
-    hosts = {names[name]: host for name, host in proposal.hosts.items()}
-    secrets = _secrets(hosts, survey)
-    spec = valid_spec(with_secrets(config, secrets) | {"adopt": cluster.cluster_id})
     return StackProposal(
         config=config,
-        hosts=hosts,
-        keys=proposal.keys,
+        hosts=by_name,
+        keys=keys,
+        findings=findings,
         secrets=secrets,
-        findings=asyncio.run(preflight_findings(spec)),
         cluster=cluster,
+        refusals=cluster.refusals(spec, has_backup=bool(store)) if cluster else (),
     )
 
 
-def _member_keys(hosts: dict[str, SurveyedHost], request: InitRequest, survey: Survey) -> Keys:
+def _members(
+    surveyed: Sequence[SurveyedHost], cluster: FoundCluster | None, request: InitRequest
+) -> tuple[dict[str, SurveyedHost], list[str]]:
+    """The hosts by the names of their members, and their addresses in the same order."""
+    if cluster:
+        return cluster.hosts, list(cluster.addresses.values())
+    members.require_usable_size(len(surveyed))
+    hosts = dict(zip(members.member_names(surveyed), surveyed, strict=True))
+    return hosts, choose_addresses(surveyed, request)
+
+
+def _for_adoption(config: Keys, cluster: FoundCluster) -> Keys:
+    """With the names and the settings of the cluster. Only the user writes the key `adopt`."""
+    keys = adoption_keys(cluster.answering, config["members"])
+    keys["settings"] = config["settings"] | keys.get("settings", {})
+    if backups := cluster.state.backups:
+        keys["name"] = backups.cluster
+    return config | keys
+
+
+def _member_keys(hosts: dict[str, SurveyedHost], addresses: Sequence[str], survey: Survey) -> Keys:
     """`members`, and `ssh` with what all have in common."""
-    addresses = choose_addresses(list(hosts.values()), request)
     used = _used_keys(hosts, survey)
     choices = key_choices(used, key_names(used))
     declared = {

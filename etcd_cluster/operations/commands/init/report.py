@@ -7,13 +7,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.config.rules.backup import SET_SECRET
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.init.proposal import StackProposal
 from etcd_cluster.operations.commands.init.terminal import wrap_line, wrap_text
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.plan.adoption.look import describe_formers
+from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.preflight.finding import Finding
+from etcd_cluster.operations.state.fixes import AGAIN, UP
 from etcd_cluster.operations.state.names import group_by_text
 
 STORE_LOGINS = {  # what the file with the login has, by the kind of the store
@@ -37,8 +41,9 @@ class InitResult:
 
     @property
     def has_errors(self) -> bool:
-        """Whether the preflight stops `pulumi up`."""
-        return any(finding.level == "error" for finding in self.proposal.findings)
+        """Whether the preflight or a refusal stops `pulumi up`."""
+        levels = {finding.level for finding in self.proposal.findings}
+        return "error" in levels or bool(self.proposal.refusals)
 
     @property
     def store_login(self) -> str:
@@ -58,6 +63,7 @@ def result_json(result: InitResult) -> str:
     }
     if cluster := result.proposal.cluster:
         content["running_cluster"] = cluster.cluster_id
+        content["refusals"] = list(map(_refusal_text, result.proposal.refusals))
     return json.dumps(content, indent=2)
 
 
@@ -71,8 +77,19 @@ def result_text(result: InitResult) -> str:
     ]
     if cluster := result.proposal.cluster:
         heading = f"The cluster {cluster.cluster_id} runs on these hosts already:"
-        sections.insert(1, f"{heading}\n{cluster.description}")
+        sections.insert(1, f"{heading}\n{describe_formers(cluster.state.formers)}")
+    for refusal in result.proposal.refusals:
+        sections.insert(-1, wrap_text(f"Before the adoption: {_refusal_text(refusal)}"))
     return "\n" + "\n\n".join(sections)
+
+
+def _refusal_text(refusal: Refusal) -> str:
+    """The stack is written, so `init` does not run again."""
+    ways = []
+    for way in refusal.fix:
+        actions = tuple(UP if action == AGAIN else action for action in way.actions)
+        ways.append(copy_with(way, actions=actions))
+    return copy_with(refusal, fix=tuple(ways)).words
 
 
 def _members_table(proposal: StackProposal) -> str:

@@ -14,7 +14,7 @@ from etcd_cluster.operations.invocation import manual_page
 HEADING = f"# After each edit, run 'pulumi up'. {manual_page('configuration')} has every key.\n"
 KUBERNETES_SETTINGS = {"watch_progress_notify_interval": "5s"}
 COMMENTS = {
-    "settings": "For Kubernetes, as kubeadm sets it.",
+    "settings": "watch_progress_notify_interval is for Kubernetes: kubeadm sets 5s.",
 }
 LONGEST_NAME = 32
 

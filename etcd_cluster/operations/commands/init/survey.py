@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 from typing import TypeVar
 
@@ -94,9 +94,16 @@ class Survey:
             described[host] = self._describe_with_password(host)
         return [described[host] for host in hosts]
 
+    def add_hosts(self, addresses: Sequence[str], like: Destination) -> list[SurveyedHost]:
+        """Trusts and describes further hosts, which get the login of one that has worked."""
+        hosts = [_destination_like(like, address) for address in addresses]
+        self.candidates = {**self.candidates, **dict.fromkeys(hosts, self.candidates[like])}
+        self.trust_hosts([like, *hosts])
+        return self.describe_hosts(hosts)
+
     def connections(self, hosts: Sequence[Destination]) -> FirstConnections:
         """Connections to these hosts."""
-        return FirstConnections({_connection_name(host): self._login(host) for host in hosts})
+        return FirstConnections({_connection_name(host): self.login(host) for host in hosts})
 
     def _describe_with_password(self, host: Destination) -> SurveyedHost:
         question = f"Password for sudo of {host.user} on {host.alias}"
@@ -108,7 +115,8 @@ class Survey:
         self._refuse(failures)
         return described[host]
 
-    def _login(self, host: Destination) -> SshAccess:
+    def login(self, host: Destination) -> SshAccess:
+        """The login with the key and the password that were tried last."""
         password = self.passwords.get(host, self.sudo_password)
         return copy_with(
             bare_access(host),
@@ -117,12 +125,13 @@ class Survey:
             identity_file=self.keys[host].identity_file,
             agent=identities.common_agent(self.candidates),
             sudo_password=None if host.user == "root" else password,
-            jump=self._login(host.jump) if host.jump else None,
+            jump=self.login(host.jump) if host.jump else None,
         )
 
     def _trust(self, presented: Mapping[Destination, PresentedKey]) -> None:
         host_keys.refuse_contradictions(presented)
-        host_keys.confirm_unknown_keys(presented, yes=self.yes)
+        new = {host: one for host, one in presented.items() if self.trusted.get(host) != one.key}
+        host_keys.confirm_unknown_keys(new, yes=self.yes)
         self.trusted |= {host: shown.key for host, shown in presented.items()}
 
     async def _read_keys(self, hosts: Sequence[Destination]) -> dict[Destination, PresentedKey]:
@@ -190,6 +199,13 @@ class Survey:
                 "(ssh-add)."
             )
         raise OperationError("\n".join(["the login does not work on every host.", *lines]))
+
+
+def _destination_like(like: Destination, address: str) -> Destination:
+    host = replace(resolve_destination(f"{like.user}@[{address}]:{like.port}"), typed=address)
+    if host.jump or host.proxy_command:
+        return host
+    return replace(host, jump=like.jump, proxy_command=like.proxy_command)
 
 
 def _for_init(reason: str) -> str:

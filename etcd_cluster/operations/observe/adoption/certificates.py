@@ -32,7 +32,8 @@ def parse_certificate(
         authorities=tuple(one.public_bytes(Encoding.PEM).decode() for one in authorities),
         expires=min(one.not_valid_after_utc for one in chain),
         authority_expires=_authority_expiry(chain, authorities),
-        addresses=_addresses(chain[0]),
+        addresses=_alternative_names(chain[0], x509.IPAddress),
+        names=_alternative_names(chain[0], x509.DNSName),
         is_for_clients=_is_for_clients(chain[0]),
         is_rsa=isinstance(chain[0].public_key(), RSAPublicKey),
         common_name=common_name(chain[0]),
@@ -54,12 +55,14 @@ def _authority_expiry(
     return max(ends, default=None)
 
 
-def _addresses(certificate: x509.Certificate) -> tuple[str, ...]:
+def _alternative_names(
+    certificate: x509.Certificate, kind: type[x509.GeneralName]
+) -> tuple[str, ...]:
     try:
         names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName)
     except x509.ExtensionNotFound:
         return ()
-    return tuple(map(str, names.value.get_values_for_type(x509.IPAddress)))
+    return tuple(str(name.value).lower() for name in names.value if isinstance(name, kind))
 
 
 def _is_for_clients(certificate: x509.Certificate) -> bool:

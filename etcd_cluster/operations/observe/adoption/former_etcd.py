@@ -6,6 +6,7 @@ from collections import defaultdict
 
 import yaml
 
+from etcd_cluster.config.served_names import is_address
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.observe import parse
@@ -16,8 +17,9 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import is_denial
 from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, FormerEtcd, FormerProcess
+from etcd_cluster.operations.state.adoption.urls import host_of, is_loopback, leads_to, split_urls
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import ObservedHost, Unreachable
+from etcd_cluster.operations.state.observed import Entry, ObservedHost, Unreachable
 
 SERVER_OPTIONS = ("cert-file", "key-file", "trusted-ca-file")
 
@@ -43,11 +45,14 @@ async def with_former_etcd(
     variables = {**request_variables(former, desired, host.name, seconds), "TEST_KEY": TEST_KEY}
     answers = await read_values(host.name, Script("adoption_ask", variables), desired, hosts)
     status = parse.parse_status(answers["status"])
-    entries = parse.parse_member_list(answers["members"]) if answers["read"] else None
+    listed = parse.parse_member_list(answers["members"])
+    names = {entry.id: entry.name for entry in listed or ()}
+    entries = listed if answers["read"] else None
     errors = [answers[f"{name}_error"] for name in ("status", "members", "read")]
     complaint = parse.parse_etcdctl_error(next(filter(None, errors), ""))
     former = copy_with(
         former,
+        name=names.get(status.member_id, "") if status else "",
         cluster_id=status.cluster_id if status else "",
         member_id=status.member_id if status else "",
         version=status.version if status else "",
@@ -57,9 +62,37 @@ async def with_former_etcd(
         is_denied=is_denial("".join(errors)),
         complaint="" if entries else complaint,
     )
+    former = await _with_resolved_names(host.name, former, desired, hosts, seconds)
     if status and status.cluster_id == desired.adopt:
+        entries = entries and tuple(_with_address(entry, former, desired) for entry in entries)
         host = copy_with(host, status=status, entries=entries, complaint=former.complaint)
     return copy_with(host, former=former)
+
+
+async def _with_resolved_names(
+    name: str, former: FormerEtcd, desired: Desired, hosts: Hosts, seconds: int
+) -> FormerEtcd:
+    listed = ",".join(f"{peers},{clients}" for _, peers, clients in former.members)
+    names = {host for host in map(host_of, split_urls(listed)) if not is_address(host)}
+    if not names:
+        return former
+    variables = {"NAMES": " ".join(sorted(names)), "SECONDS_EACH": str(seconds)}
+    values = await read_values(name, Script("adoption_names", variables), desired, hosts)
+    own_address = desired.member(name).address
+    resolved = {}
+    for host, printed in values.items():
+        # Debian has the name of the host itself as 127.0.1.1.
+        addresses = (own_address if is_loopback(one) else one for one in printed.split())
+        resolved[host] = tuple(dict.fromkeys(addresses))
+    return copy_with(former, resolved=resolved)
+
+
+def _with_address(entry: Entry, former: FormerEtcd, desired: Desired) -> Entry:
+    """Plans and health checks find a member by the peer URL with its address."""
+    for member in desired.voters:
+        if leads_to(former, entry.peer_url, member.peer_url):
+            return copy_with(entry, peer_url=member.peer_url)
+    return entry
 
 
 def request_variables(

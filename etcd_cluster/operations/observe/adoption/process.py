@@ -182,7 +182,7 @@ def options_in_arguments(arguments: Sequence[str]) -> dict[str, str]:
     options = {}
     waiting = ""  # the flag before this argument, if it had no value
     for argument in filter(None, arguments):
-        if argument.startswith("-"):
+        if argument.startswith("-") and not argument[1:].isdigit():
             name, equals, value = argument.lstrip("-").partition("=")
             options[name] = value if equals else "true"
             waiting = "" if equals else name

@@ -1,16 +1,10 @@
 """Describes a cluster that this stack has not started, and the configuration to adopt it. Pure."""
 
-import json
 from collections.abc import Iterator, Mapping
-from urllib.parse import urlsplit
 
-from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.etcd import paths
-from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import minor_version
-from etcd_cluster.operations.plan.adoption.settings import differing_settings, settings_lines
 from etcd_cluster.operations.state.adoption.former_etcd import KEPT, FormerCertificate, FormerEtcd
-from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 OLDEST_MINOR, NEXT_MINOR = "3.4", "3.5"  # the takeover of the first is the upgrade to the second
@@ -59,36 +53,6 @@ def _certificate_text(certificate: FormerCertificate) -> str:
     return f"{text} until {end.date()}" if end else text
 
 
-def members_lines(former: FormerEtcd, desired: Desired) -> list[str]:
-    """The key `members` for this cluster, with the logins that the configuration has."""
-    logins = {target.address: target.host for target in desired.members}
-    lines = [f"  {NAMESPACE}:members:"]
-    for name, peer_urls, _ in former.members:
-        address = urlsplit(peer_urls.split(",")[0]).hostname or ""
-        login = logins.get(address)
-        keys = {
-            "kind": "ssh",
-            "address": address,
-            "user": login.user if login else "USER",
-            "host_key": login.host_key if login else "HOST KEY",
-        }
-        values = ", ".join(f"{key}: {json.dumps(value)}" for key, value in keys.items())
-        lines.append(f"    {json.dumps(name)}: {{{values}}}")
-    return lines
-
-
-def configuration_lines(former: FormerEtcd, desired: Desired) -> list[str]:
-    """The keys that adopt the cluster of this member, as they stand below `config:`."""
-    settings = differing_settings(former.process.options, Settings())
-    minor = minor_for_takeover(former.version)
-    return [
-        f'  {NAMESPACE}:adopt: "{former.cluster_id}"',
-        *members_lines(former, desired),
-        *settings_lines(settings),
-        f"  # {NAMESPACE}:release must be the latest release of {minor}",
-    ]
-
-
 def describe_takeovers(formers: Mapping[str, FormerEtcd]) -> str:
     """What the takeover does on each host, and what changes for all of them."""
     lines = [f"{name}: {'; '.join(_effects(former))}." for name, former in formers.items()]
@@ -101,12 +65,7 @@ def describe_takeovers(formers: Mapping[str, FormerEtcd]) -> str:
     else:
         lines.append("A member that is not healthy after its takeover is given back.")
     if any(former.process.starter != "stack" for former in formers.values()):
-        lines.append(
-            "Afterwards, etcd has no gRPC gateway (JSON over HTTP), which Patroni and APISIX need, "
-            "unless a client has `gateway: true`. "
-            "A firewall closes the peer port to other hosts, "
-            "and the metrics port to all but `metrics_networks`."
-        )
+        lines.append("Afterwards, a firewall closes the peer port to other hosts.")
     return "\n".join(lines)
 
 
@@ -127,4 +86,4 @@ def _effects(former: FormerEtcd) -> Iterator[str]:
     if process.package:
         yield f"the package {process.package} is removed"
     if process.starter == "pod":
-        yield "set etcd.external in the ConfigMap kubeadm-config before the next 'kubeadm upgrade'"
+        yield "the next 'kubeadm upgrade' needs etcd.external in the ConfigMap kubeadm-config"

@@ -11,31 +11,14 @@ from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK, Member
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.adoption.kubeadm import manifest_obstacles
+from etcd_cluster.operations.plan.adoption.options import blocking_options, is_on
 from etcd_cluster.operations.state.accounts import tools_user
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd, FormerProcess
+from etcd_cluster.operations.state.adoption.urls import listened_urls, listens_on
 
 PLAIN_PATH = re.compile(r"/[\w./@+:-]+")
 LAST_HOUR = timedelta(hours=1)  # a certificate must outlast the run
-OFF = {"false", "f", "0"}
 ONE_AT_A_TIME = "and restart the members one at a time"
-# Options that this program does not have. It would drop them without a word.
-DROPPED = (
-    "client-crl-file",
-    "peer-crl-file",
-    "crl-file",
-    "cert-allowed-cn",
-    "cert-allowed-hostname",
-    "client-cert-allowed-hostname",
-    "peer-cert-allowed-cn",
-    "peer-cert-allowed-hostname",
-    "client-cert-file",
-    "peer-client-cert-file",
-    "listen-client-http-urls",
-    "enable-v2",
-    "force-new-cluster",
-    "experimental-peer-skip-client-san-verification",
-    "peer-skip-client-san-verification",
-)
 
 
 class AdoptionObstacle(NamedTuple):
@@ -46,38 +29,60 @@ class AdoptionObstacle(NamedTuple):
     instruction: str
 
 
-def first_obstacle(former: FormerEtcd, member: Member, clock: float) -> AdoptionObstacle | None:
-    """The first reason why this etcd cannot become this member. Later ones can follow from it."""
+IGNORED_CERTIFICATES = AdoptionObstacle(
+    "use_client_cert_auth",
+    "authentication is enabled without client-cert-auth, so etcd takes no user from a certificate. "
+    "With that option, the gateway refuses certificates that have a common name",
+    "give each client of the gateway a certificate without a common name, "
+    f"set client-cert-auth to true {ONE_AT_A_TIME}",
+)
+
+
+def find_obstacles(former: FormerEtcd, member: Member, clock: float) -> list[AdoptionObstacle]:
+    """The reasons why this etcd cannot become this member. None follows from another one."""
     now = datetime.fromtimestamp(clock, UTC)
-    for obstacles in (
-        _tls_obstacles(former),
-        _certificate_obstacles(former, member, now),
-        _answer_obstacles(former, member),
-        _starter_obstacles(former.process),
-        _data_obstacles(former.process),
-        _option_obstacles(former.process),
-        _client_obstacles(former, member),
-    ):
-        if obstacle := next(obstacles, None):
-            return obstacle
-    return None
+    of_requests = (
+        list(_tls_obstacles(former))
+        or list(_listener_obstacles(former, member))
+        or list(_certificate_obstacles(former, member, now))
+        or list(_answer_obstacles(former, member))
+    )
+    return [
+        *of_requests,
+        *_starter_obstacles(former.process),
+        *_data_obstacles(former.process),
+        *_option_obstacles(former.process),
+        *_client_obstacles(former, member),
+    ]
 
 
 def _tls_obstacles(former: FormerEtcd) -> Iterator[AdoptionObstacle]:
-    options = former.process.options
+    for_clients = {urlsplit(url).scheme for url in listened_urls(former, "client")}
+    for_peers = {urlsplit(url).scheme for url in listened_urls(former, "peer")}
+    has_tls = "https" in for_clients and for_peers == {"https"}
     if former.elsewhere:
         yield AdoptionObstacle(
             "provide_files",
             f"etcd uses paths that the host does not have: {', '.join(former.elsewhere)}",
             f"give the host and etcd these files under the same paths, {ONE_AT_A_TIME}",
         )
-    listened = ",".join(options.get(f"listen-{port}-urls", "http:") for port in ("client", "peer"))
-    if "http:" in listened or not (former.server and former.peer):
+    elif not (has_tls and former.server and former.peer):
         yield AdoptionObstacle(
             "use_tls",
             "etcd accepts clients or peers without TLS, or without a certificate of an authority",
             f"change the cluster to TLS, as {manual_page('adoption')} describes",
         )
+
+
+def _listener_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionObstacle]:
+    for port, url in (("client", member.client_url), ("peer", member.peer_url)):
+        if not listens_on(former, port, url):
+            yield AdoptionObstacle(
+                "add_listener",
+                f"etcd does not listen on {url}, but on {', '.join(listened_urls(former, port))}",
+                "write its `address` and `ports` into the configuration, "
+                f"or add that URL to listen-{port}-urls {ONE_AT_A_TIME}",
+            )
 
 
 def _certificate_obstacles(
@@ -98,6 +103,12 @@ def _certificate_obstacles(
             "which this program uses",
             "replace it with a certificate that has both addresses",
         )
+    if former.peer and former.peer != former.server and member.address not in former.peer.addresses:
+        yield AdoptionObstacle(
+            "add_addresses",
+            f"{former.peer.path} lacks {member.address}, at which the members will reach this one",
+            "replace the peer certificate with one that also has this address",
+        )
     if former.tools is None:
         yield AdoptionObstacle(
             "allow_client_use",
@@ -113,10 +124,12 @@ def _answer_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionOb
             "the host has no etcdctl, so this program cannot ask etcd",
             "install etcdctl on the host (on Debian, the package etcd-client)",
         )
-    if former.is_denied and former.tools:
+    elif former.is_denied and former.tools:
+        if not is_on(former.process.options.get("client-cert-auth", "")):
+            yield IGNORED_CERTIFICATES
         is_of_stack = former.process.starter == "stack"
         yield _denial_obstacle(tools_user(member.name) if is_of_stack else former.tools.common_name)
-    if former.complaint or not former.cluster_id:
+    elif not former.is_answering:
         yield AdoptionObstacle(
             "repair_former",
             f"etcd does not answer, or has no quorum ({former.complaint or 'no error output'})",
@@ -192,8 +205,7 @@ def _data_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:
 
 
 def _option_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:
-    used = [name for name in DROPPED if process.options.get(name, "false").lower() not in OFF]
-    if used:
+    if used := blocking_options(process.options):
         yield AdoptionObstacle(
             "remove_options",
             f"etcd runs with {', '.join(used)}, which this program does not support",
@@ -211,7 +223,9 @@ def _client_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionOb
             f"give these clients the endpoint {member.client_url}",
         )
     known_hosts = {urlsplit(url).hostname for url in process.api_server_endpoints}
-    is_only_member = known_hosts and known_hosts <= {LOOPBACK, "localhost", member.address}
+    own_names = [name for name, addresses in former.resolved.items() if member.address in addresses]
+    own_hosts = {LOOPBACK, "localhost", member.address, *own_names}
+    is_only_member = known_hosts and known_hosts <= own_hosts
     if is_only_member and len(former.members) > 1:
         endpoints = ",".join(client_urls for _, _, client_urls in former.members)
         yield AdoptionObstacle(

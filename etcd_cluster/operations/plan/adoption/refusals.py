@@ -5,7 +5,9 @@ from collections.abc import Iterable, Mapping
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.adoption import look
-from etcd_cluster.operations.plan.adoption.obstacles import first_obstacle
+from etcd_cluster.operations.plan.adoption.accounts import refuse_former_accounts
+from etcd_cluster.operations.plan.adoption.obstacles import find_obstacles
+from etcd_cluster.operations.plan.adoption.proposal import configuration_lines, members_lines
 from etcd_cluster.operations.plan.refusals import comma_list, foreign_etcd, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED, FormerEtcd
@@ -14,6 +16,7 @@ from etcd_cluster.operations.state.adoption.stages import (
     own_takeover,
     unfinished_takeover,
 )
+from etcd_cluster.operations.state.adoption.urls import leads_to, split_urls
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
@@ -31,6 +34,7 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.member_list import listed_entry
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import bring_back_way
@@ -63,7 +67,6 @@ OWN_CERTIFICATES = (
     SetKey(key="certificates.authority.revoke_former", value="now"),
 )
 ONLY_NEW_FILES = "Then members refuse every client that does not have its new files."
-LOOPBACK_URLS = ("https://127.0.0.1:", "https://localhost:")
 Formers = Mapping[str, FormerEtcd]
 
 
@@ -91,10 +94,10 @@ def refuse_other_etcd(seen: Observation, desired: Desired) -> Refusal | None:
         return refusal(problem, way(UP, when="an adoption is not finished"), *others)
     if desired.known_cluster or seen.identities:
         return refusal(problem, *others)
-    former = next((one for one in formers.values() if one.members and one.cluster_id), None)
-    obstacles = _refuse_obstacles(seen, desired, formers)
-    if former:
-        lines = "\n".join(look.configuration_lines(former, desired))
+    listing = [one for one in formers.values() if one.members and one.cluster_id]
+    obstacles = refuse_obstacles(seen, desired, formers)
+    if listing:
+        lines = "\n".join(configuration_lines(listing, desired))
         problem += f"This configuration adopts the cluster while it runs ({PAGE}):\n{lines}\n"
     if obstacles:
         return refusal(f"{problem}But {obstacles.problem}", *obstacles.fix, *others)
@@ -143,22 +146,27 @@ def adoption_ways(theirs: Observation, desired: Desired) -> Fix:
     return (way(adopt, UP, when="you have no copy", note=note),)
 
 
-def refuse_takeover(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if the next member may not be taken over."""
+def takeover_refusals(seen: Observation, desired: Desired) -> list[Refusal]:
+    """Why the next member may not be taken over. No reason follows from another one."""
     formers = look.former_etcds(seen)
-    return (
+    first = (
         _refuse_pause(desired)
         or _refuse_begun_restore(seen)
         or _refuse_unreachable(seen, desired)
         or _refuse_nothing(seen, desired, formers)
         or _refuse_other_cluster(desired, formers)
-        or _refuse_obstacles(seen, desired, formers)
-        or _refuse_stopped(seen, desired, formers)
-        or _refuse_other_members(desired, formers)
-        or _refuse_two_minors({name: former.version for name, former in formers.items()})
-        or refuse_release(desired, formers)
-        or _refuse_unhealthy(seen, desired)
     )
+    if first:
+        return [first]
+    obstacles = refuse_obstacles(seen, desired, formers)
+    if obstacles and not all(former.is_answering for former in formers.values()):
+        return [obstacles]
+    members = _refuse_stopped(seen, desired, formers) or _refuse_other_members(desired, formers)
+    versions = {name: former.version for name, former in formers.items()}
+    release = _refuse_two_minors(versions) or refuse_release(desired, formers)
+    health = None if members else _refuse_unhealthy(seen, desired)
+    accounts = refuse_former_accounts(seen, desired, formers)
+    return list(filter(None, (obstacles, members, release, health, accounts)))
 
 
 def _refuse_pause(desired: Desired) -> Refusal | None:
@@ -234,18 +242,20 @@ def _refuse_other_cluster(desired: Desired, formers: Formers) -> Refusal | None:
     return refusal(problem, WRONG_HOSTS, adopt)
 
 
-def _refuse_obstacles(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
-    obstacles = {}
-    for name, former in formers.items():
-        if obstacle := first_obstacle(former, desired.member(name), seen[name].clock):
-            obstacles[name] = obstacle
+def refuse_obstacles(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
+    """The refusal if one of these etcds cannot be taken over as it runs."""
+    obstacles = [
+        (name, obstacle)
+        for name, former in formers.items()
+        for obstacle in find_obstacles(former, desired.member(name), seen[name].clock)
+    ]
     if not obstacles:
         return None
-    lines = group_by_text((name, obstacle.problem) for name, obstacle in obstacles.items())
-    tasks = {obstacle.instruction: obstacle.task for obstacle in obstacles.values()}
+    lines = group_by_text((name, obstacle.problem) for name, obstacle in obstacles)
+    tasks = {obstacle.instruction: obstacle.task for _, obstacle in obstacles}
     actions = [ByHand(task=task, words=words) for words, task in tasks.items()]
     problem = "\n".join(["the cluster cannot be adopted as it runs:", *lines, ""])
-    silent = tuple(name for name, one in obstacles.items() if one.task == "repair_former")
+    silent = tuple(name for name, one in obstacles if one.task == "repair_former")
     without = _ways_without(seen, silent, when="it cannot be repaired") if silent else ()
     return refusal(problem, way(*actions, AGAIN), *without, BY_RESTORE)
 
@@ -254,8 +264,7 @@ def _refuse_stopped(seen: Observation, desired: Desired, formers: Formers) -> Re
     names = tuple(name for name in members_to_take_over(seen, desired) if name not in formers)
     if not names:
         return None
-    listed = {peer_urls for former in formers.values() for _, peer_urls, _ in former.members}
-    if listed and any(desired.member(name).peer_url not in listed for name in names):
+    if seen.member_list and not all(listed_entry(seen, desired, name) for name in names):
         return None  # it is no member at all
     start = ByHand(task="start_former", words=f"start etcd on {comma_list(names)}", members=names)
     return refusal(
@@ -267,33 +276,37 @@ def _refuse_stopped(seen: Observation, desired: Desired, formers: Formers) -> Re
 
 
 def _refuse_other_members(desired: Desired, formers: Formers) -> Refusal | None:
-    former = next(iter(formers.values()), None)
-    configured = {(one.name, one.peer_url, one.client_url) for one in desired.voters}
-    if former is None or {_without_loopback(*one) for one in former.members} == configured:
+    others = (one for one in formers.values() if not _has_configured_members(one, desired))
+    former = next(others, None)
+    if former is None:
         return None
     listed = "".join(
         f"  {name or 'not started'}: peers {peer_urls}, clients {client_urls or 'none'}\n"
         for name, peer_urls, client_urls in former.members
     )
-    lines = "\n".join(look.members_lines(former, desired))
+    lines = "\n".join(members_lines(former, desired))
     write = ByHand(task="write_members", words="write these members into the configuration")
     update = ByHand(
         task="update_urls",
-        words="give each member one peer URL with its address ('etcdctl member update'), and one "
-        "client URL with the same address (advertise-client-urls). All members need the same ports",
+        words="give each member one peer URL with its address and the same port "
+        "('etcdctl member update')",
     )
     return refusal(
         f"the members of the cluster are not those of the configuration:\n{listed}"
         f"The configuration needs their names, addresses and `ports`:\n{lines}\n",
-        way(write, UP, when="the URLs have addresses", note="Change `members` after the adoption."),
-        way(update, AGAIN, when="they have host names, or a member has several"),
+        way(write, UP, note="Change `members` after the adoption."),
+        way(update, AGAIN, when="a peer URL does not lead to that address on every host"),
     )
 
 
-def _without_loopback(name: str, peer_urls: str, client_urls: str) -> tuple[str, str, str]:
-    """No client on another host can use such a URL, and the member still listens there."""
-    urls = [url for url in client_urls.split(",") if not url.startswith(LOOPBACK_URLS)]
-    return name, peer_urls, ",".join(urls)
+def _has_configured_members(former: FormerEtcd, desired: Desired) -> bool:
+    if sorted(name for name, _, _ in former.members) != sorted(desired.names):
+        return False
+    return all(
+        leads_to(former, url, desired.member(name).peer_url)
+        for name, peer_urls, _ in former.members
+        for url in split_urls(peer_urls)
+    )
 
 
 def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:

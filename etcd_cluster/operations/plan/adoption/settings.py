@@ -3,16 +3,14 @@
 import json
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from urllib.parse import urlsplit
+from functools import partial
 
-from pydantic import ValidationError
-
-from etcd_cluster.config.namespace import NAMESPACE
-from etcd_cluster.etcd.members import LOOPBACK
 from etcd_cluster.etcd.quantities import format_size
 from etcd_cluster.etcd.settings import Settings
+from etcd_cluster.operations.plan.adoption.options import Options, chosen_options, is_on
 
-Options = Mapping[str, str]
+QUOTA = "quota-backend-bytes"
+RETENTION = "auto-compaction-retention"
 # With lower values, etcd refuses requests that it accepts now. A lower quota stops all writes.
 LIMITS = ("quota", "max_request_bytes", "max_txn_ops")
 
@@ -34,27 +32,51 @@ def _duration(text: str) -> str:
 KEYS: Mapping[str, tuple[str, Callable[[str], object]]] = {
     "heartbeat-interval": ("heartbeat_interval", _milliseconds),
     "election-timeout": ("election_timeout", _milliseconds),
-    "quota-backend-bytes": ("quota", _size),
+    QUOTA: ("quota", _size),
     "snapshot-count": ("snapshot_count", int),
     "max-wals": ("max_wals", int),
     "max-request-bytes": ("max_request_bytes", _size),
     "max-txn-ops": ("max_txn_ops", int),
     "max-concurrent-streams": ("max_concurrent_streams", int),
     "watch-progress-notify-interval": ("watch_progress_notify_interval", _duration),
+    "warning-apply-duration": ("warning_apply_duration", _duration),
+    "compact-hash-check-time": ("compact_hash_check_time", _duration),
+    "corrupt-check-time": ("corrupt_check_time", _duration),
+    "stop-grpc-service-on-defrag": ("stop_grpc_service_on_defrag", is_on),
+    "cipher-suites": ("cipher_suites", lambda text: text.split(",")),
     "log-level": ("log_level", str),
     "metrics": ("metrics", str),
     "tls-min-version": ("tls_min_version", str),
 }
 
 
+def former_settings(options: Options) -> dict[str, tuple[str, object]]:
+    """The key of `settings` and its value, for each option that the configuration can express."""
+    options = chosen_options(options)
+    keys = dict(KEYS)
+    keys[RETENTION] = ("auto_compaction", partial(_compaction, options))
+    settings = {}
+    for name, (key, convert) in keys.items():
+        if name in options:
+            with suppress(ValueError):
+                value = convert(options[name])
+                _parse({key: value})
+                settings[name] = (key, value)
+    return settings
+
+
 def differing_settings(options: Options, settings: Settings) -> dict[str, object]:
     """The keys of `settings` that need another value for etcd to work as it does now."""
-    differing = {}
-    for key, value in _former_settings(options).items():
-        with suppress(ValidationError):  # for example 0, which means the default of etcd
-            if getattr(_parse({key: value}), key) != getattr(settings, key):
-                differing[key] = value
-    return differing
+    values = dict(former_settings(options).values())
+    parsed = _parse(values)
+    return {
+        key: one for key, one in values.items() if getattr(parsed, key) != getattr(settings, key)
+    }
+
+
+def has_no_quota(options: Options) -> bool:
+    """Whether the database can grow without a limit."""
+    return options.get(QUOTA, "").startswith("-")
 
 
 def lowered_limits(options: Options, settings: Settings) -> dict[str, object]:
@@ -65,12 +87,6 @@ def lowered_limits(options: Options, settings: Settings) -> dict[str, object]:
     return {
         key: value for key, value in limits.items() if getattr(parsed, key) > getattr(settings, key)
     }
-
-
-def settings_lines(values: Mapping[str, object]) -> list[str]:
-    """These values as lines of the configuration."""
-    lines = [f"    {key}: {json.dumps(value)}" for key, value in values.items()]
-    return [f"  {NAMESPACE}:settings:", *lines] if lines else []
 
 
 def _etcd_defaults() -> dict[str, object]:
@@ -87,23 +103,7 @@ def _parse(values: Mapping[str, object]) -> Settings:
     return Settings.model_validate_json(json.dumps(values))
 
 
-def _former_settings(options: Options) -> dict[str, object]:
-    values = {}
-    for name, text in options.items():
-        key, convert = KEYS.get(name.removeprefix("experimental-"), ("", str))
-        if key:
-            with suppress(ValueError):
-                values[key] = convert(text)
-    if compaction := _compaction(options):
-        values["auto_compaction"] = compaction
-    metrics_urls = filter(None, options.get("listen-metrics-urls", "").split(","))
-    if {urlsplit(url).hostname for url in metrics_urls} - {LOOPBACK, "localhost", "::1"}:
-        values["metrics_listen"] = "member"
-    return values
-
-
-def _compaction(options: Options) -> dict[str, object]:
-    retention = options.get("auto-compaction-retention", "0")
+def _compaction(options: Options, retention: str) -> dict[str, object]:
     if options.get("auto-compaction-mode") == "revision":
-        return {"mode": "revision", "retention": int(retention)} if retention.isdigit() else {}
+        return {"mode": "revision", "retention": int(retention)}
     return {"mode": "periodic", "retention": f"{retention}h" if retention.isdigit() else retention}

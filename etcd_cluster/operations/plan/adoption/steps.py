@@ -23,3 +23,9 @@ class GiveBack(Step):
     """Starts the former etcd of a member again, with the data as they are now."""
 
     template = "give {names} back to its former etcd"
+
+
+class UpdatePeerUrls(Step):
+    """Replaces DNS names in the member list by their addresses. Restarts nothing."""
+
+    template = "write addresses into the peer URLs of {names}"

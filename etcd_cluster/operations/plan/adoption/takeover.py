@@ -1,11 +1,9 @@
 """Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total."""
 
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.versions import minor_version
-from etcd_cluster.operations.plan.adoption.accounts import refuse_former_accounts
 from etcd_cluster.operations.plan.adoption.look import former_etcds
-from etcd_cluster.operations.plan.adoption.refusals import refuse_release, refuse_takeover
-from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver
+from etcd_cluster.operations.plan.adoption.refusals import refuse_release, takeover_refusals
+from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver, UpdatePeerUrls
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.rollout.rollout import plan_leader_move, restart_order
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step, UpdateFirewall
@@ -25,15 +23,12 @@ def plan_adoption(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The steps until this program runs all members. The usual plan follows them."""
     if unfinished := _plan_unfinished(seen, desired):
         return unfinished
-    refusal = (
-        refuse_takeover(seen, desired)
-        or refuse_former_accounts(seen, desired, former_etcds(seen))
-        or refuse_missing_files(seen, seen.reached)
-    )
-    if refusal:
+    if refusals := takeover_refusals(seen, desired):
+        return refusals[0]
+    if refusal := refuse_missing_files(seen, seen.reached):
         return refusal
     order = restart_order(seen, members_to_take_over(seen, desired), unhealthy=())
-    steps: list[Step] = []
+    steps = _plan_peer_urls(seen, desired)
     for name in order:
         former = seen[name].former
         is_final = name == order[-1] and former is not None and _changes_minor(former, desired)
@@ -50,13 +45,23 @@ def plan_adoption(seen: Observation, desired: Desired) -> Plan | Refusal:
     return (*steps, UpdateFirewall(members=desired.names))
 
 
-def refuse_before_installation(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal that the plan will have when Pulumi has installed the release."""
+def refusals_before_installation(seen: Observation, desired: Desired) -> list[Refusal]:
+    """The refusals that the plan will have when Pulumi has installed the release."""
     if not members_to_take_over(seen, desired):
-        return None
-    seen = seen.with_hosts(*(copy_with(host, missing=()) for host in seen.hosts))
-    planned = plan_adoption(seen, desired)
-    return planned if isinstance(planned, Refusal) else None
+        return []
+    if unfinished := _plan_unfinished(seen, desired):
+        return [unfinished] if isinstance(unfinished, Refusal) else []
+    return takeover_refusals(seen, desired)
+
+
+def _plan_peer_urls(seen: Observation, desired: Desired) -> list[Step]:
+    names = {
+        name
+        for former in former_etcds(seen).values()
+        for name, peer_urls, _ in former.members
+        if peer_urls != desired.member(name).peer_url
+    }
+    return [UpdatePeerUrls(members=tuple(sorted(names)))] if names else []
 
 
 def _plan_unfinished(seen: Observation, desired: Desired) -> Plan | Refusal:

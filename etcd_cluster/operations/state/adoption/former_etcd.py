@@ -57,6 +57,7 @@ class FormerCertificate(Record):
     expires: datetime
     authority_expires: datetime | None  # None: no trusted authority has signed it
     addresses: tuple[str, ...]
+    names: tuple[str, ...] = ()  # of DNS
     is_for_clients: bool
     is_rsa: bool
     common_name: str = ""
@@ -76,13 +77,20 @@ class FormerEtcd(Record):
     peer: FormerCertificate | None = None
     cluster_id: str = ""  # empty: it does not answer
     member_id: str = ""
+    name: str = ""  # in the member list
     version: str = ""
     revision: str = ""  # of this program, if it was started for another stack
     # Name, peer URLs and client URLs of all members.
     members: tuple[tuple[str, str, str], ...] = ()
+    resolved: Mapping[str, tuple[str, ...]] = {}  # the addresses of the DNS names in these URLs
     has_authentication: bool = False
     is_denied: bool = False  # it has authentication, and the certificate that asks is not root
     complaint: str = ""
+
+    @property
+    def is_answering(self) -> bool:
+        """Whether it has answered all requests."""
+        return bool(self.cluster_id) and not self.complaint
 
     @property
     def tools(self) -> FormerCertificate | None:

@@ -96,7 +96,13 @@ OBSTACLES: dict[str, Callable[[Observation], Observation]] = {
     "too old to adopt": all_with("3.3.27"),
     "minor versions of etcd (m1, m2: 3.6.16; m3: 3.5.35)": lambda seen: with_former(seen, "m3", version="3.5.35"),
     "authentication is enabled": lambda seen: with_former(seen, "m3", has_authentication=True),
-    "without TLS": option("listen-client-urls", "https://192.0.2.3:2379,http://127.0.0.1:2379"),
+    "without TLS": option("listen-client-urls", "http://192.0.2.3:2379,http://127.0.0.1:2379"),
+    "peers without TLS": option("listen-peer-urls", "https://192.0.2.3:2380,http://192.0.2.3:7001"),
+    "does not listen on https://192.0.2.3:2380": option("listen-peer-urls", "https://198.51.100.3:2380"),
+    "lacks 192.0.2.3, at which": lambda seen: with_former(
+        seen, "m3", peer=copy_with(seen["m3"].former.peer, addresses=())
+    ),
+    "without client-cert-auth": lambda seen: with_former(seen, "m3", is_denied=True, complaint="denied"),
     "without a certificate of an authority": lambda seen: with_former(seen, "m3", peer=None),
     "runs with enable-v2": option("enable-v2", "true"),
     "runs with force-new-cluster": option("force-new-cluster", "true"),

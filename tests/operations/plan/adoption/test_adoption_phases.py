@@ -49,6 +49,10 @@ def test_flags_variables_and_a_file_give_the_same_options() -> None:
     assert options_in_arguments(flags) == options_in_variables(variables) == options_in_file(file) == options
 
 
+def test_a_negative_number_is_a_value_and_no_flag() -> None:
+    assert options_in_arguments(["--quota-backend-bytes", "-1"]) == {"quota-backend-bytes": "-1"}
+
+
 def test_only_settings_that_differ_are_named_and_0_is_the_default_of_etcd() -> None:
     options = {
         "election-timeout": "5000",
@@ -56,13 +60,11 @@ def test_only_settings_that_differ_are_named_and_0_is_the_default_of_etcd() -> N
         "quota-backend-bytes": "0",
         "auto-compaction-retention": "8",
         "experimental-watch-progress-notify-interval": "5s",
-        "listen-metrics-urls": "http://0.0.0.0:2381",
     }
     assert differing_settings(options, Settings()) == {
         "election_timeout": "5000ms",
         "auto_compaction": {"mode": "periodic", "retention": "8h"},
         "watch_progress_notify_interval": "5s",
-        "metrics_listen": "member",
     }
 
 

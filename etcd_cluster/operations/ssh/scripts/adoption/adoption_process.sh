@@ -38,6 +38,13 @@ mount_point() { # PATH
   findmnt --noheadings --output TARGET --target "$place" | tail -n 1
 }
 
+used_sockets() { # not by the gateway, which connects to its own etcd
+  ss -Htnp state established "( sport = :$CLIENT_PORT or dport = :$CLIENT_PORT )" |
+    awk -v own="pid=$pid," '{ gsub(/\[::ffff:|[][]/, "") } index($0, own) { peer[$4] = $3; ours[$3] }
+      END { for (client in peer) if (!(client in ours)) print peer[client] }' |
+    sed -n "/:$CLIENT_PORT\$/p" | sort -u
+}
+
 holder=$(ss -Hltnp "sport = :$PEER_PORT")
 [[ "$holder" =~ \"etcd\",pid=([0-9]+) ]] || exit 0
 pid=${BASH_REMATCH[1]} process=/proc/${BASH_REMATCH[1]}
@@ -77,5 +84,5 @@ systemctl show etcd.service -p MainPID -p FragmentPath -p DropInPaths -p Require
   -p ConsistsOf -p Transient | print_value unit
 { dpkg-query --search "$program" 2>/dev/null || true; } | print_value package
 { grep -hs -e --etcd-servers= "$MANIFESTS/kube-apiserver.yaml" || true; } | print_value api_server
-ss -Htn state established "sport = :$CLIENT_PORT" | awk '{ print $3 }' | sort -u | print_value used
+used_sockets | print_value used
 first_etcdctl | print_value etcdctl

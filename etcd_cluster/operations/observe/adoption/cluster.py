@@ -1,0 +1,53 @@
+"""Reads the cluster to adopt from all its hosts."""
+
+import asyncio
+import shlex
+from collections.abc import Mapping
+
+from etcd_cluster.operations.observe.accounts import observe_with_accounts
+from etcd_cluster.operations.observe.adoption.former_etcd import read_values
+from etcd_cluster.operations.ssh.connections import Connections
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.adoption.cluster import FormerBackups, FormerCluster
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.adoption.stages import own_takeover
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+Records = Mapping[str, Mapping[str, str]]  # the values of adoption_record.sh, by member
+
+
+async def read_former_cluster(desired: Desired) -> FormerCluster:
+    """Changes nothing. An OperationError has the reason if a script fails."""
+    async with Connections(desired.members, desired.limits, patience=0) as hosts:
+        seen = await observe_with_accounts(desired, hosts)
+        script = Script("adoption_record")
+        values = await asyncio.gather(
+            *(read_values(name, script, desired, hosts) for name in seen.reached)
+        )
+    records = dict(zip(seen.reached, values, strict=True))
+    formers = _recorded_formers(seen, desired, records)
+    formers |= {host.name: host.former for host in seen.hosts if host.former}
+    return FormerCluster(seen=seen, formers=formers, backups=_former_backups(formers, records))
+
+
+def _recorded_formers(
+    seen: Observation, desired: Desired, records: Records
+) -> dict[str, FormerEtcd]:
+    """Of the members that an earlier run of this stack has taken over."""
+    return {
+        host.name: FormerEtcd.model_validate_json(records[host.name]["member.json"])
+        for host in seen.hosts
+        if own_takeover(host, desired)
+    }
+
+
+def _former_backups(formers: Mapping[str, FormerEtcd], records: Records) -> FormerBackups | None:
+    for name, former in formers.items():
+        values = records[name]
+        if former.process.starter == "stack" and values["password"]:
+            settings = dict(line.split("=", 1) for line in shlex.split(values["settings"]))
+            return FormerBackups(
+                cluster=settings["CLUSTER"], store=values["repository"], password=values["password"]
+            )
+    return None

@@ -1,0 +1,160 @@
+"""What a running cluster offers to its clients, and the configuration does not keep. Pure."""
+
+import json
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import chain
+from typing import NamedTuple
+from urllib.parse import urlsplit
+
+from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.members import LOOPBACK, Member
+from etcd_cluster.etcd.quantities import format_size
+from etcd_cluster.operations.plan.adoption import settings
+from etcd_cluster.operations.plan.adoption.names import is_valid_name, name_owners, served_names
+from etcd_cluster.operations.plan.adoption.options import Options, is_on, offered_options
+from etcd_cluster.operations.plan.adoption.refusals import PAGE
+from etcd_cluster.operations.plan.refusals import refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.adoption import urls
+from etcd_cluster.operations.state.adoption.cluster import FormerCluster
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.client_hosts.endpoints import has_name
+from etcd_cluster.operations.state.fixes import UP, ByHand, way
+
+
+class Loss(NamedTuple):
+    """One thing that the adoption ends."""
+
+    name: str  # for `adopt_without`
+    meaning: str
+    to_keep: str = ""  # empty: no configuration keeps it
+
+    def __str__(self) -> str:
+        """Two lines of the refusal."""
+        advice = f"To keep it, {self.to_keep}." if self.to_keep else "It cannot be kept."
+        return f"  {self.name}: {self.meaning}.\n    {advice}"
+
+
+GATEWAY = Loss(
+    "gateway",
+    "JSON over HTTP. Patroni and APISIX need it, Kubernetes and etcdctl do not",
+    "write such a client into `clients`, with `gateway: true`",
+)
+MEANINGS = {
+    "auth-token": "another kind of tokens. Clients with a password have to log in again",
+    "cipher-suites": "a list of cipher suites. Members will accept all that etcd has by default",
+}
+
+
+def refuse_losses(spec: ClusterSpec, formers: Mapping[str, FormerEtcd]) -> Refusal | None:
+    """The refusal until the configuration keeps each thing, or gives it up by name."""
+    return _refuse(spec, _losses(spec, formers))
+
+
+def refuse_lost_names(spec: ClusterSpec, cluster: FormerCluster) -> Refusal | None:
+    """The same for names alone, before members give up their former certificates."""
+    formers = {}
+    for name, former in cluster.formers.items():
+        if former.server:  # the record of version 0.3.0 has no DNS names
+            server = copy_with(former.server, names=former.server.names or cluster.seen[name].names)
+            formers[name] = copy_with(former, server=server)
+    of_members = (_name_losses(spec, former, formers) for former in formers.values())
+    return _refuse(spec, chain.from_iterable(of_members))
+
+
+def _refuse(spec: ClusterSpec, found: Iterable[Loss]) -> Refusal | None:
+    losses = {one.name: one for one in found if one.name not in spec.adopt_without}
+    if not losses:
+        return None
+    lines = [
+        "clients may use these things of the cluster, but the configuration does not keep them:",
+        *map(str, losses.values()),
+        f"This line gives up all of them ({PAGE}):",
+        f"  {NAMESPACE}:adopt_without: {json.dumps([*spec.adopt_without, *losses])}\n",
+    ]
+    words = "keep what a client needs, write the other names into `adopt_without`"
+    return refusal("\n".join(lines), way(ByHand(task="keep_or_give_up", words=words), UP))
+
+
+def _losses(spec: ClusterSpec, formers: Mapping[str, FormerEtcd]) -> Iterator[Loss]:
+    for name, former in formers.items():
+        options = former.process.options
+        if is_on(options.get("enable-grpc-gateway", "true")) and not spec.gateway_clients:
+            yield GATEWAY
+        yield from _client_url_losses(former, spec.etcd_member(name))
+        yield from _metrics_losses(spec, former, spec.etcd_member(name))
+        yield from _name_losses(spec, former, formers)
+        yield from _option_losses(spec, options)
+
+
+def _client_url_losses(former: FormerEtcd, member: Member) -> Iterator[Loss]:
+    advertised = urls.split_urls(former.process.options.get("advertise-client-urls", ""))
+    for url in (*urls.listened_urls(former, "client"), *advertised):
+        is_local = urls.host_of(url) in {LOOPBACK, "localhost"}
+        if not url.startswith("https:"):
+            yield Loss(url, "a URL for clients without TLS")
+        elif not urls.has_port_of(url, member.client_url):
+            yield Loss(url, "a URL for clients with a further port")
+        elif not (is_local or urls.leads_to(former, url, member.client_url)):
+            yield Loss(url, f"a URL for clients at other addresses than `address` and {LOOPBACK}")
+
+
+def _metrics_losses(spec: ClusterSpec, former: FormerEtcd, member: Member) -> Iterator[Loss]:
+    for url in urls.listened_urls(former, "metrics"):
+        host = urls.host_of(url)
+        is_local = host in {LOOPBACK, "localhost"}
+        is_own = is_local or host in {member.address, *urls.ALL_ADDRESSES}
+        if not (is_own and url.startswith("http:")):
+            yield Loss(url, "a URL for metrics")
+            continue
+        changes = []
+        if urlsplit(url).port != member.ports.metrics:
+            changes.append(f"set ports.metrics to {urlsplit(url).port}")
+        if not is_local and spec.settings.metrics_listen != "member":
+            changes.append('set settings.metrics_listen to "member", and write `metrics_networks`')
+        if changes:
+            yield Loss(url, "a URL for metrics", ", ".join(changes))
+
+
+def _name_losses(
+    spec: ClusterSpec, former: FormerEtcd, formers: Mapping[str, FormerEtcd]
+) -> Iterator[Loss]:
+    """Members often share one certificate. Then each name is needed only where it leads."""
+    owners = name_owners(former)
+    for name in served_names(former):
+        owner = owners.get(name)
+        if owner and owner not in spec.members:
+            continue  # it was removed, or `members` is refused
+        lacking = {member for member, other in formers.items() if name not in served_names(other)}
+        holders = {owner} if owner else spec.members.keys() - lacking
+        if any(has_name(_next_names(spec, member), name) for member in holders):
+            continue
+        key = f"members.{min(holders)}.names" if len(holders) == 1 else "certificates.names"
+        to_keep = f"add it to {key}" if is_valid_name(name) else ""
+        yield Loss(name, "a name in the server certificate, until the phase 'sign'", to_keep)
+
+
+def _next_names(spec: ClusterSpec, member: str) -> list[str]:
+    return [member.lower(), spec.etcd_member(member).address, *spec.further_names(member)]
+
+
+def _option_losses(spec: ClusterSpec, options: Options) -> Iterator[Loss]:
+    """The value of an unknown option is not printed: it can be a secret."""
+    expressed = settings.former_settings(options)
+    differing = settings.differing_settings(options, spec.etcd_settings)
+    # A written value is a decision, and a lower limit has a refusal of its own.
+    settled = {*spec.settings.model_fields_set, *settings.LIMITS}
+    for name in offered_options(options):
+        if name in expressed:
+            key, value = expressed[name]
+            if key in differing and key not in settled:
+                yield Loss(name, "an option of etcd", f"set settings.{key} to {json.dumps(value)}")
+        elif name == settings.QUOTA and settings.has_no_quota(options):
+            quota = format_size(spec.settings.quota)
+            yield Loss(name, f"a database without a limit. It gets settings.quota, {quota}")
+        else:
+            yield Loss(
+                name, MEANINGS.get(name, "an option or a value that `settings` does not have")
+            )

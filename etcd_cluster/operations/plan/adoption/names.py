@@ -1,0 +1,45 @@
+"""The names and addresses under which clients can reach a former etcd. Pure."""
+
+from collections.abc import Mapping
+
+from etcd_cluster.config.served_names import parse_served_name
+from etcd_cluster.etcd.model import Malformed
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.adoption.urls import (
+    ALL_ADDRESSES,
+    addresses_of,
+    host_of,
+    is_loopback,
+    split_urls,
+)
+
+
+def served_names(former: FormerEtcd) -> list[str]:
+    """Those in its server certificate that other hosts can use."""
+    listed = (*former.server.names, *former.server.addresses) if former.server else ()
+    names = {name.removesuffix(".") for name in listed} - ALL_ADDRESSES
+    return sorted(name for name in names if not is_loopback(name))
+
+
+def is_valid_name(name: str) -> bool:
+    """Whether the certificates of a stack can have this name."""
+    try:
+        parse_served_name(name)
+    except Malformed:
+        return False
+    return True
+
+
+def name_owners(former: FormerEtcd) -> Mapping[str, str]:
+    """The member of each name and address that the member list has for only one."""
+    members: dict[str, set[str]] = {}
+    for member, peer_urls, client_urls in former.members:
+        names = [member.lower(), *map(host_of, split_urls(f"{peer_urls},{client_urls}"))]
+        for name in (*names, *peer_addresses(former, peer_urls)):
+            members.setdefault(name, set()).add(member)
+    return {name: owner for name, (owner, *others) in members.items() if not others}
+
+
+def peer_addresses(former: FormerEtcd, peer_urls: str) -> list[str]:
+    """The addresses of the member with these peer URLs."""
+    return [address for url in split_urls(peer_urls) for address in addresses_of(former, url)]

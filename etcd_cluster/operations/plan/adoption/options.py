@@ -1,0 +1,90 @@
+"""Sorts the options of a former etcd by what the takeover does with them. Pure."""
+
+from collections.abc import Mapping
+
+from etcd_cluster.etcd.render import KEYS_OF_GATES_IN_3_5
+
+Options = Mapping[str, str]
+
+# A former etcd must run without these first. Only that shows that members and data can.
+BLOCKING = (
+    "client-crl-file",
+    "peer-crl-file",
+    "crl-file",
+    "cert-allowed-cn",
+    "cert-allowed-hostname",
+    "client-cert-allowed-hostname",
+    "peer-cert-allowed-cn",
+    "peer-cert-allowed-hostname",
+    "client-cert-file",
+    "client-key-file",
+    "peer-client-cert-file",
+    "peer-client-key-file",
+    "listen-client-http-urls",
+    "enable-v2",
+    "force-new-cluster",
+    "peer-skip-client-san-verification",
+)
+# This program writes its own values. They are compared on their own, or no client notices them.
+REPLACED = {
+    "name", "data-dir", "wal-dir", "config-file", "unsupported-arch",
+    "listen-client-urls", "listen-peer-urls", "listen-metrics-urls", "advertise-client-urls",
+    "cert-file", "key-file", "trusted-ca-file", "client-cert-auth", "auto-tls",
+    "peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth",
+    "peer-auto-tls", "self-signed-cert-validity", "enable-grpc-gateway", "auto-compaction-mode",
+    "compact-hash-check-enabled", "strict-reconfig-check", "pre-vote", "max-snapshots", "logger",
+}  # fmt: skip
+WITHOUT_EFFECT = ("initial-", "discovery", "proxy")  # on a member that runs
+# With these values, an option is the same as none.
+DEFAULTS = {
+    "auth-token": {"simple"},
+    "auth-token-ttl": {"300"},
+    "auto-compaction-retention": {"0", "0s", "0m", "0h"},
+    "backend-batch-interval": {"0", "0s"},
+    "backend-batch-limit": {"0"},
+    "backend-bbolt-freelist-type": {"map"},
+    "bcrypt-cost": {"10"},
+    "corrupt-check-time": {"0", "0s"},
+    "cors": {"*"},
+    "debug": {"false"},
+    "enable-distributed-tracing": {"false"},
+    "enable-log-rotation": {"false"},
+    "enable-pprof": {"false"},
+    "grpc-keepalive-interval": {"2h", "2h0m0s"},
+    "grpc-keepalive-min-time": {"5s"},
+    "grpc-keepalive-timeout": {"20s"},
+    "host-whitelist": {"*"},
+    "log-output": {"default", "stderr", "stdout"},
+    "log-outputs": {"default", "stderr", "stdout", "systemd/journal"},
+    "quota-backend-bytes": {"0"},
+    "snapshot-count": {"0"},
+    "tls-max-version": {"tls1.3"},
+    "unsafe-no-fsync": {"false"},
+}
+
+
+def is_on(text: str) -> bool:
+    """Whether an option with this value is switched on."""
+    return text.lower() not in {"false", "f", "0", ""}
+
+
+def chosen_options(options: Options) -> dict[str, str]:
+    """The options and feature gates that are no defaults, with one name in all versions."""
+    named = dict(options)
+    for switch in filter(None, named.pop("feature-gates", "").split(",")):
+        gate, _, value = switch.strip().partition("=")
+        named[KEYS_OF_GATES_IN_3_5.get(gate, gate)] = value
+    named = {name.removeprefix("experimental-"): value for name, value in named.items()}
+    return {name: one for name, one in named.items() if one.lower() not in DEFAULTS.get(name, ())}
+
+
+def blocking_options(options: Options) -> list[str]:
+    """Those that the configuration can neither keep nor give up."""
+    chosen = chosen_options(options)
+    return [name for name in BLOCKING if is_on(chosen.get(name, ""))]
+
+
+def offered_options(options: Options) -> list[str]:
+    """Those that the configuration has to keep or give up. An unknown option is one of them."""
+    names = chosen_options(options).keys() - {*BLOCKING, *REPLACED}
+    return sorted(name for name in names if not name.startswith(WITHOUT_EFFECT))

@@ -1,0 +1,25 @@
+"""All that the hosts show of a cluster to adopt. Pure."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.observed import Observation
+
+
+@dataclass(frozen=True, kw_only=True)
+class FormerBackups:
+    """The backups that the hosts make for another stack."""
+
+    cluster: str  # their name in the store
+    store: str
+    password: str = field(repr=False)
+
+
+@dataclass(frozen=True, kw_only=True)
+class FormerCluster:
+    """A cluster before its adoption has ended."""
+
+    seen: Observation
+    formers: Mapping[str, FormerEtcd]  # also of the members that are taken over already
+    backups: FormerBackups | None = None
