@@ -29,6 +29,9 @@ up: venv ## create a cluster on three VMs of this machine: lab, toolchain, `pulu
 	./lab/up
 	./lab/stack up
 
+kubernetes: venv ## create a cluster on container machines, and run `kubeadm init` with it (micromamba)
+	./lab/demo
+
 preview: venv ## show what `make up` would change
 	./lab/run pulumi preview
 
@@ -36,7 +39,9 @@ status: venv ## show the health of every member, and what does not match the con
 	./lab/run etcd-cluster status --stack $(STACK)
 
 down: ## destroy the cluster, and remove the lab with all its processes, mounts and interfaces
-	./lab/stack destroy || echo 'the stack could not be destroyed: its machines are deleted with the lab' >&2
+	@for stack in $(sort $(STACK) $(if $(wildcard .lab/machines/demo),kubernetes)); do \
+	  STACK=$$stack ./lab/stack destroy || echo 'the stack could not be destroyed: its machines are deleted with the lab' >&2; \
+	done
 	./lab/down
 
 clean: down ## like `down`, and also delete what is slow to build: toolchain, images, releases
@@ -82,7 +87,7 @@ test-vm: venv ## run the tests of the dev stack on VMs (root)
 # This only saves time. The engine tests build what is missing, for example if the end of the lab has stopped a build.
 engine-builds: without-machines
 	-./lab/release 3.5.37 && ./lab/release 3.7.5 && ./tests/writer/build && ./lab/s3/build && ./lab/restic 13 && nice ./lab/image 13
-	-nice ./lab/stand-in el && nice ./lab/stand-in ubuntu
+	-nice ./lab/stand-in el && nice ./lab/stand-in ubuntu && nice ./lab/kubernetes
 
 # A VM that boots uses one core, so unit tests and builds run at the same time. The tests on VMs end with `make down`.
 test: lint ## run all tests, as CI does
@@ -105,4 +110,4 @@ lock: venv ## write requirements*.txt from pyproject.toml
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml -o requirements.txt
 	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' --extra dev pyproject.toml -o requirements-dev.txt
 
-.PHONY: help venv up preview status down clean format generate lint lint-types lint-shell lint-go test-unit test-slow without-machines engine-builds test-engine test-vm test soak soak-scenarios bench lock
+.PHONY: help venv up kubernetes preview status down clean format generate lint lint-types lint-shell lint-go test-unit test-slow without-machines engine-builds test-engine test-vm test soak soak-scenarios bench lock

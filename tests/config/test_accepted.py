@@ -18,6 +18,7 @@ STACKS = sorted(
         *(path for path in EXAMPLES.rglob("*.yaml") if path.name != "Pulumi.yaml"),
         ROOT / "Pulumi.dev.yaml",
         ROOT / "Pulumi.hosts.yaml",
+        ROOT / "Pulumi.kubernetes.yaml",
     ]
 )
 
