@@ -176,6 +176,8 @@ class Administrator:
                 self._add_again(action.members)
             case fixes.ByHand(task="stop_clients"):
                 self.site.client.pause()
+            case fixes.ByHand(task="keep_or_give_up"):  # the lost stack has not applied its last edit
+                self.site.config["adopt_without"] = ["gateway", "snapshot-count"]
             case fixes.ByHand(task="set_backup_password"):
                 page = (self.site.local[1] / "recovery.md").read_text()
                 self.site.set_backup_password(PASSWORD.findall(page)[0])

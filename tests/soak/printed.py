@@ -15,6 +15,7 @@ MEMBERS = rf"(?P<members>{NAMES})"
 PATH = r"/[\w./-]*\w"
 TASKS = {  # those that the administrator of a walk can do
     "stop the API servers": "stop_clients",
+    "keep what a client needs, write the other names into `adopt_without`": "keep_or_give_up",
     "set backup.password to the password on the recovery page of that stack": "set_backup_password",
 }
 ADD_AGAIN = "add_former_members"  # also this one, whose words have names and values
