@@ -134,9 +134,9 @@ class Adoption:
 
     async def _find(self) -> tuple[Adopted, str]:
         if self._found is None:
-            from etcd_cluster.components.adoption import look as adoption_look  # noqa: PLC0415
+            from etcd_cluster.components.adoption import look  # noqa: PLC0415
 
-            self._found = asyncio.ensure_future(adoption_look.look(self._late, self._memory))
+            self._found = asyncio.ensure_future(look.look(self._late, self._memory))
         return await self._found
 
     def _refuse_other_cluster(self) -> None:
@@ -165,11 +165,9 @@ class Adoption:
             or _has_moved(member, recorded[name])
         ]
         if new:
-            from etcd_cluster.operations.plan.adoption import refusals as adoption_refusals  # noqa: PLC0415
+            from etcd_cluster.operations.plan.adoption import refusals  # noqa: PLC0415
 
-            raise pulumi.RunError(
-                f"refused: {adoption_refusals.no_former_certificates(tuple(new))}"
-            )
+            raise pulumi.RunError(f"refused: {refusals.no_former_certificates(tuple(new))}")
 
 
 def _has_moved(member: SshMember, recorded_machine: str) -> bool:

@@ -1,6 +1,6 @@
 """Reads the cluster to adopt from within the Pulumi program, also in a run without a preview."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import replace
 
 import pulumi
@@ -85,8 +85,7 @@ async def _desired(late: LateSpec, memory: Memory) -> Desired | None:
     return export.parse_desired(text) if text else None
 
 
-def _adopted(spec: ClusterSpec, cluster_id: str, formers: Iterable[FormerEtcd]) -> Adopted:
-    formers = list(formers)
+def _adopted(spec: ClusterSpec, cluster_id: str, formers: Collection[FormerEtcd]) -> Adopted:
     servers = [former.server for former in formers if former.server]
     peers = [former.peer for former in formers if former.peer]
     return Adopted(

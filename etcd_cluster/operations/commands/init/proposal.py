@@ -33,7 +33,6 @@ from etcd_cluster.operations.plan.adoption.proposal import adoption_keys
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.preflight.finding import Finding
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 
 
@@ -184,12 +183,9 @@ async def _with_delivery(source: Keys, survey: Survey, hosts: Sequence[Destinati
     """The source with `delivery: push`, unless every host can download it."""
     if "url" not in source:
         return source
+    script = Script("try_download", {"URL": source["url"]})
     async with survey.connections(hosts) as connections:
-        can_download = await _can_all_download(connections, source["url"])
+        runs = [connections.run(name, script, SECONDS) for name in connections.names]
+        answers = await asyncio.gather(*runs)
+    can_download = all(answer.strip() == "yes" for answer in answers)
     return source if can_download else source | {"delivery": "push"}
-
-
-async def _can_all_download(hosts: Hosts, url: str) -> bool:
-    script = Script("try_download", {"URL": url})
-    answers = await asyncio.gather(*(hosts.run(name, script, SECONDS) for name in hosts.names))
-    return all(answer.strip() == "yes" for answer in answers)

@@ -13,9 +13,7 @@ from etcd_cluster.operations.invocation import manual_page
 
 HEADING = f"# After each edit, run 'pulumi up'. {manual_page('configuration')} has every key.\n"
 KUBERNETES_SETTINGS = {"watch_progress_notify_interval": "5s"}
-COMMENTS = {
-    "settings": "watch_progress_notify_interval is for Kubernetes: kubeadm sets 5s.",
-}
+SETTINGS_COMMENT = "watch_progress_notify_interval is for Kubernetes: kubeadm sets 5s."
 LONGEST_NAME = 32
 
 
@@ -31,8 +29,8 @@ def stack_text(config: Mapping[str, object]) -> str:
     """The whole file. `config` has the keys without their namespace, and no secrets."""
     parts = [HEADING, "config:\n"]
     for key, value in config.items():
-        if key in COMMENTS:
-            parts.append(f"  # {COMMENTS[key]}\n")
+        if key == "settings":
+            parts.append(f"  # {SETTINGS_COMMENT}\n")
         parts.append(_indented_yaml({f"{NAMESPACE}:{key}": value}, "  "))
     return "".join(parts)
 

@@ -64,7 +64,7 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
     return f"certificates of the adopted cluster, phase '{now.phase}': {effect}"
 
 
-def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool = True) -> str:
+def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool) -> str:
     """The warning in each run of the phase `trust`. `folder` has the files of the clients.
 
     `by_hand`: a client has no hosts in the configuration.
