@@ -80,7 +80,7 @@ async def observe_client(
     """One host. It is unreachable if it does not answer in this time."""
     if target.host.is_future:
         return ObservedClientHost(name=target.name)
-    from etcd_cluster.operations.observe.client_hosts import parse as client_hosts_parse  # noqa: PLC0415
+    from etcd_cluster.operations.observe.client_hosts import parse  # noqa: PLC0415
 
     script = client_script(
         "observe",
@@ -93,7 +93,7 @@ async def observe_client(
     try:
         async with asyncio.timeout(seconds):  # unlike that of `run`, it includes the login
             printed = await hosts.run(target.name, script)
-        return client_hosts_parse.parse_client_host(target.name, printed)
+        return parse.parse_client_host(target.name, printed)
     except UnreachableError as error:
         reason = error.reason
     except ScriptError as error:

@@ -1,6 +1,6 @@
 """Why the host of a client does not get all that it needs, and what to do about it. Pure."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection
 from typing import Literal
 
 from etcd_cluster.etcd import kubeadm
@@ -190,10 +190,9 @@ def changed_files(target: ClientTarget) -> ClientProblem:
 
 
 def last_ready(
-    target: ClientTarget, others: Iterable[tuple[ClientTarget, ObservedClientHost]]
+    target: ClientTarget, others: Collection[tuple[ClientTarget, ObservedClientHost]]
 ) -> ClientProblem:
     """The `others` are the API servers that are not ready."""
-    others = list(others)
     repairs = [
         repair_action(other, "host" if host.unreachable else "client") for other, host in others
     ]

@@ -79,11 +79,10 @@ def with_next_names(seen: Observation, desired: Desired, members: Collection[str
         return seen
     hosts = [
         copy_with(host, names=_next_names(desired.target(host.name), seen))
-        if host.name in named
-        else host
         for host in seen.hosts
+        if host.name in named
     ]
-    return copy_with(seen, hosts=tuple(hosts))
+    return seen.with_hosts(*hosts)
 
 
 def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:

@@ -8,6 +8,7 @@ from functools import cached_property
 
 from pydantic import ConfigDict, Field
 
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
@@ -35,8 +36,7 @@ def client_host_name(client: str, host: str) -> str:
 
 def client_key(client: str, *below: str) -> str:
     """A key of this client, as `pulumi config set --path` takes it."""
-    parts = [f'["{part}"]' if "." in part else f".{part}" for part in (client, *below)]
-    return "".join(["clients", *parts])
+    return key_path(("clients", client, *below))
 
 
 def text_digest(text: str) -> str:
