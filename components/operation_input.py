@@ -56,7 +56,7 @@ def _json_value(value: object) -> object:
 
 
 @dataclass(frozen=True, kw_only=True)
-class RevisionInput(InputRecord):
+class FileSetInput(InputRecord):
     """Becomes a `FileSet`."""
 
     release: str
@@ -74,7 +74,7 @@ class MemberInput(InputRecord):
     host: SshLogin
     host_identity: pulumi.Input[str]
     data_volume: bool
-    revision: RevisionInput | None = None
+    revision: FileSetInput | None = None
     rebuild: int | None = None
     first_rebuild: int | None = None
     names: Sequence[str] | None = None

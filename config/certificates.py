@@ -114,7 +114,7 @@ class Certificates(Strict):
     copied: Annotated[dict[ClientName, Day], Kind("mapping of dates")] = Field(
         default={},
         description="For each client, the last day of its current certificate. "
-        "This confirms that you have replaced all copies of the former one, which ends the warning "
+        "This confirms that you have replaced all copies of the previous one. It ends the warning "
         "and the alert ([certificates.md](certificates.md#copies-of-client-certificates)).",
         examples=[{"apiserver": "2027-12-23"}],
     )

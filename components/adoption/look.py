@@ -8,7 +8,7 @@ import pulumi
 from etcd_cluster.components.clients.accounts import configured_passwords, with_users
 from etcd_cluster.components.hosts.ssh import ssh_target
 from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.operation_input import RevisionInput, common_input, member_input
+from etcd_cluster.components.operation_input import FileSetInput, common_input, member_input
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.errors import OperationError
@@ -68,14 +68,14 @@ async def _read_cluster(desired: Desired) -> FormerCluster:
 
 async def _desired(late: LateSpec, memory: Memory) -> Desired | None:
     spec = late.spec
-    revision = RevisionInput(release=spec.release.store, settings="", credentials="", restart="")
+    file_set = FileSetInput(release=spec.release.store, settings="", credentials="", restart="")
     no_identity = pulumi.Output.from_input("")
     existing = [name for name, member in spec.members.items() if isinstance(member, SshMember)]
     members = [member_input(ssh_target(name, late, no_identity)) for name in existing]
     recorded = (memory.recorded_input(f"-{name}{export.VACATE}") for name in spec.members)
     desired = replace(
         common_input(spec),
-        members=[replace(member, revision=revision) for member in members],
+        members=[replace(member, revision=file_set) for member in members],
         founder=next((one["founder"] for one in recorded if one), NO_PREFIX),
         adopt=spec.adopt,
         pause_after=spec.pause_after,

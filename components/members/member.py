@@ -12,7 +12,7 @@ from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members import backup, relayed, timers
 from etcd_cluster.components.members.credentials import Credentials, served_name
 from etcd_cluster.components.members.release import Software
-from etcd_cluster.components.operation_input import MemberInput, RevisionInput, member_input
+from etcd_cluster.components.operation_input import FileSetInput, MemberInput, member_input
 from etcd_cluster.components.pki.certificates import Issuers
 from etcd_cluster.config.spec import ClusterSpec, SoftwareSpec
 from etcd_cluster.etcd import files, paths
@@ -125,12 +125,12 @@ class MemberFiles(Component):
 
 def _file_set(
     spec: ClusterSpec, member: str, settings: SettingsFiles, credentials: Credentials
-) -> RevisionInput:
+) -> FileSetInput:
     release = spec.release.store
     served = served_name(member)
     alias = served if spec.gateway_clients and served != member else ""
     with_trust = pulumi.Output.all(settings, credentials.trust)
-    return RevisionInput(
+    return FileSetInput(
         release=release,
         settings=settings.apply(files.settings_digest),
         credentials=credentials.fingerprint,

@@ -232,7 +232,7 @@ def test_a_client_with_hosts_can_log_in_after_each_change_of_its_password(tmp_pa
         machines.run("m2", "printf s3cond >/root/bad")
         stack.secret("clients.patroni.password", "s3cond")
         printed = stack.failed_up()
-        assert ("has its former password in etcd again" in printed, passwords()) == (True, before)
+        assert ("has its previous password in etcd again" in printed, passwords()) == (True, before)
         assert before[0] not in printed
 
         machines.run("m2", "rm /root/bad")

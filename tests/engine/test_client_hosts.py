@@ -76,7 +76,7 @@ def test_a_client_follows_a_renewal_a_rotation_and_a_new_member_and_keeps_its_fi
     assert [len(reloads(machines, host)) for host in HOSTS] == [3, 1]
     machines.run("m2", "rm /root/broken")
     stack.configure({"clients": {"app": client}})
-    assert "copies of the former one" not in stack.up()
+    assert "copies of the previous one" not in stack.up()
     assert_current(machines, stack)
     assert files(machines, "m2") != before
     repair_a_difference(machines, stack)

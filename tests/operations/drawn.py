@@ -17,7 +17,7 @@ from etcd_cluster.operations.state.observed import (
     Unit,
     Unreachable,
 )
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 
 TOKENS, CLUSTERS = ["t1"] * 9 + ["t2"], ["c1"] * 19 + ["c2"]
 UNITS = [
@@ -29,7 +29,7 @@ UNITS = [
         ("failed", "failed"),
     ]
 ]
-FILE_SETS = [None, revision().id, revision("other").id]
+FILE_SETS = [None, file_set().id, file_set("other").id]
 
 
 class Draw:
@@ -150,10 +150,10 @@ def confirmed(size: int = 3) -> tuple[Observation, Desired]:
             name=entry.name,
             unit=UNITS[0],
             journal="",
-            current=revision().id,
-            last_good=revision().id,
-            running=revision().id,
-            restart=revision().restart,
+            current=file_set().id,
+            last_good=file_set().id,
+            running=file_set().id,
+            restart=file_set().restart,
             identity=Identity(cluster_id="c1", member_id=entry.id, token="t1"),
             initial=ours,
             data=True,

@@ -6,7 +6,7 @@ from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
 from tests.operations.drawn import UNITS, confirmed
-from tests.operations.targets import desired, etcd, revision
+from tests.operations.targets import desired, etcd, file_set
 
 # Fields for `changed`: etcd is stopped, and on a bare host it has no files either.
 DOWN = {"status": None, "entries": None, "unit": UNITS[2]}
@@ -35,7 +35,7 @@ def unreachable(seen: Observation, name: str) -> Observation:
 
 
 def with_settings(wanted: Desired, settings: str) -> Desired:
-    return desired(len(wanted.members), revision(settings=settings))
+    return desired(len(wanted.members), file_set(settings=settings))
 
 
 def newcomer() -> Observation:

@@ -6,7 +6,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from tests.operations.machines import Machine
 from tests.operations.minors import LOOK, minor
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import World, world
 
 
@@ -26,7 +26,7 @@ def grown(place: World, size: int) -> None:
 
 def at(*releases: str) -> World:
     """A cluster that was bootstrapped with the first of these releases, and then changed to the others."""
-    place = world(3, revision(release=releases[0]))
+    place = world(3, file_set(release=releases[0]))
     asyncio.run(converge(place.wanted, place))
     for release in releases[1:]:
         go(place, release)
@@ -36,7 +36,7 @@ def at(*releases: str) -> World:
 def go(place: World, release: str, *, downgrade: str = "", cut: int | None = None) -> list[tuple[str, str]]:
     """Changes the cluster to the release. Returns the scripts that ran."""
     before = len(place.done)
-    place.wanted = copy_with(desired(3, revision(release=release)), downgrade=downgrade)
+    place.wanted = copy_with(desired(3, file_set(release=release)), downgrade=downgrade)
     place.cut = None if cut is None else 2 * place.changes + cut
     asyncio.run(converge(place.wanted, place))
     return place.done[before:]
@@ -45,6 +45,6 @@ def go(place: World, release: str, *, downgrade: str = "", cut: int | None = Non
 def assert_at(place: World, release: str) -> None:
     """Asserts that all members run the release, their data have its minor version, and no downgrade is enabled."""
     asyncio.run(place.sleep(LOOK))
-    assert {machine.running for machine in place.machines.values()} == {revision(release=release).id}
+    assert {machine.running for machine in place.machines.values()} == {file_set(release=release).id}
     assert (place.version, place.lowering) == (minor(release), "")
     assert release < "3.6" or set(place.storage.values()) == {minor(release)}

@@ -9,7 +9,7 @@ JOIN = (steps.AddLearner, *COME_IN)
 HOST_KEY = "ssh-ed25519 AAAA"
 
 
-def revision(settings: str = "plain", release: str = "3.6.16", credentials: str = "leaf") -> FileSet:
+def file_set(settings: str = "plain", release: str = "3.6.16", credentials: str = "leaf") -> FileSet:
     return FileSet(release=release, settings=settings, credentials=credentials, restart=f"{release}-{settings}")
 
 
@@ -25,7 +25,7 @@ def desired(size: int, wanted: FileSet | None = None) -> Desired:
             address=f"192.0.2.{number}",
             host=SshAccess(address=f"192.0.2.{number}", user="root", host_key=HOST_KEY),
             host_identity="one",
-            revision=wanted or revision(),
+            revision=wanted or file_set(),
         )
         for number in range(1, size + 1)
     )

@@ -43,7 +43,7 @@ RECOVERY_PAGE = manual_page("recovery")
 
 FOREIGN = "belongs to a cluster that another stack bootstrapped, so this host is not changed"
 DESTROY = Pulumi(arguments=("destroy",))
-FORMER_MEMBERS = RevertKeys(keys=("members",))
+PREVIOUS_MEMBERS = RevertKeys(keys=("members",))
 # It comes before the cluster stops: with another password, the next run cannot use the store,
 # and starts no member.
 KEEP_PASSWORD = ByHand(
@@ -288,7 +288,7 @@ def members_changed_during_bootstrap(
         f"the bootstrap of this cluster began with the members {begun}, "
         f"but the configuration now has {configured}. "
         "No member was recorded as healthy yet.",
-        way(FORMER_MEMBERS, UP, note="This finishes the bootstrap."),
+        way(PREVIOUS_MEMBERS, UP, note="This finishes the bootstrap."),
         _start_over_way(holders),
     )
 
@@ -353,7 +353,7 @@ def renamed_members(pairs: Iterable[str]) -> Refusal:
     """The same peer URL under another name."""
     return refusal(
         f"members have other names in the configuration than in the cluster: {comma_list(pairs)}.",
-        way(FORMER_MEMBERS, UP),
+        way(PREVIOUS_MEMBERS, UP),
     )
 
 

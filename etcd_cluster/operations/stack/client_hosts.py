@@ -28,7 +28,7 @@ def with_client_hosts_of(newest: Desired, desired: Desired) -> Desired:
     )
 
 
-def with_former_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desired:
+def with_removed_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desired:
     """The desired state, also with hosts that only a failed or refused run has removed.
 
     `pulumi up` is refused during a restore, whose end must start their API servers.
@@ -39,8 +39,8 @@ def with_former_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desi
     records = [*map(export.recorded_desired, commands), desired]
     clients: dict[str, DesiredClient] = {}
     for client in (client for record in records for client in record.declared):
-        former_hosts = clients[client.name].hosts if client.name in clients else ()
-        hosts = {host.name: host for host in (*former_hosts, *client.hosts)}
+        previous_hosts = clients[client.name].hosts if client.name in clients else ()
+        hosts = {host.name: host for host in (*previous_hosts, *client.hosts)}
         clients[client.name] = copy_with(client, hosts=tuple(hosts.values()))
     authorities = tuple(digests for record in records for digests in record.client_authorities)
     return copy_with(desired, declared=tuple(clients.values()), client_authorities=authorities)

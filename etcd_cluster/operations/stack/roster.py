@@ -15,7 +15,7 @@ from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.client_hosts import (
     with_client_hosts_of,
     with_configured_clients,
-    with_former_client_hosts,
+    with_removed_client_hosts,
 )
 from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.logins import (
@@ -68,7 +68,7 @@ def with_newest_state(desired: Desired, own: str, exported: dict[str, Any]) -> D
         if newest := export.newest_desired(cluster):
             desired = _with_members_of(newest, with_client_hosts_of(newest, desired), own)
     else:
-        desired = with_former_client_hosts(desired, cluster)
+        desired = with_removed_client_hosts(desired, cluster)
     members = _with_program_logins(desired, desired.members, cluster)
     departed = _with_program_logins(desired, export.departed_members(desired, cluster), cluster)
     return copy_with(desired, members=members, departed=departed)

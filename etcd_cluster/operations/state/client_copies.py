@@ -65,7 +65,7 @@ def old_copies_warning(
         return None
     problem = (
         f"the certificate of the client {client} was renewed, "
-        f"but copies of the former one are valid only until {iso_date(copies)}. "
+        f"but copies of the previous one are valid only until {iso_date(copies)}. "
         "After that, their clients cannot connect"
     )
     replace = ByHand(

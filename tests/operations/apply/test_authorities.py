@@ -18,7 +18,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.authorities import Rotation, Trust
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.machines import Machine
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import KilledError, World, world
 
 pytestmark = pytest.mark.slow
@@ -72,7 +72,7 @@ def rollout(place: Trusting, now: Rotation, cut: int | None = None) -> None:
     trust, place.held = now.trust("peer"), set()
     place.cut = None if cut is None else 2 * place.changes + cut
     bundle = "+".join(map(str, trust.trusted))
-    wanted = copy_with(revision(credentials=f"{trust.signs}-{bundle}"), restart=bundle)
+    wanted = copy_with(file_set(credentials=f"{trust.signs}-{bundle}"), restart=bundle)
     place.wanted = copy_with(desired(len(place.machines), wanted), renewal=copy_with(now, quiet=1))
 
     async def run() -> str:

@@ -13,14 +13,14 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.errors import NotHealthyError, StoppedError
 from etcd_cluster.operations.ssh.script import Script
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import World, world
 
 
 def rolling() -> World:
     place = world(3)
     asyncio.run(converge(place.wanted, place))
-    place.wanted = desired(3, revision("faster"))
+    place.wanted = desired(3, file_set("faster"))
     return place
 
 

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from tests.operations.runs import run
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import KilledError, World, world
 
 
@@ -71,16 +71,16 @@ def test_a_roll_killed_at_any_boundary_is_finished_by_the_next_run() -> None:
     whole = world(3)
     run(whole)
     before = whole.changes
-    whole.wanted = desired(3, revision("faster"))
+    whole.wanted = desired(3, file_set("faster"))
     run(whole)
     for cut in range(2 * (whole.changes - before)):
         place = world(3)
         run(place)
-        place.wanted = desired(3, revision("faster"))
+        place.wanted = desired(3, file_set("faster"))
         with pytest.raises(KilledError):
             run(place, cut)
         assert_converged(place, run(place))
-        assert {machine.running for machine in place.machines.values()} == {revision("faster").id}
+        assert {machine.running for machine in place.machines.values()} == {file_set("faster").id}
 
 
 EVENTS = st.tuples(st.integers(0, 40), st.sampled_from(["none", "rebuild", "off", "on", "down"]), st.integers(0, 4))
@@ -105,13 +105,13 @@ def test_no_step_is_unsafe_after_any_events_between_killed_runs(size: int, event
 
 
 def test_a_bootstrap_that_failed_on_a_bad_setting_is_finished_by_the_next_run() -> None:
-    place = world(3, revision("odd"))
+    place = world(3, file_set("odd"))
     place.bad_settings = {("m3", "odd")}
     with pytest.raises(NotHealthyError, match="etcd on m3 crashes repeatedly") as failed:
         run(place)
     assert "it crashed" in str(failed.value)
     tokens = {machine.data for machine in place.machines.values() if machine.data}
-    place.wanted = desired(3, revision("even"))
+    place.wanted = desired(3, file_set("even"))
     assert_converged(place, run(place))
     assert {machine.data for machine in place.machines.values()} == tokens
 
@@ -119,12 +119,12 @@ def test_a_bootstrap_that_failed_on_a_bad_setting_is_finished_by_the_next_run() 
 def test_an_unhealthy_new_file_set_is_rolled_back_and_no_other_member_is_changed() -> None:
     place = world(3)
     run(place)
-    place.wanted = desired(3, revision("odd"))
+    place.wanted = desired(3, file_set("odd"))
     place.bad_settings = {(name, "odd") for name in place.machines}
     before = len(place.done)
     with pytest.raises(NotHealthyError, match="is healthy again"):
         run(place)
-    assert {machine.running for machine in place.machines.values()} == {revision().id}
+    assert {machine.running for machine in place.machines.values()} == {file_set().id}
     assert len({name for _, name in place.done[before:]}) == 1
 
 
@@ -132,31 +132,31 @@ def test_an_unhealthy_file_set_of_a_killed_run_is_rolled_back_by_the_next_run() 
     for cut in (1, 2, 3):
         place = world(3)
         run(place)
-        place.wanted = desired(3, revision("odd"))
+        place.wanted = desired(3, file_set("odd"))
         place.bad_settings = {(name, "odd") for name in place.machines}
         with suppress(KilledError, NotHealthyError):
             run(place, cut)
         with pytest.raises(NotHealthyError, match="is healthy again"):
             run(place)
-        assert {machine.running for machine in place.machines.values()} == {revision().id}
+        assert {machine.running for machine in place.machines.values()} == {file_set().id}
 
 
 def test_a_rollback_uses_the_last_good_file_set_and_not_the_previous_one() -> None:
     place = world(3)
     run(place)
     place.bad_settings = {(name, settings) for name in place.machines for settings in ("odd", "odder")}
-    place.wanted = desired(3, revision("odd"))
+    place.wanted = desired(3, file_set("odd"))
     with pytest.raises(KilledError):
         run(place, 1)
-    place.wanted = desired(3, revision("odder"))
-    with pytest.raises(NotHealthyError, match=f"rolled back to file set {revision().id}"):
+    place.wanted = desired(3, file_set("odder"))
+    with pytest.raises(NotHealthyError, match=f"rolled back to file set {file_set().id}"):
         run(place)
 
 
 def test_the_leader_is_rolled_last_and_leadership_moves_before() -> None:
     place = world(3)
     run(place)
-    place.wanted = desired(3, revision("faster"))
+    place.wanted = desired(3, file_set("faster"))
     before = len(place.done)
     run(place)
     rolled = [("switch_file_set", "m2"), ("switch_file_set", "m3"), ("etcdctl", "m1"), ("switch_file_set", "m1")]

@@ -8,7 +8,7 @@ import pytest
 from etcd_cluster.operations.commands.members.shutdown import stop_member
 from etcd_cluster.operations.errors import ScriptError
 from tests.operations.runs import run
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import World, world
 
 PASSING = (
@@ -49,21 +49,21 @@ def troubled(size: int, words: str, **how) -> Troubled:
 @pytest.mark.parametrize("done_first", [False, True])
 def test_a_change_continues_after_an_election_even_if_its_step_was_done(words: str, done_first: bool) -> None:
     place = troubled(3, words, done_first=done_first)
-    place.wanted = desired(3, revision("faster"))
+    place.wanted = desired(3, file_set("faster"))
     run(place)
-    assert {machine.last_good for machine in place.machines.values()} == {revision("faster").id}
+    assert {machine.last_good for machine in place.machines.values()} == {file_set("faster").id}
 
 
 def test_an_error_that_does_not_end_stops_the_run() -> None:
     place = troubled(3, PASSING[0], times=99)
-    place.wanted = desired(3, revision("faster"))
+    place.wanted = desired(3, file_set("faster"))
     with pytest.raises(ScriptError, match="etcdserver: no leader"):
         run(place)
 
 
 def test_any_other_error_of_etcd_stops_the_run_at_once() -> None:
     place = troubled(3, "Error: etcdserver: too many requests")
-    place.wanted = desired(3, revision("faster"))
+    place.wanted = desired(3, file_set("faster"))
     with pytest.raises(ScriptError, match="too many requests"):
         run(place)
 

@@ -10,7 +10,7 @@ from etcd_cluster.operations.state.observed import Observation
 from tests.operations.drawn import confirmed
 from tests.operations.observations import kinds
 from tests.operations.symptoms import with_status
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 
 GIB = 1 << 30
 
@@ -26,14 +26,14 @@ def alarmed(seen: Observation, error: str, **status: object) -> Observation:
 def test_a_larger_quota_is_rolled_out_to_a_full_database_and_ends_the_alarm() -> None:
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     larger = {"preflight": DesiredPreflight(quota=4 * GIB)}
-    assert kinds(plan(full, copy_with(desired(3, revision("larger")), **larger)))[-1] is Roll
+    assert kinds(plan(full, copy_with(desired(3, file_set("larger")), **larger)))[-1] is Roll
     assert kinds(plan(full, copy_with(desired(3), **larger))) == [DisarmAlarms]
 
 
 @pytest.mark.parametrize("quota", [0, 2 * GIB])
 def test_other_changes_are_refused_while_the_database_is_full(quota: int) -> None:
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
-    refused = plan(full, copy_with(desired(3, revision("other")), preflight=DesiredPreflight(quota=quota)))
+    refused = plan(full, copy_with(desired(3, file_set("other")), preflight=DesiredPreflight(quota=quota)))
     assert isinstance(refused, Refusal)
     assert "Raise `settings.quota`" in refused.words
 

@@ -27,7 +27,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Identity, Observation
 from tests.operations.drawn import UNITS, confirmed, situation
 from tests.operations.observations import changed, words
-from tests.operations.targets import JOIN, desired, revision
+from tests.operations.targets import JOIN, desired, file_set
 from tests.operations.world import world
 
 
@@ -154,14 +154,14 @@ def test_an_alarm_is_refused_with_its_fix() -> None:
 def test_nothing_is_changed_without_quorum() -> None:
     seen, wanted = confirmed()
     for name in ("m2", "m3"):
-        other = revision("other")
+        other = file_set("other")
         seen = changed(seen, name, status=None, entries=None, running=other.id, restart=other.restart)
     assert "only 1 of 3 members are healthy, which is less than a quorum" in words(seen, wanted)
 
 
 def test_an_unhealthy_member_is_rolled_before_the_healthy_ones() -> None:
     seen, _ = confirmed()
-    wanted = desired(3, revision("faster"))
+    wanted = desired(3, file_set("faster"))
     steps = plan(changed(seen, "m3", status=None, entries=None), wanted)
     assert isinstance(steps, tuple)
     assert [step.members[0] for step in steps if isinstance(step, Roll)] == ["m3", "m2", "m1"]
@@ -188,6 +188,6 @@ def test_leadership_moves_to_the_first_member_that_is_not_far_behind() -> None:
     assert status is not None
     for ahead, new_leader in ((90, "m2"), (5000, "m3")):
         ahead_m3 = changed(seen, "m3", status=copy_with(status, applied=9 + ahead, index=9 + ahead))
-        steps = plan(ahead_m3, desired(3, revision("other")))
+        steps = plan(ahead_m3, desired(3, file_set("other")))
         assert not isinstance(steps, Refusal)
         assert [step.members for step in steps if isinstance(step, MoveLeader)] == [("m1", new_leader)]

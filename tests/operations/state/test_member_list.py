@@ -6,7 +6,7 @@ from etcd_cluster.operations.plan.steps import AddLearner, PromoteLearner, Recor
 from etcd_cluster.operations.state.observed import InitialSettings
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.observations import as_learner, changed, kinds, listed, newcomer
-from tests.operations.targets import revision
+from tests.operations.targets import file_set
 
 
 def test_a_learner_is_not_lost_if_its_host_was_observed_before_its_data_and_the_member_list_after_them() -> None:
@@ -17,7 +17,7 @@ def test_a_learner_is_not_lost_if_its_host_was_observed_before_its_data_and_the_
     token, cluster = "t1", ",".join(f"{one.name}={one.peer_url}" for one in seen.entries or ())
     started = {
         "unit": UNITS[1],
-        "current": revision().id,
+        "current": file_set().id,
         "initial": InitialSettings(state="existing", token=token, cluster=cluster),
     }
     assert kinds(plan_join(changed(seen, "m2", **started), wanted, "m2")) == [PromoteLearner, RecordNewMember]

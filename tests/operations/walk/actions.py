@@ -275,7 +275,7 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
     edited = (
         _with_adoption_key(now, action)
         if is_of_adoption
-        else _with_named_value(now, action) or _edited(now, world.former, action)
+        else _with_named_value(now, action) or _edited(now, world.previous, action)
     )
     return None if edited is None or not edited.members else partial(_apply, world, now, edited)
 

@@ -81,9 +81,9 @@ class AdoptionScripts:
             saved = (machine.identity, machine.initial, machine.current)
             machine.kept = Kept("begun", self["TOKEN"], self["RECORD"], signer, trusted, *saved)
         machine.initial, machine.identity = self["INITIAL"], self["IDENTITY"]
-        machine.current, machine.enabled = self.require_revision(), True
+        machine.current, machine.enabled = self.require_file_set(), True
         machine.start()
-        self.world.former = self.world.former or self.world.configuration
+        self.world.previous = self.world.previous or self.world.configuration
 
     def _adoption_finish(self: Any) -> None:
         self.machine.kept = replace(self.machine.kept, stage="taken")
@@ -96,6 +96,6 @@ class AdoptionScripts:
             return
         machine.identity, machine.initial = kept.identity, kept.initial
         machine.current = machine.last_good = kept.revision
-        machine.kept = replace(kept, stage="")  # its certificates are still in the former revision
+        machine.kept = replace(kept, stage="")  # its certificates are still in the former file set
         if machine.running != kept.revision:
             machine.start()

@@ -152,7 +152,7 @@ class ClientShell:
             lines.append(f"file {name} {_digest(text)} {'600' if name.endswith('.key') else '644'} 0 root")
         for word, name in {"authorities": "ca.crt", "endpoints": "endpoints"}.items():
             lines.append(f"{word} {_encoded(node.files.get(name, ''))}")
-        lines += ["pending yes"] * (node.former is not None) + ["reload yes"] * node.needs_reload
+        lines += ["pending yes"] * (node.previous is not None) + ["reload yes"] * node.needs_reload
         if node.manifest:
             answer = "ok" if works(self.world, node) else "[-]etcd failed"
             if answer == "ok" and node.slow_answers:
@@ -201,8 +201,8 @@ class ClientShell:
         if self["NEW_MANIFEST"] or self["RELOAD"] == "restart":
             self._require_other_api_server()
         texts = {line.split()[0]: self[f"TEXT_{index}"] for index, line in enumerate(self["WRITE"].splitlines())}
-        files, manifest, record = node.former or (node.files, node.manifest, node.record)
-        node.former = {name: texts[name] for name in self["MISSING"].split()} | files, manifest, record
+        files, manifest, record = node.previous or (node.files, node.manifest, node.record)
+        node.previous = {name: texts[name] for name in self["MISSING"].split()} | files, manifest, record
         removed = [line.split()[0] for line in self["REMOVE"].splitlines()]
         node.files = {name: text for name, text in (node.files | texts).items() if name not in removed}
         node.record, node.needs_reload = self["RECORD"], node.needs_reload or bool(self["RELOAD"])
@@ -242,9 +242,9 @@ class ClientShell:
 
     def _undo(self) -> str:
         node = self.node
-        if node.former is None:
+        if node.previous is None:
             return ""
-        files, manifest, node.record = node.former
+        files, manifest, node.record = node.previous
         staying = self["STAY"].split()
         files = {name: text for name, text in files.items() if name not in staying}
         files |= {name: text for name, text in node.files.items() if name in staying}
@@ -255,7 +255,7 @@ class ClientShell:
         return "\n".join(changed)
 
     def _finish(self) -> None:
-        self.node.former, self.node.needs_reload = None, False
+        self.node.previous, self.node.needs_reload = None, False
 
     def _stop(self) -> None:
         assert not self.node.has_copy, f"{self.name} starts again from the copy of its manifest"

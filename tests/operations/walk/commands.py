@@ -81,7 +81,7 @@ def _answer(run: Run, line: Line) -> Outcome:
     if "--skip-preview" not in line:
         up.preview()
     up.update()
-    run.world.former = run.world.configuration
+    run.world.previous = run.world.configuration
     return Outcome(line, 0)
 
 

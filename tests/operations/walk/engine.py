@@ -42,7 +42,7 @@ from tests.operations.walk.edges import previews
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.hosts import Connections, Run
 from tests.operations.walk.preflight import run_preflight
-from tests.operations.walk.stack import Declared, Recorded, Resources, common, revision, target, wanted
+from tests.operations.walk.stack import Declared, Recorded, Resources, common, file_set, target, wanted
 
 Task = Callable[[], None]
 parsed = cache(parse_arguments)
@@ -230,7 +230,7 @@ class Up:
 
     def _install(self, name: str) -> None:
         resources, machine = self.stack.members[name], self.world.machines[name]
-        made = revision(self.configuration, self.stack, self.renewal)
+        made = file_set(self.configuration, self.stack, self.renewal)
         inputs = made, self.configuration.backup
         if resources.installed == inputs and not self._has_lost_files(name):
             return

@@ -140,7 +140,7 @@ def the_state_is_lost(world: World, _: Random) -> str:
 
 
 def lose_state(world: World) -> None:
-    world.stack, world.former = Stack(world.stack.number + 1), None
+    world.stack, world.previous = Stack(world.stack.number + 1), None
     world.configuration = world.configuration._replace(adopt="", replace=False)
 
 

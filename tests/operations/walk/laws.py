@@ -137,7 +137,7 @@ def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> 
         is_left_by_restore = outcome.line[0] == "restore" and (
             node.power != "on" or not node.manifest or "ca.crt" not in node.files
         )
-        if not (node.former and outcome.code > 128) and not is_left_by_restore:
+        if not (node.previous and outcome.code > 128) and not is_left_by_restore:
             yield f"law 3: the client on {name} worked before the command, and does not work after it"
     for name, node in after.nodes.items():
         if node.is_stopped and not before.nodes[name].is_stopped and not is_restoring:

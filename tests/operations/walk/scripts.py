@@ -103,7 +103,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def require_no_data(self) -> None:
         self.check(not (self.machine.data or self.machine.identity), "unexpected_data", CHANGED, path="/opt/etcd")
 
-    def require_revision(self) -> FileSet:
+    def require_file_set(self) -> FileSet:
         file_set = FileSet(**{part: self[part.upper()] for part in FileSet.model_fields})
         missing = {*file_set.stores} - self.machine.installed
         self.check(not missing, "not_uploaded", path=f"/opt/etcd/{min(missing, default='')}")
@@ -164,8 +164,8 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         self.halt()
         self.write_firewall()
         self.machine.initial, self.machine.rebuild = self["INITIAL"], self["REBUILD"]
-        self.machine.current = self.require_revision()
-        self.world.former = self.world.configuration
+        self.machine.current = self.require_file_set()
+        self.world.previous = self.world.configuration
 
     def _update_firewall(self) -> None:
         self.write_firewall()
@@ -186,13 +186,13 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         self.machine.stop()
 
     def _switch_file_set(self) -> None:
-        self.machine.current = self.require_revision()
+        self.machine.current = self.require_file_set()
         if self["RESTARTED"] == "yes":
             self.machine.start()
 
     def _drop_previous(self) -> None:
         self.machine.installed |= {f"credentials/{self['CREDENTIALS']}"}
-        self.machine.current = self.require_revision()
+        self.machine.current = self.require_file_set()
         self.machine.start()
 
     def _rollback(self) -> None:
@@ -213,7 +213,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _start_learner(self) -> None:
         self.require_no_data()
         self.machine.initial, self.machine.rebuild = self["INITIAL"], self["REBUILD"]
-        self.machine.current, self.machine.enabled = self.require_revision(), True
+        self.machine.current, self.machine.enabled = self.require_file_set(), True
         self.machine.start()
 
     def _archive_data(self) -> None:
@@ -306,7 +306,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         restore, token = self.machine.restore, self["TOKEN"]
         self.check(not restore.begun or json.loads(restore.begun)["token"] == token, "other_restore", CHANGED)
         self.mount_data()
-        self.require_revision()
+        self.require_file_set()
         self.check(restore.snapshot == self["SHA256"], "other_snapshot", path="/opt/etcd/restore/etcd.db")
         self.check(not self.machine.full, "no_space_for_restore", needed=str(128 << 20), path=DATA, free="0")
         snapshot = self.world.snapshots[restore.snapshot]
@@ -345,7 +345,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         restore.previous = machine.data or restore.previous
         machine.data, restore.beside = restore.beside, None
         machine.initial, machine.identity = self["INITIAL"], self["IDENTITY"]
-        machine.current = self.require_revision()
+        machine.current = self.require_file_set()
 
     def _commit_restore(self) -> None:
         restore = self.machine.restore

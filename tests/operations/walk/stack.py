@@ -150,7 +150,7 @@ def host_key(name: str, number: int) -> str:
     return f"ssh-ed25519 {base64.b64encode(blob).decode()}"
 
 
-def revision(configuration: Configuration, stack: Stack, renewal: Rotation) -> FileSet:
+def file_set(configuration: Configuration, stack: Stack, renewal: Rotation) -> FileSet:
     """The name of the credentials has the authority that signs them, and then the trusted ones."""
     trust = renewal.trust("peer")
     adopted = stack.adopted.authorities["peer"] if stack.adopted and renewal.trusts_adopted("peer") else ()
@@ -190,7 +190,7 @@ def _accounts(configuration: Configuration, stack: Stack) -> dict[str, Any]:
 
 def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dict[str, Any]:
     """The input of the memberships."""
-    made = revision(configuration, stack, renewal).model_dump()
+    made = file_set(configuration, stack, renewal).model_dump()
     return common(stack) | {
         **({"adopt": configuration.adopt or stack.adopted.cluster_id} if renewal.serves_adopted else {}),
         **_accounts(configuration, stack),

@@ -23,7 +23,7 @@ from tests.operations.walk.world import Machine, World
 def to_adopt() -> World:
     world = cluster()
     configure(world, adopt=world.stack.cluster_id)
-    world.stack, world.former = Stack(2), None
+    world.stack, world.previous = Stack(2), None
     return world
 
 
@@ -62,10 +62,10 @@ def test_the_cluster_keeps_its_id_from_the_takeover_to_the_certificates_of_the_n
 
 def test_a_member_that_does_not_start_is_given_back_and_the_others_are_not_changed() -> None:
     world = to_adopt()
-    revisions = [machine.current for machine in world.machines.values()]
+    file_sets = [machine.current for machine in world.machines.values()]
     configure(world, settings="refused")
     assert "was given back to its former etcd, and is healthy again" in command(world, *UP).words
-    assert [machine.running for machine in world.machines.values()] == revisions
+    assert [machine.running for machine in world.machines.values()] == file_sets
     assert_leads_out(world)
 
 

@@ -95,7 +95,7 @@ def test_a_rotation_restarts_each_api_server_twice() -> None:
     assert {tuple(pem_names(node.loaded[0])) for node in world.nodes.values()} == {("1g2",)}
 
 
-def test_a_new_member_reaches_clients_after_it_votes_and_a_former_one_leaves_them_before_it_stops() -> None:
+def test_a_new_member_reaches_clients_after_it_votes_and_a_removed_one_leaves_them_before_it_stops() -> None:
     world = with_clients()
     add_m4(world)
     remove_m1(world)
@@ -133,7 +133,7 @@ def test_no_client_delays_or_blocks_the_repair_of_a_member(fault: str) -> None:
     assert world.serving == ["m1", "m2", "m3"]
 
 
-def test_a_check_that_fails_brings_the_former_files_back_and_ends_the_run() -> None:
+def test_a_check_that_fails_brings_the_previous_files_back_and_ends_the_run() -> None:
     world = with_clients()
     before = world.copy()
     world.nodes["cp1"].is_broken = True
@@ -269,7 +269,7 @@ def test_a_restore_stops_the_api_servers_and_starts_them_without_the_lost_member
     assert [step.split(" on ")[0] for step in steps(done.progress)] == [
         "close the client port and stop etcd",
         "stop apiserver",
-        "replace the data of m1, m2, and keep the former data beside them",
+        "replace the data of m1, m2, and keep the previous data beside them",
         "start apiserver",
         "open the client port",
         "update db",
@@ -372,7 +372,7 @@ def test_a_member_stays_until_the_new_endpoints_of_a_killed_run_have_passed_thei
     remove_m1(world)
     world = killed_when(lambda later: "m1" not in endpoints(later, later.nodes["db1"]), world)
     configure(world, check="false")
-    assert "has its former files again" in command(world, *UP).words
+    assert "has its previous files again" in command(world, *UP).words
     assert "m1" in world.serving
 
 

@@ -121,14 +121,14 @@ def test_a_member_that_leaves_its_reinstalled_host_without_quorum_is_not_asked_f
 def test_a_new_stack_can_replace_a_host_that_was_lost_with_the_state() -> None:
     world = cluster()
     lose_host(world, "m2")
-    world.stack, world.former = Stack(2), None
+    world.stack, world.previous = Stack(2), None
     assert_leads_out(world)
 
 
 def test_hosts_of_another_stack_are_named_before_their_release() -> None:
     world = cluster()
     configure(world, version="3.5.35")
-    world.stack, world.former = Stack(2), None
+    world.stack, world.previous = Stack(2), None
     assert "another stack" in command(world, *UP).words
 
 
@@ -186,7 +186,7 @@ def test_the_cluster_of_a_lost_stack_is_not_stopped_while_a_host_is_unreachable(
         world.machines["m3"].stop()
     settle(world)
     write(world)
-    world.stack, world.former = Stack(2), None
+    world.stack, world.previous = Stack(2), None
     assert "systemctl" not in command(world, *UP, "--skip-preview").words
     assert_leads_out(world)
 
@@ -194,7 +194,7 @@ def test_the_cluster_of_a_lost_stack_is_not_stopped_while_a_host_is_unreachable(
 def test_members_of_a_lost_stack_that_are_not_configured_do_not_go_on_as_a_second_cluster() -> None:
     world = cluster()
     damage_data(world)
-    world.stack, world.former = Stack(2), None
+    world.stack, world.previous = Stack(2), None
     configure(world, members=(Declared("m2"),))
     assert_leads_out(world)
 

@@ -140,7 +140,7 @@ class Node:
     pki: str = "/etc/kubernetes/pki"  # where that path leads
     is_stopped: bool = False  # its manifest is moved away
     record: str = ""
-    former: tuple[dict[str, str], str, str] | None = None  # files, manifest and record before an unchecked change
+    previous: tuple[dict[str, str], str, str] | None = None  # files, manifest and record before an unchecked change
     needs_reload: bool = False
     process: int = 0
     loaded: tuple[str, tuple[str, ...]] | None = None  # the authorities and the members that the process has read
@@ -149,7 +149,7 @@ class Node:
     is_broken: bool = False  # for a reason of its own
 
     def __str__(self) -> str:
-        facts = {"stopped": self.is_stopped, "unchecked": self.former, "broken": self.is_broken}
+        facts = {"stopped": self.is_stopped, "unchecked": self.previous, "broken": self.is_broken}
         loaded = self.loaded and f"trusts {pem_names(self.loaded[0])}, uses {self.loaded[1]}"
         return ", ".join(filter(None, [self.power, self.files.get("client.crt"), loaded, *filter(facts.get, facts)]))
 
@@ -194,7 +194,7 @@ class World:
     snapshots: dict[str, Data] = field(default_factory=dict)  # all that were ever saved, by their checksums
     store: list[str] = field(default_factory=list)  # the checksums of the backups, the oldest first
     files: dict[str, str] = field(default_factory=dict)  # the checksums of the administrator's snapshots, by path
-    former: Configuration | None = None  # of the last run that succeeded, or else of the bootstrap or the takeover
+    previous: Configuration | None = None  # of the last run that succeeded, or else of the bootstrap or the takeover
     in_use: int = 0  # the cluster to which a client has written last
     counted: int = 0
     history: list[str] = field(default_factory=list)

@@ -103,8 +103,8 @@ def _why_not_ready(host: ObservedClientHost, ending: Iterable[str]) -> str:
         return "the manifest of the API server does not exist any more"
     if not server.processes:
         return "no API server runs ('journalctl -u kubelet' has more)"
-    has_former_flags = bool(server.flags) and not server.runs_manifest
-    if has_former_flags or not set(ending).isdisjoint(server.processes):
+    has_previous_flags = bool(server.flags) and not server.runs_manifest
+    if has_previous_flags or not set(ending).isdisjoint(server.processes):
         return "the kubelet has not restarted the API server"
     return "" if server.is_ready else f"the API server is not ready: {server.answer}"
 

@@ -24,13 +24,13 @@ async def change_password(
     step: ChangePassword, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Returns when the step is done; an OperationError has the reason if it cannot be done."""
-    former = await _former_state(step, seen, desired, hosts)
+    previous = await _previous_state(step, seen, desired, hosts)
     await apply_account_step(step, seen, desired, hosts)
-    if former is None:  # no host could log in, so the new password stays in any case
+    if previous is None:  # no host could log in, so the new password stays in any case
         for update in step.updates:
             await update_client(update, seen, desired, hosts)
         return
-    rollback = _PasswordRollback(step, seen, former, hosts)
+    rollback = _PasswordRollback(step, seen, previous, hosts)
     try:
         for update in step.updates:
             await update_client(update, seen, desired, hosts, rollback.apply)
@@ -40,7 +40,7 @@ async def change_password(
         raise
 
 
-async def _former_state(
+async def _previous_state(
     step: ChangePassword, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Desired | None:
     """The desired state with the password that works now; None if no host has it."""
@@ -50,9 +50,9 @@ async def _former_state(
         words = (await hosts.run(name, client_script("password", targets[name]))).split()
         if len(words) != 1 or not words[0].isprintable():
             continue
-        former = _with_password(desired, step.user, SecretStr(words[0]))
-        if await can_log_in(step.user, seen, former, hosts):
-            return former
+        previous = _with_password(desired, step.user, SecretStr(words[0]))
+        if await can_log_in(step.user, seen, previous, hosts):
+            return previous
     return None
 
 
@@ -67,11 +67,11 @@ def _with_password(desired: Desired, name: str, password: SecretStr) -> Desired:
 
 @dataclass
 class _PasswordRollback:
-    """Gives the former password to etcd, and to the hosts that have the new one."""
+    """Gives the previous password to etcd, and to the hosts that have the new one."""
 
     step: ChangePassword
     seen: Observation
-    former: Desired
+    previous: Desired
     hosts: Hosts
     updated: list[UpdateClient] = field(default_factory=list)
     has_begun: bool = False
@@ -80,15 +80,15 @@ class _PasswordRollback:
         if self.has_begun:
             return
         self.has_begun = True
-        await apply_account_step(self.step, self.seen, self.former, self.hosts)
-        print_progress(f"{self.step.user} has its former password in etcd again")
+        await apply_account_step(self.step, self.seen, self.previous, self.hosts)
+        print_progress(f"{self.step.user} has its previous password in etcd again")
         if not self.updated:
             return
-        seen = await with_client_hosts(self.seen, self.former, self.hosts)
+        seen = await with_client_hosts(self.seen, self.previous, self.hosts)
         for update in self.updated:
-            back = copy_with(update, files=(PASSWORD,), reason="the former password")
+            back = copy_with(update, files=(PASSWORD,), reason="the previous password")
             print_progress(str(back))
             try:
-                await update_client(back, seen, self.former, self.hosts)
+                await update_client(back, seen, self.previous, self.hosts)
             except OperationError as error:  # the other hosts still need it
                 print_progress(error.problem)

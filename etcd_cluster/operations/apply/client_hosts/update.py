@@ -1,4 +1,4 @@
-"""Changes the files of a client on one host, and brings the former ones back if its check fails."""
+"""Changes the files of a client on one host, and restores the previous ones if its check fails."""
 
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass
@@ -17,7 +17,7 @@ from etcd_cluster.operations.plan.client_hosts.steps import (
     UpdateClient,
     UpdateKubeadmConfig,
 )
-from etcd_cluster.operations.plan.refusals import FORMER_MEMBERS
+from etcd_cluster.operations.plan.refusals import PREVIOUS_MEMBERS
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.client_script import client_script, file_lines
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
@@ -78,7 +78,7 @@ async def update_client(
     hosts: Hosts,
     restore_password: Callable[[], Awaitable[None]] | None = None,
 ) -> None:
-    """Updates one host. If that fails, `restore_password` gives etcd the former password first."""
+    """Updates one host. If that fails, `restore_password` first gives etcd the previous one."""
     [host] = [host for host in seen.client_hosts if host.name in step.members]
     target = client_targets(desired)[host.name]
     drops_member = len(seen.member_list) > len(step.endpoints)
@@ -155,7 +155,7 @@ class _ClientChange:
         except ClientFailedError as failure:
             raise await self._roll_back(str(failure)) from None
         if kept := (await self._run(client_script("finish", self.target))).strip():
-            print_progress(f"{self.target.name}: its former files are in {kept}")
+            print_progress(f"{self.target.name}: its previous files are in {kept}")
 
     async def _reload_and_check(self, files: Collection[str], host: ObservedClientHost) -> None:
         """`host` is from before these files have changed."""
@@ -173,7 +173,7 @@ class _ClientChange:
             await checks.wait_for_check(self.target, self.hosts)
 
     async def _roll_back(self, reason: str) -> OperationError:
-        """The error of the step, after the former files are back."""
+        """The error of the step, after the previous files are back."""
         name = self.target.name
         print_progress(f"{name}: {reason}")
         if self.restore_password:
@@ -183,14 +183,14 @@ class _ClientChange:
         files = (await self._run(client_script("undo", self.target, STAY=staying))).split()
         result = "Its files are the same as before"
         if files:
-            print_progress(f"{name} has its former files again")
-            result = await self._check_former_files(files, now)
+            print_progress(f"{name} has its previous files again")
+            result = await self._check_previous_files(files, now)
         if (
             staying
             and has_other_password(self.before, self.target)
             and not has_other_password(now, self.target)
         ):
-            result += ". Only its password stays new, because etcd does not accept the former one"
+            result += ". Only its password stays new, because etcd does not accept the previous one"
         added = ", ".join(file for file in self._missing_files() if file in now.files)
         if added and self.before.files:
             result += f". It keeps the new {added}, which it did not have"
@@ -201,12 +201,12 @@ class _ClientChange:
             await self._run(client_script("finish", self.target))
         return OperationError(f"{name}: {reason}\n{result}. {NO_OTHER}", *self._fix())
 
-    async def _check_former_files(self, files: Collection[str], host: ObservedClientHost) -> str:
+    async def _check_previous_files(self, files: Collection[str], host: ObservedClientHost) -> str:
         try:
             await self._reload_and_check(files, host)
         except ClientFailedError as failure:
-            return f"It has its former files again, but does not work with them either: {failure}"
-        return "It has its former files again, and works with them"
+            return f"It has its previous files again, but does not work with them either: {failure}"
+        return "It has its previous files again, and works with them"
 
     def _fix(self) -> Fix:
         client = self.target.client
@@ -221,7 +221,7 @@ class _ClientChange:
         if self.drops_member and self.step.keeps_certificates:
             note = "That run brings them. Change the members after it."
             when = "it needs new certificates, which this step does not bring"
-            ways.append(way(FORMER_MEMBERS, UP, when=when, note=note))
+            ways.append(way(PREVIOUS_MEMBERS, UP, when=when, note=note))
         return (*ways, remove_host_way(self.target, "you keep its files current yourself"))
 
     def _write_script(self) -> Script:

@@ -56,8 +56,8 @@ class FoundCluster:
     def refusals(self, spec: ClusterSpec, *, has_backup: bool) -> list[Refusal]:
         """Those of the first `pulumi up`. `spec` has no `backup`, whose login is set later."""
         desired = desired_state(spec)
-        revision = copy_with(UNDECIDED, release=spec.release.store)
-        members = tuple(copy_with(member, revision=revision) for member in desired.members)
+        file_set = copy_with(UNDECIDED, release=spec.release.store)
+        members = tuple(copy_with(member, revision=file_set) for member in desired.members)
         desired = copy_with(desired, members=members, token_prefix=NO_PREFIX)
         state = replace(self.state, backups=None) if has_backup else self.state
         return judge_adoption(state, desired, replace(spec, profile=KUBERNETES))

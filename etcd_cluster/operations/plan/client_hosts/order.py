@@ -157,7 +157,7 @@ def _with_dead_password(seen: Observation, desired: Desired) -> set[str]:
 def _with_ending_names(seen: Observation, desired: Desired) -> set[str]:
     """The hosts that need the address of a member, before its certificate loses a name.
 
-    After an unfinished change, a client can still use the endpoints of its former files.
+    After an unfinished change, a client can still use the endpoints of its previous files.
     """
     if not has_ending_names(seen, desired):
         return set()

@@ -8,7 +8,7 @@ Reload = Literal["", "reload", "restart"]
 
 
 class UpdateClient(Step):
-    """Writes files on one host, and checks the client. If that fails, the former files return."""
+    """Writes files on one host, and checks the client. If that fails, the previous files return."""
 
     files: tuple[str, ...]
     endpoints: tuple[str, ...]  # of the client after this step

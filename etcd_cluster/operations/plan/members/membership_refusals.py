@@ -7,7 +7,7 @@ from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.plan.questions import quorum_of
 from etcd_cluster.operations.plan.refusals import (
     DESTROY,
-    FORMER_MEMBERS,
+    PREVIOUS_MEMBERS,
     after_repair,
     comma_list,
     refusal,
@@ -93,7 +93,7 @@ def joining_with_another_minor(name: str, wanted: Version, running: Collection[V
         f"because the other members run {' and '.join(minors)}. "
         "The release and the members change in separate runs.",
         way(change, UP, note=f"Change to {wanted} after {name} has joined."),
-        way(FORMER_MEMBERS, UP, when=f"{name} can wait until all members run {wanted}"),
+        way(PREVIOUS_MEMBERS, UP, when=f"{name} can wait until all members run {wanted}"),
     )
 
 

@@ -33,7 +33,7 @@ class BeginRestore(Step):
 class ReplaceData(Step):
     """Moves the data of each member aside, and the restored ones into their place."""
 
-    template = "replace the data of {names}, and keep the former data beside them"
+    template = "replace the data of {names}, and keep the previous data beside them"
 
 
 class SwitchRestored(Step):

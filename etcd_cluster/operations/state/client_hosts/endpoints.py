@@ -95,7 +95,7 @@ def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:
     ]
     change = "the adoption" if desired.adopt else "the paused change"
     warning = (
-        f"these endpoints do not work yet, because their members have former certificates: "
+        f"these endpoints do not work yet, because their members have previous certificates: "
         f"{', '.join(missing)}. Use the addresses until {change} has ended"
     )
     return [warning] if missing else []

@@ -5,7 +5,7 @@ from contextlib import suppress
 import pytest
 
 from tests.operations.runs import grown, run
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import KilledError, world
 
 
@@ -44,6 +44,6 @@ def test_a_member_that_lost_its_disk_is_replaced_wherever_the_run_was_killed() -
 def test_the_time_limit_of_a_run_allows_for_all_members_that_leave() -> None:
     place = world(7)
     run(place)
-    place.wanted = desired(1, revision("faster"))
+    place.wanted = desired(1, file_set("faster"))
     run(place)
     assert list(place.listed) == ["m1"]

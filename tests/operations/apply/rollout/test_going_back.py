@@ -7,7 +7,7 @@ import pytest
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.errors import NotHealthyError
 from tests.operations.runs import assert_at, at, go
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import world
 
 
@@ -23,9 +23,9 @@ def test_while_one_member_runs_the_previous_minor_the_others_can_return_to_it() 
 
 @pytest.mark.parametrize("size", [1, 3])
 def test_the_last_member_does_not_return_to_a_minor_that_cannot_read_its_data(size: int) -> None:
-    place = world(size, revision(release="3.6.16"))
+    place = world(size, file_set(release="3.6.16"))
     asyncio.run(converge(place.wanted, place))
-    place.wanted = desired(size, revision(release="3.7.3", credentials="odd"))
+    place.wanted = desired(size, file_set(release="3.7.3", credentials="odd"))
     sleep = place.sleep
 
     async def refusing(seconds: float) -> None:
@@ -42,11 +42,11 @@ def test_the_last_member_does_not_return_to_a_minor_that_cannot_read_its_data(si
 
 
 def test_an_only_member_tries_the_previous_minor_and_gets_the_later_one_again_if_that_fails() -> None:
-    place = world(1, revision(release="3.6.16"))
+    place = world(1, file_set(release="3.6.16"))
     asyncio.run(converge(place.wanted, place))
     place.bad_settings = {("m1", "odd")}
     for settings, then in (("odd", "is healthy again"), ("plain", ""), ("odd", "has the new release again")):
-        place.wanted = desired(1, revision(settings, release="3.7.3", credentials=f"for {settings}"))
+        place.wanted = desired(1, file_set(settings, release="3.7.3", credentials=f"for {settings}"))
         place.expired = {"for plain"}  # it runs, but answers no client
         with pytest.raises(NotHealthyError, match=then or "cannot go back to etcd 3.6.16"):
             asyncio.run(converge(place.wanted, place))
@@ -58,16 +58,16 @@ def test_an_only_member_tries_the_previous_minor_and_gets_the_later_one_again_if
 def test_an_only_member_keeps_its_previous_settings_even_if_they_are_unhealthy_too() -> None:
     place = world(1)
     asyncio.run(converge(place.wanted, place))
-    place.wanted, place.bad_settings = desired(1, revision("odd")), {("m1", "odd"), ("m1", "plain")}
+    place.wanted, place.bad_settings = desired(1, file_set("odd")), {("m1", "odd"), ("m1", "plain")}
     with pytest.raises(NotHealthyError, match="and is still not healthy:"):
         asyncio.run(converge(place.wanted, place))
-    assert place.machines["m1"].current == revision().id
+    assert place.machines["m1"].current == file_set().id
 
 
 def test_an_only_member_keeps_the_previous_minor_while_it_reads_a_long_log() -> None:
-    place = world(1, revision(release="3.6.16"))
+    place = world(1, file_set(release="3.6.16"))
     asyncio.run(converge(place.wanted, place))
-    place.wanted, place.bad_settings = desired(1, revision("odd", release="3.7.3")), {("m1", "odd")}
+    place.wanted, place.bad_settings = desired(1, file_set("odd", release="3.7.3")), {("m1", "odd")}
     sleep = place.sleep
 
     async def reading(seconds: float) -> None:
@@ -78,6 +78,6 @@ def test_an_only_member_keeps_the_previous_minor_while_it_reads_a_long_log() -> 
     place.sleep = reading  # type: ignore[method-assign]
     with pytest.raises(NotHealthyError, match="and is still not healthy:"):
         asyncio.run(converge(place.wanted, place))
-    place.sleep, place.expired, place.wanted = sleep, set(), desired(1, revision(release="3.6.16"))  # type: ignore[method-assign]
+    place.sleep, place.expired, place.wanted = sleep, set(), desired(1, file_set(release="3.6.16"))  # type: ignore[method-assign]
     asyncio.run(converge(place.wanted, place))
     assert_at(place, "3.6.16")

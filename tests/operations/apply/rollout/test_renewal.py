@@ -7,29 +7,29 @@ from etcd_cluster.operations.state.observed import ServedCertificate
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.observations import changed, words
 from tests.operations.runs import run
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import world
 
 
 def test_a_change_of_certificates_restarts_no_member() -> None:
     place = world(3)
     run(place)
-    place.wanted = desired(3, revision(credentials="renewed"))
+    place.wanted = desired(3, file_set(credentials="renewed"))
     started = {name: machine.since for name, machine in place.machines.items()}
     run(place)
     assert {name: machine.since for name, machine in place.machines.items()} == started
-    assert {machine.current for machine in place.machines.values()} == {revision(credentials="renewed").id}
+    assert {machine.current for machine in place.machines.values()} == {file_set(credentials="renewed").id}
 
 
 def test_expired_certificates_of_all_members_are_renewed_without_restarts() -> None:
     place = world(3)
     run(place)
-    place.expired = {revision().credentials}
-    place.wanted = desired(3, revision(credentials="renewed"))
+    place.expired = {file_set().credentials}
+    place.wanted = desired(3, file_set(credentials="renewed"))
     started = {name: machine.since for name, machine in place.machines.items()}
     run(place)
     assert {name: machine.since for name, machine in place.machines.items()} == started
-    assert {machine.last_good for machine in place.machines.values()} == {revision(credentials="renewed").id}
+    assert {machine.last_good for machine in place.machines.values()} == {file_set(credentials="renewed").id}
 
 
 def test_expired_certificates_of_some_members_are_renewed_at_the_same_time() -> None:
@@ -37,7 +37,7 @@ def test_expired_certificates_of_some_members_are_renewed_at_the_same_time() -> 
     past = (ServedCertificate(port="client", serial="0A", wanted="0A", complaint="certificate has expired"),)
     for name in ("m1", "m2"):
         seen = changed(seen, name, status=None, entries=None, served=past)
-    steps = plan(seen, desired(5, revision(credentials="renewed")))
+    steps = plan(seen, desired(5, file_set(credentials="renewed")))
     assert isinstance(steps, tuple)
     assert [(type(step), step.members) for step in steps] == [(RenewCertificates, ("m1", "m2"))]
 
@@ -46,12 +46,12 @@ def test_invalid_new_certificates_are_rolled_back_without_restarts() -> None:
     place = world(3)
     run(place)
     place.expired = {"bad"}
-    place.wanted = desired(3, revision(credentials="bad"))
+    place.wanted = desired(3, file_set(credentials="bad"))
     started = {name: machine.since for name, machine in place.machines.items()}
-    with pytest.raises(NotHealthyError, match=f"rolled back to file set {revision().id}"):
+    with pytest.raises(NotHealthyError, match=f"rolled back to file set {file_set().id}"):
         run(place)
     assert {name: machine.since for name, machine in place.machines.items()} == started
-    assert {machine.current for machine in place.machines.values()} == {revision().id}
+    assert {machine.current for machine in place.machines.values()} == {file_set().id}
 
 
 def test_without_quorum_only_certificates_of_running_members_are_changed() -> None:
@@ -59,11 +59,11 @@ def test_without_quorum_only_certificates_of_running_members_are_changed() -> No
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, status=None, entries=None)
     stopped = changed(seen, "m3", unit=UNITS[2], running=None, restart=None)
-    renewed = desired(3, revision(credentials="renewed"))
+    renewed = desired(3, file_set(credentials="renewed"))
     for those, names in ((seen, ("m1", "m2", "m3")), (stopped, ("m1", "m2"))):
         steps = plan(those, renewed)
         assert isinstance(steps, tuple)
         assert [(type(step), step.members) for step in steps] == [(RenewCertificates, names)]
     assert "only 0 of 3 members are healthy, which is less than a quorum" in words(
-        seen, desired(3, revision("faster", credentials="renewed"))
+        seen, desired(3, file_set("faster", credentials="renewed"))
     )

@@ -7,7 +7,7 @@ import pytest
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.ssh.script import Script
 from tests.operations.runs import run
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import World, world
 
 
@@ -27,7 +27,7 @@ class Unlucky(World):
 
 def unlucky(size: int, when: str, release: str = "3.6.16") -> Unlucky:
     """A cluster that is healthy until the script `when`."""
-    before = world(size, revision(release=release))
+    before = world(size, file_set(release=release))
     place = Unlucky(wanted=before.wanted, machines=before.machines)
     run(place)
     place.when, place.done = when, []
@@ -36,16 +36,16 @@ def unlucky(size: int, when: str, release: str = "3.6.16") -> Unlucky:
 
 def test_a_healthy_member_is_not_rolled_back_because_another_host_died() -> None:
     place = unlucky(3, "switch_file_set")
-    place.wanted = desired(3, revision("faster"))
+    place.wanted = desired(3, file_set("faster"))
     with pytest.raises(NotHealthyError, match="m3: the host is unreachable"):
         run(place)
     assert [script for script, _ in place.done if script in {"switch_file_set", "rollback"}] == ["switch_file_set"]
-    assert place.machines["m2"].current == revision("faster").id
+    assert place.machines["m2"].current == file_set("faster").id
 
 
 def test_no_member_restarts_on_a_later_minor_if_a_host_died_during_the_snapshot() -> None:
     place = unlucky(3, "snapshot", "3.5.35")
-    place.wanted = desired(3, revision(release="3.6.16"))
+    place.wanted = desired(3, file_set(release="3.6.16"))
     with pytest.raises(NotHealthyError, match="m3: the host is unreachable"):
         run(place)
     assert "switch_file_set" not in [script for script, _ in place.done]
@@ -56,6 +56,6 @@ def test_two_crashing_members_are_changed_one_at_a_time() -> None:
     for name in ("m2", "m3"):
         place.bad_settings.add((name, "plain"))
         place.machines[name].running = None
-    place.wanted = desired(5, revision("other-port"))
+    place.wanted = desired(5, file_set("other-port"))
     run(place)
-    assert {machine.last_good for machine in place.machines.values()} == {revision("other-port").id}
+    assert {machine.last_good for machine in place.machines.values()} == {file_set("other-port").id}

@@ -12,7 +12,7 @@ from etcd_cluster.operations.errors import NotHealthyError, OperationError, Refu
 from etcd_cluster.operations.ssh.script import Script
 from tests.operations.minors import minor
 from tests.operations.runs import assert_at, at, go
-from tests.operations.targets import revision
+from tests.operations.targets import file_set
 from tests.operations.world import KilledError, World
 
 
@@ -42,7 +42,7 @@ def test_no_member_switches_to_3_7_if_one_writes_no_raft_snapshot() -> None:
     with pytest.raises(NotHealthyError, match="m1: its newest raft snapshot is of entry 0, but"):
         go(place, "3.7.3")
     assert place.lowering == ""
-    assert {machine.running for machine in place.machines.values()} == {revision(release="3.6.16").id}
+    assert {machine.running for machine in place.machines.values()} == {file_set(release="3.6.16").id}
 
 
 def test_a_new_cluster_changes_its_minor_only_after_its_data_have_the_running_one() -> None:
@@ -80,7 +80,7 @@ def test_a_skipped_minor_and_v2_data_are_refused_before_any_change() -> None:
     place.old_data = {"m3"}
     with pytest.raises(RefusalError, match=r"m3: etcd 3.6 cannot read the data of this member: detected custom"):
         go(place, "3.6.16")
-    assert {machine.running for machine in place.machines.values()} == {revision(release="3.5.35").id}
+    assert {machine.running for machine in place.machines.values()} == {file_set(release="3.5.35").id}
 
 
 @pytest.mark.parametrize(("above", "below"), [("3.7.3", "3.6.16"), ("3.6.16", "3.5.35")])
@@ -149,7 +149,7 @@ def test_a_downgrade_that_etcd_does_not_finish_restarts_no_member() -> None:
     place.stuck = True
     with pytest.raises(NotHealthyError, match=r"m1: its storage version is not 3.6 yet"):
         go(place, "3.6.16", downgrade="3.6")
-    assert {machine.running for machine in place.machines.values()} == {revision(release="3.7.3").id}
+    assert {machine.running for machine in place.machines.values()} == {file_set(release="3.7.3").id}
 
 
 OLDEST = at("3.5.35")

@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.forged import stranger
 from tests.operations.directory import Place
 from tests.operations.machines import Machine
-from tests.operations.targets import revision
+from tests.operations.targets import file_set
 from tests.operations.world import KilledError, World, world
 
 UNKNOWN = "tls: failed to verify certificate: x509: certificate signed by unknown authority"
@@ -53,7 +53,7 @@ class Trusting(World):
     unread: int = 0  # how often the journal cannot be read, after it has shown the first handshake
 
     def _drop_previous(self, name: str, machine: Machine, values: dict[str, str]) -> None:
-        assert {one.current for one in self.machines.values()} == {revision().id}, "a member had other changes"
+        assert {one.current for one in self.machines.values()} == {file_set().id}, "a member had other changes"
         assert self.leader() != name or len(self.machines) == 1, "the leader restarts"
         self.without.append(name)
         self.chained.discard(name)
@@ -114,7 +114,7 @@ def cluster(*clients: Client, size: int = 3) -> Trusting:
 
 
 def as_before(place: Trusting) -> bool:
-    return all(one.running == one.current == one.last_good == revision().id for one in place.machines.values())
+    return all(one.running == one.current == one.last_good == file_set().id for one in place.machines.values())
 
 
 def test_the_check_passes_after_each_member_has_run_without_the_previous_authority(
@@ -216,7 +216,7 @@ def test_the_next_run_brings_the_member_back_after_a_killed_one() -> None:
 
 def test_a_member_that_is_not_healthy_without_the_previous_authority_gets_it_back() -> None:
     place = cluster()
-    place.expired = {f"{revision().credentials}-new"}
+    place.expired = {f"{file_set().credentials}-new"}
     with pytest.raises(NotHealthyError):
         checked(place)
     assert as_before(place)

@@ -14,7 +14,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_notes import MemberNotes
 from tests.operations.runs import run
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 from tests.operations.world import World, world
 
 
@@ -132,7 +132,7 @@ def test_guard_of_the_same_machine_does_not_block_the_run_that_removes_a_failed_
 
 def test_guard_waits_for_members_that_were_healthy_before() -> None:
     place = running(5)
-    place.wanted = desired(5, revision())
+    place.wanted = desired(5, file_set())
     sleep = place.sleep
 
     async def stopped(seconds: float) -> None:

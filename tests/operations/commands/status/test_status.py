@@ -21,7 +21,7 @@ from tests.operations.commands.inspections import INSPECTED
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.observations import BARE, DOWN, changed, without
 from tests.operations.symptoms import with_status
-from tests.operations.targets import desired, etcd, revision
+from tests.operations.targets import desired, etcd, file_set
 
 HERE = Path(__file__).parent
 
@@ -41,7 +41,7 @@ def test_any_difference_from_the_configuration_is_not_as_desired(what: str) -> N
         case "stopped":
             seen = changed(seen, "m2", status=None, entries=None, unit=UNITS[2])
         case "outdated":
-            wanted = desired(3, revision(settings="other"))
+            wanted = desired(3, file_set(settings="other"))
         case "changed":
             inspections["m2"] = copy_with(INSPECTED, changed=("/opt/etcd/cfg/etcd.yml",))
         case _:
@@ -113,7 +113,7 @@ def test_the_table_fits_100_columns_with_long_names_and_problems(length: int) ->
 
 
 def test_outdated_members_are_named_although_the_table_has_no_file_set() -> None:
-    told = status_table(build_status(confirmed()[0], {}, desired(3, revision(settings="other"))))
+    told = status_table(build_status(confirmed()[0], {}, desired(3, file_set(settings="other"))))
     assert "\nm1, m2, m3: the release, settings or certificates are outdated\nplan: restart m2\n      then " in told
 
 
@@ -177,7 +177,7 @@ def newest(state: dict[str, dict]) -> Desired:
 
 
 def target(settings: str) -> str:
-    return desired(3, revision(settings=settings)).model_dump_json()
+    return desired(3, file_set(settings=settings)).model_dump_json()
 
 
 def test_the_newest_recorded_desired_state_is_used() -> None:

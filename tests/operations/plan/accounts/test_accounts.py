@@ -8,7 +8,7 @@ from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import Accounts
 from etcd_cluster.operations.state.desired import Desired, DesiredUser
-from tests.operations.targets import revision
+from tests.operations.targets import file_set
 from tests.operations.users import ADMIN, CALICO, MATCHING, PATRONI, ROLES, USERS, situation
 
 
@@ -17,7 +17,7 @@ def steps(seen, desired) -> list[str]:
 
 
 def with_new_certificates(desired: Desired) -> Desired:
-    members = tuple(copy_with(one, revision=revision(credentials="new")) for one in desired.members)
+    members = tuple(copy_with(one, revision=file_set(credentials="new")) for one in desired.members)
     return copy_with(desired, members=members)
 
 

@@ -18,7 +18,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
     with_only_endpoints,
 )
 from etcd_cluster.operations.state.desired import Delivered, DesiredClient
-from tests.operations.targets import revision
+from tests.operations.targets import file_set
 from tests.operations.users import ADMIN, CALICO, MATCHING, PATRONI, ROLES, USERS, situation
 
 NAME = "patroni on db1"
@@ -72,7 +72,7 @@ def with_password(on_host: str, **observed: object):
         endpoints=[member.client_url for member in desired.voters],
         record=ClientRecord(files=digests, check=text_digest("")),
     )
-    members = tuple(copy_with(one, revision=revision("other")) for one in desired.members)
+    members = tuple(copy_with(one, revision=file_set("other")) for one in desired.members)
     desired = copy_with(desired, declared=(CLIENT,), members=members)
     return copy_with(seen, client_hosts=(host,)), desired
 
@@ -80,8 +80,8 @@ def with_password(on_host: str, **observed: object):
 @pytest.mark.parametrize(
     ("on_host", "wrong", "place", "words"),
     [
-        ("former", ("patroni",), -1, f"set the password of patroni, then update {NAME} (password)"),
-        ("former", (), 0, f"update {NAME} (password)"),
+        ("previous", ("patroni",), -1, f"set the password of patroni, then update {NAME} (password)"),
+        ("previous", (), 0, f"update {NAME} (password)"),
         ("password", ("patroni",), 0, "set the password of patroni"),
     ],
 )
@@ -99,6 +99,6 @@ def test_no_host_gets_a_password_while_that_of_etcd_is_not_known() -> None:
 
 
 def test_a_restore_names_the_hosts_that_have_another_password() -> None:
-    seen, desired = with_password("former")
+    seen, desired = with_password("previous")
     assert f"cannot log in: {NAME}" in password_notes(seen, with_only_endpoints(desired))[0]
     assert not password_notes(*with_password("password"))

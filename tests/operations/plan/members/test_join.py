@@ -17,7 +17,7 @@ from etcd_cluster.operations.plan.steps import (
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.observations import BARE, DOWN, as_learner, changed, kinds, listed, newcomer, removed, without
-from tests.operations.targets import COME_IN, JOIN, desired, etcd, revision
+from tests.operations.targets import COME_IN, JOIN, desired, etcd, file_set
 
 EMPTY = {"data": False, "status": None, "entries": None, "unit": UNITS[2]}
 
@@ -97,7 +97,7 @@ def test_no_member_joins_a_cluster_of_three_while_another_one_is_down() -> None:
 def test_no_member_joins_with_another_minor_version() -> None:
     seen = newcomer()
     for release in ("3.5.35", "3.7.3"):
-        steps = plan_join(seen, desired(3, revision(release=release)), "m2")
+        steps = plan_join(seen, desired(3, file_set(release=release)), "m2")
         assert isinstance(steps, Refusal)
         assert f"m2 cannot join with etcd {release}, because the other members run 3.6" in steps.words
         assert f"Change to {release} after m2 has joined" in steps.words

@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.golden import agrees_with
 from tests.operations.drawn import confirmed
 from tests.operations.observations import BARE, DOWN, changed, newcomer, removed, well, without
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 
 GOLDEN = Path(__file__).parent / "golden" / "membership"
 
@@ -108,7 +108,7 @@ CASES: dict[str, Callable[[], object]] = {
     "join-from-an-unreachable-host": lambda: plan_join(without(newcomer(), "m2"), three, "m2"),
     "join-with-strange-data": lambda: plan_join(changed(newcomer(), "m2", data=True), three, "m2"),
     "join-in-the-place-of-another": lambda: plan_join(*renamed(), "m4"),
-    "join-with-another-minor": lambda: plan_join(newcomer(), desired(3, revision(release="3.7.3")), "m2"),
+    "join-with-another-minor": lambda: plan_join(newcomer(), desired(3, file_set(release="3.7.3")), "m2"),
     "remove-beside-an-unhealthy-one": lambda: plan(*shrunk()),
     "leave-beside-an-unhealthy-one": lambda: plan_leave(changed(confirmed()[0], "m3", **DOWN), three, "m2"),
     "leave-beside-a-missing-one": lambda: plan_leave(removed(confirmed()[0], "m1"), three, "m2"),

@@ -6,12 +6,12 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.observations import DOWN, changed, unreachable
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 
 
 def test_members_and_minor_version_do_not_change_together() -> None:
     seen, _ = confirmed()
-    up = revision(release="3.7.3")
+    up = file_set(release="3.7.3")
     for size, recreated, joining in (
         (3, {"m1", "m2", "m3"}, {"m1", "m2", "m3"}),
         (3, set(), {"m2"}),

@@ -4,7 +4,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.preview.preview import preview
 from tests.operations.drawn import confirmed
 from tests.operations.observations import BARE, DOWN, changed, unreachable, with_settings
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 
 
 def test_a_healthy_cluster_that_matches_the_configuration_has_nothing_to_change() -> None:
@@ -33,7 +33,7 @@ def test_a_change_that_pauses_shows_the_waiting_members() -> None:
 
 def test_a_change_of_the_minor_shows_its_snapshot_and_the_change_of_the_data() -> None:
     seen, wanted = confirmed()
-    up = desired(3, revision(release="3.7.3"))
+    up = desired(3, file_set(release="3.7.3"))
     told = preview(seen, up).steps
     assert told.startswith("restart m2 with etcd 3.7 after a snapshot, then restart m3, then move")
     assert told.endswith(
@@ -44,7 +44,7 @@ def test_a_change_of_the_minor_shows_its_snapshot_and_the_change_of_the_data() -
     assert status is not None
     going = changed(seen, "m1", status=copy_with(status, downgrade="3.5.0", storage="3.6.0"))
     assert preview(going, wanted).steps == "cancel the downgrade to etcd 3.5 (the desired version is 3.6)"
-    down = copy_with(desired(3, revision(release="3.5.35")), downgrade="3.5")
+    down = copy_with(desired(3, file_set(release="3.5.35")), downgrade="3.5")
     assert preview(seen, down).steps.startswith("save a snapshot and downgrade all data to etcd 3.5, then restart m2")
 
 

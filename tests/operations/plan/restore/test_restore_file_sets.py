@@ -8,21 +8,21 @@ from etcd_cluster.operations.plan.restore.snapshot import refuse_later_data
 from etcd_cluster.operations.state.desired import FileSet
 from etcd_cluster.operations.state.restores import LastGood
 from tests.operations.drawn import confirmed
-from tests.operations.targets import desired, etcd, revision
+from tests.operations.targets import desired, etcd, file_set
 
-CONFIGURED = revision("faster", release="3.7.3", credentials="of the next phase")
+CONFIGURED = file_set("faster", release="3.7.3", credentials="of the next phase")
 URLS = f"{etcd('m1').peer_url} {etcd('m1').client_url}"
 
 
 def chosen(snapshot_minor: str = "3.6", **changes: object) -> FileSet:
-    last_good = copy_with(LastGood(file_set=revision(), configuration=URLS, expires=1e12), **changes)
+    last_good = copy_with(LastGood(file_set=file_set(), configuration=URLS, expires=1e12), **changes)
     [target] = with_healthy_file_sets(confirmed()[0], desired(1, CONFIGURED), {"m1": last_good}, snapshot_minor).members
     return target.revision
 
 
 @pytest.mark.parametrize("snapshot_minor", ["", "3.6"])
 def test_release_settings_and_credentials_stay_those_that_were_healthy(snapshot_minor: str) -> None:
-    assert chosen(snapshot_minor) == revision()
+    assert chosen(snapshot_minor) == file_set()
 
 
 def test_expired_certificates_are_not_used() -> None:

@@ -16,7 +16,7 @@ from etcd_cluster.operations.plan.steps import (
 from etcd_cluster.operations.state.observed import Entry, InitialSettings, Observation
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.observations import BARE, DOWN, as_learner, changed, kinds, listed, newcomer, removed, words
-from tests.operations.targets import COME_IN, JOIN, desired, revision
+from tests.operations.targets import COME_IN, JOIN, desired, file_set
 
 MUTE = {"entries": None, "status": None}
 
@@ -28,39 +28,39 @@ def first(steps: Plan | Refusal) -> tuple[type, tuple[str, ...]]:
 
 def test_a_crashing_file_set_of_an_interrupted_run_is_replaced_without_quorum() -> None:
     seen, _ = confirmed(2)
-    crashing = {"current": revision("bad").id, "running": None, "restart": None, "unit": UNITS[1]}
+    crashing = {"current": file_set("bad").id, "running": None, "restart": None, "unit": UNITS[1]}
     seen = changed(changed(seen, "m1", **MUTE), "m2", **MUTE, **crashing)
-    assert first(plan(seen, desired(2, revision("faster")))) == (SwitchFileSet, ("m2",))
+    assert first(plan(seen, desired(2, file_set("faster")))) == (SwitchFileSet, ("m2",))
 
 
 def test_a_stopped_member_does_not_switch_its_file_set_without_quorum() -> None:
     seen, _ = confirmed(2)
     seen = changed(changed(seen, "m1", **MUTE), "m2", **DOWN)
-    assert "only 0 of 2 members are healthy, which is less than a quorum" in words(seen, desired(2, revision("faster")))
+    assert "only 0 of 2 members are healthy, which is less than a quorum" in words(seen, desired(2, file_set("faster")))
 
 
 def test_several_stopped_members_start_with_their_file_set_before_one_is_changed() -> None:
     seen, _ = confirmed(5)
     seen = changed(changed(seen, "m2", **DOWN), "m4", **DOWN)
-    assert first(plan(seen, desired(5, revision("faster")))) == (Start, ("m2", "m4"))
+    assert first(plan(seen, desired(5, file_set("faster")))) == (Start, ("m2", "m4"))
 
 
 def test_a_single_stopped_member_is_changed_first() -> None:
     seen, _ = confirmed(5)
-    assert first(plan(changed(seen, "m4", **DOWN), desired(5, revision("faster")))) == (Roll, ("m4",))
+    assert first(plan(changed(seen, "m4", **DOWN), desired(5, file_set("faster")))) == (Roll, ("m4",))
 
 
 def test_a_stopped_member_is_started_before_another_one_is_removed() -> None:
     seen, _ = confirmed(4)
     seen = changed(Observation(hosts=seen.hosts[:3]), "m3", **DOWN)
-    assert first(plan(seen, desired(3, revision("faster")))) == (Start, ("m3",))
+    assert first(plan(seen, desired(3, file_set("faster")))) == (Start, ("m3",))
 
 
 def test_an_outdated_member_that_is_down_is_changed_before_all_are_recorded() -> None:
     seen, _ = confirmed()
     bootstrapped = InitialSettings(state="new", token="t1", cluster=initial_cluster(desired(3).voters))
     seen = changed(seen, "m3", **DOWN, identity=None, last_good=None, initial=bootstrapped)
-    assert first(plan(seen, desired(3, revision("faster")))) == (Roll, ("m3",))
+    assert first(plan(seen, desired(3, file_set("faster")))) == (Roll, ("m3",))
 
 
 def test_of_members_that_leave_the_failed_ones_are_removed_first() -> None:
@@ -81,7 +81,7 @@ def test_a_learner_that_started_with_an_old_member_list_is_started_again() -> No
     seen = listed(newcomer(), as_learner(""))
     urls = ",".join(f"{entry.name}={entry.peer_url}" for entry in seen.entries or ())
     now = InitialSettings(state="existing", token="t1", cluster=urls)
-    begun = {"unit": UNITS[1], "current": revision().id}
+    begun = {"unit": UNITS[1], "current": file_set().id}
     assert kinds(plan(changed(seen, "m2", initial=now, **begun), desired(3))) == [PromoteLearner, RecordNewMember]
     before = copy_with(now, cluster=urls + ",m4=https://192.0.2.4:2380")
     assert kinds(plan(changed(seen, "m2", initial=before, **begun), desired(3))) == [*COME_IN]
@@ -98,7 +98,7 @@ def test_an_added_learner_joins_before_another_member_is_replaced() -> None:
 
 def test_a_voter_is_recorded_before_it_switches_to_another_minor() -> None:
     seen, _ = confirmed()
-    assert kinds(plan(changed(seen, "m2", identity=None), desired(3, revision(release="3.7.3")))) == [RecordNewMember]
+    assert kinds(plan(changed(seen, "m2", identity=None), desired(3, file_set(release="3.7.3")))) == [RecordNewMember]
 
 
 def test_files_of_a_removed_member_do_not_count_as_a_running_release() -> None:
@@ -116,5 +116,5 @@ def test_an_only_configured_member_is_not_changed_while_its_cluster_has_no_quoru
     assert status is not None
     leaderless = copy_with(status, leader="0", errors=("etcdserver: no leader",))
     assert "less than a quorum" in words(
-        changed(seen, "m1", entries=None, status=leaderless), desired(1, revision("faster"))
+        changed(seen, "m1", entries=None, status=leaderless), desired(1, file_set("faster"))
     )

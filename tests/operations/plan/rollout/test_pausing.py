@@ -11,13 +11,13 @@ from etcd_cluster.operations.state.observed import Observation
 from tests.operations.drawn import confirmed
 from tests.operations.observations import changed
 from tests.operations.runs import at
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 
-NEW = revision("faster")
+NEW = file_set("faster")
 
 
 def configured(size: int, pause_after: int, wanted: str = "faster", credentials: str = "leaf") -> Desired:
-    made = revision(wanted, credentials=credentials)
+    made = file_set(wanted, credentials=credentials)
     return copy_with(desired(size, made), pause_after=pause_after)
 
 
@@ -73,15 +73,15 @@ def test_unhealthy_members_change_first_and_waiting_members_must_be_healthy() ->
 
 def test_a_change_pauses_until_pause_after_is_removed() -> None:
     place = at("3.6.14")
-    paused = copy_with(desired(3, revision(release="3.6.16")), pause_after=1)
+    paused = copy_with(desired(3, file_set(release="3.6.16")), pause_after=1)
 
     def running() -> int:
-        return [machine.running for machine in place.machines.values()].count(revision(release="3.6.16").id)
+        return [machine.running for machine in place.machines.values()].count(file_set(release="3.6.16").id)
 
     for _ in range(2):
         assert '"waiting": ["m1", "m3"]' in asyncio.run(converge(paused, place))
         assert running() == 1
-    asyncio.run(converge(copy_with(desired(3, revision(release="3.6.14")), pause_after=1), place))
+    asyncio.run(converge(copy_with(desired(3, file_set(release="3.6.14")), pause_after=1), place))
     assert running() == 0, "a return to the previous file set does not pause"
     asyncio.run(converge(paused, place))
     assert '"waiting": []' in asyncio.run(converge(copy_with(paused, pause_after=0), place))

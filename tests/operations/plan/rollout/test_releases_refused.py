@@ -11,7 +11,7 @@ from etcd_cluster.operations.state.observed import Observation
 from tests.golden import agrees_with
 from tests.operations.drawn import confirmed
 from tests.operations.observations import DOWN, changed
-from tests.operations.targets import desired, revision
+from tests.operations.targets import desired, file_set
 
 GOLDEN = Path(__file__).parent / "golden" / "releases"
 
@@ -23,7 +23,7 @@ def running(*releases: str, down: str = "") -> Observation:
         status = seen[name].status
         assert status is not None
         told = {"version": release, "storage": "" if release < "3.6" else f"{release[:3]}.0"}
-        had = revision(release=release)
+        had = file_set(release=release)
         ran = {"current": had.id, "last_good": had.id, "running": had.id, "restart": had.restart}
         seen = changed(seen, name, status=copy_with(status, **told), release=f"{release}-0123abcd", **ran)
     return changed(seen, down, **DOWN) if down else seen
@@ -54,20 +54,20 @@ CASES: dict[str, tuple[Observation, str, str]] = {  # running releases, desired 
 @pytest.mark.parametrize("case", sorted(CASES))
 def test_a_refused_change_of_the_release_prints_its_golden_file(case: str) -> None:
     seen, wanted, asked = CASES[case]
-    told = plan(seen, copy_with(desired(3, revision(release=wanted)), downgrade=asked))
+    told = plan(seen, copy_with(desired(3, file_set(release=wanted)), downgrade=asked))
     assert isinstance(told, Refusal)
     assert agrees_with(GOLDEN / f"{case}.txt", told.words + "\n")
 
 
 def test_only_a_change_of_the_minor_version_needs_space_for_a_snapshot() -> None:
     for releases, wanted in ((("3.6.14", "3.6.14", "3.6.14"), "3.6.16"), (("3.6.16", "3.7.3", "3.6.16"), "3.7.3")):
-        steps = plan(full(running(*releases)), desired(3, revision(release=wanted)))
+        steps = plan(full(running(*releases)), desired(3, file_set(release=wanted)))
         assert isinstance(steps, tuple), steps
 
 
 def test_members_that_leave_do_not_block_another_release_and_are_removed_first() -> None:
     seen, _ = confirmed(5)
-    steps = plan(Observation(hosts=seen.hosts[:3]), desired(3, revision(release="3.7.3")))
+    steps = plan(Observation(hosts=seen.hosts[:3]), desired(3, file_set(release="3.7.3")))
     assert isinstance(steps, tuple), steps
     assert [(type(step), step.members) for step in steps] == [(RemoveMember, ("m4",)), (RemoveMember, ("m5",))]
 

@@ -51,9 +51,9 @@ def cluster(tmp_path: Path) -> Iterator[RealCluster]:
         yield made
 
 
-def test_after_a_failed_check_etcd_and_all_hosts_have_the_former_password(cluster: RealCluster, capfd) -> None:
+def test_after_a_failed_check_etcd_and_all_hosts_have_the_previous_password(cluster: RealCluster, capfd) -> None:
     (cluster.folder / "db2/bad").write_text("second")
-    with pytest.raises(OperationError, match="former files again, and works with them") as failure:
+    with pytest.raises(OperationError, match="previous files again, and works with them") as failure:
         up(cluster, "second")
     assert_all_use(cluster, "first")
     printed = f"{capfd.readouterr()}{failure.value}"

@@ -41,10 +41,10 @@ def test_a_new_host_gets_all_files_as_they_are_and_a_second_plan_is_empty(node: 
     assert "secret" not in node.observe(node.desired()).model_dump_json()
 
 
-def test_a_check_that_fails_brings_back_the_former_files_and_reloads_them(node: Node) -> None:
+def test_a_check_that_fails_brings_back_the_previous_files_and_reloads_them(node: Node) -> None:
     node.update()
     before = node.files
-    with pytest.raises(OperationError, match="check has the exit code 1\nIt has its former files again, and works"):
+    with pytest.raises(OperationError, match="check has the exit code 1\nIt has its previous files again, and works"):
         node.update("bad")
     assert (node.files, node.reloads, node.plan()) == (before, ["one", "bad", "one"], ClientUpdates())
 
@@ -96,7 +96,7 @@ def test_a_check_that_fails_after_a_killed_first_delivery_brings_back_the_files_
     with pytest.raises(KilledError):
         node.update()
     node.killed_at, before = "", node.files
-    with pytest.raises(OperationError, match="It has its former files again, and works"):
+    with pytest.raises(OperationError, match="It has its previous files again, and works"):
         node.update("bad")
     assert node.files == before
 
@@ -172,8 +172,8 @@ def manifest(node: Node, monkeypatch: pytest.MonkeyPatch) -> Path:
         monkeypatch.setitem(client_hosts.KUBEADM_PATHS, name, f"{node.folder}/pki/{name}")
     (node.place.bin / "curl").write_text("#!/bin/bash\nprintf ok\n")
     (node.place.bin / "curl").chmod(0o755)
-    (node.folder / "former-ca.crt").write_text(CA)
-    path.write_text(MANIFEST.format("https://old").replace(kubeadm.CA_FILE, f"{node.folder}/former-ca.crt"))
+    (node.folder / "previous-ca.crt").write_text(CA)
+    path.write_text(MANIFEST.format("https://old").replace(kubeadm.CA_FILE, f"{node.folder}/previous-ca.crt"))
     path.chmod(0o600)
     node.keys = {"kind": "kubeadm", "directory": f"{node.folder}/pki"}
     return path

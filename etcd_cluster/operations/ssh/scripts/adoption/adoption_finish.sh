@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Ends the takeover of this member: no run gives it back any more. With IS_HEALTHY, its revision is
+# Ends the takeover of this member: no run gives it back any more. With IS_HEALTHY, its file set is
 # the last good one. Removes the PACKAGE of the former etcd, and prints the error if that fails.
 # Without PACKAGE, prints the RPM package of its PROGRAM.
 source "$LIBRARY/adoption.sh"

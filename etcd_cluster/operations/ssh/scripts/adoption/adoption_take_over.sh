@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Stops the former etcd, and starts the member with its data and its certificates. Goes on where an
-# earlier run has ended. Needs what adoption.sh needs, the revision, INITIAL, IDENTITY, RECORD,
+# earlier run has ended. Needs what adoption.sh needs, the file set, INITIAL, IDENTITY, RECORD,
 # GIVE_BACK, and the paths {SERVER,PEER}_{CRT,KEY}. With PID, it begins the takeover of this process.
 source "$LIBRARY/adoption.sh"
 source "$LIBRARY/adoption_reports.sh"

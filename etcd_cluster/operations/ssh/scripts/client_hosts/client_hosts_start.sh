@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Gives the kubelet the manifest of a stopped API server back: NEW_MANIFEST, or else the former one.
+# Gives the kubelet the manifest of a stopped API server back: NEW_MANIFEST, or else the previous one.
 source "$LIBRARY/client_hosts.sh"
 source "$LIBRARY/locks.sh"
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Connects to etcd with new files of a client, before they replace the former ones. Prints "ok" if a
+# Connects to etcd with new files of a client, before they replace the current ones. Prints "ok" if a
 # member answers, and otherwise the error of each one. Needs CA, CERTIFICATE and KEY, which are
 # texts, URLS and SECONDS_EACH.
 

@@ -15,15 +15,15 @@ lock
 enter_stage
 while read -r name _ path; do
   [[ " $STAY " != *" $name "* ]] || continue
-  former=$PENDING/$name
-  [[ ! -e "$PENDING/added/$name" ]] || former=$PENDING/added/$name
-  [[ "$(describe "$path")" != "$(describe "$former")" ]] || continue
+  previous=$PENDING/$name
+  [[ ! -e "$PENDING/added/$name" ]] || previous=$PENDING/added/$name
+  [[ "$(describe "$path")" != "$(describe "$previous")" ]] || continue
   echo "$name"
   open_place "$path"
-  if [[ -z "$(describe "$former")" ]]; then
+  if [[ -z "$(describe "$previous")" ]]; then
     rm -f "$PLACE"
   else
-    cp -aT "$former" "./$name"
+    cp -aT "$previous" "./$name"
     sync -f .
     mv -fT "./$name" "$PLACE"
   fi

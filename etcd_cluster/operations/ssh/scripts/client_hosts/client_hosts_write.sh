@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Replaces files of a client, each with one rename, after it has saved all former ones.
+# Replaces files of a client, each with one rename, after it has saved all previous ones.
 # WRITE has a line "NAME MODE PATH" for each file, and TEXT_0, TEXT_1... have their texts.
 # MISSING names those that the client lacks: the new ones are saved in their place.
 # REMOVE has such a line for each file that the client no longer gets.
@@ -20,7 +20,7 @@ prepare_files() {
 }
 
 # The files of an earlier run that has not finished were never checked, so they are not saved.
-save_former_files() {
+save_previous_files() {
   local name path fresh=$PENDING.new
   mkdir -p "$RECORDS"
   chmod 0700 "$RECORDS"
@@ -48,7 +48,7 @@ save_missing_files() {
   done
 }
 
-# After such a run, `kubeadm upgrade` may have written the manifest. Then that one is the former.
+# After such a run, `kubeadm upgrade` may have written the manifest. Then that one is the previous.
 save_manifest() {
   if [[ ! -e "$PENDING/written" || "$(<"$PENDING/written")" != "$OLD_MANIFEST" ]]; then
     cp -aT "$MANIFEST" "$PENDING/manifest.new"
@@ -65,7 +65,7 @@ if [[ -n "$OLD_MANIFEST" ]]; then
 fi
 enter_stage
 prepare_files
-save_former_files
+save_previous_files
 save_missing_files
 [[ -z "$OLD_MANIFEST" ]] || save_manifest
 [[ -z "$RELOAD" ]] || : >"$PENDING/reload"
