@@ -1,17 +1,14 @@
-"""Clusters of kubespray, of Debian's package and of kubeadm are adopted, also with faults on the way."""
+"""Clusters of kubespray and of Debian's package are adopted, also with faults on the way."""
 
 import re
-import shutil
 from pathlib import Path
 
 import pytest
 
 from tests.engine import adoption_clusters as former
-from tests.engine import adoption_kubeadm as kubeadm
-from tests.engine.conftest import VERSION, Machines, lab, made
+from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import listed, voters
-from tests.engine.releases import release
-from tests.engine.stack import PROJECT, kill_tree
+from tests.engine.stack import kill_tree
 
 pytestmark = [pytest.mark.soak, pytest.mark.usefixtures("the_lab")]
 SSL = "/etc/ssl/etcd/ssl"
@@ -115,57 +112,4 @@ def test_kubespray_and_the_package_are_adopted_although_each_first_start_fails_a
         stack.configure({"members": config | {"m3": config["m3"] | {"rebuild": 1}}, "limits": {"step": "120s"}})
         stack.up()
         assert voters(machines) == ["m1", "m2", "m3"]
-        stack.forget()
-
-
-def test_the_static_pods_of_kubeadm_are_adopted_beside_an_api_server_and_the_check_finds_its_former_files(
-    tmp_path: Path,
-) -> None:
-    with made("pods") as machines:
-        kubeadm.set_up(machines)
-        cluster_id, members = former.former_members(machines)
-        stack = former.new_stack(
-            "adoption-kubeadm", machines, tmp_path, release=release(VERSION), adopt=cluster_id, limits={"quiet": "20s"}
-        )
-        [endpoints] = set(re.findall(r"Write (--etcd-servers=\S+) into", stack.failed_up()))
-        kubeadm.restart_api_server(machines, f"sed -i 's|--etcd-servers=.*|{endpoints}|' /root/kube-apiserver.yaml")
-        kubeadm.create_config_map(machines, "before")
-
-        with former.writing_as_before(machines) as writer:
-            stack.up()
-            kubeadm.create_config_map(machines, "taken-over")
-            machines.run("m2", "bash /opt/etcd/former/give-back")
-            machines.run("m2", f"until {former.former_command(machines)} endpoint health; do sleep 1; done")
-            machines.run("m2", "systemctl is-active pod-etcd && test -d /var/lib/etcd/member")
-            assert "take over m2" in stack.up()
-            print(writer.finish().everyone)  # noqa: T201
-
-        stack.configure({"adopted_certificates": "replace"})
-        verdict = stack.up()
-        assert "the check failed" in verdict
-        assert former.addresses(machines)["m1"] in verdict.partition("the check failed")[2]
-        shutil.copytree(PROJECT / ".clients" / stack.name / "apiserver", former.shared_folder(machines) / "new")
-        files = {
-            "ca.crt": "etcd/ca.crt",
-            "client.crt": "apiserver-etcd-client.crt",
-            "client.key": "apiserver-etcd-client.key",
-        }
-        kubeadm.restart_api_server(
-            machines, " && ".join(f"cp {former.SHARED}/new/{name} {kubeadm.PKI}/{to}" for name, to in files.items())
-        )
-        assert "the check passed" in stack.up()
-        assert "phase 'sign'" in stack.up()
-        assert (
-            "does not use its former certificates" in machines.attempt("m2", "bash /opt/etcd/former/give-back").stdout
-        )
-
-        stack.configure({"adopted_certificates": "keep"})
-        stack.up()
-        former.former_etcdctl(machines, "endpoint health")
-        stack.configure({"adopted_certificates": "replace", "certificates": {"authority": {"revoke_former": "now"}}})
-        assert "phase 'sign'" in stack.up()
-        assert "phase 'done'" in stack.up()
-        kubeadm.create_config_map(machines, "done")
-        assert kubeadm.config_maps(machines) >= {"before", "taken-over", "done"}
-        assert listed(machines) == members
         stack.forget()

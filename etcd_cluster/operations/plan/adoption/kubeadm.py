@@ -16,7 +16,7 @@ def manifest_obstacles(process: FormerProcess) -> Iterator[tuple[str, str, str]]
         yield (
             "move_manifest_copies",
             f"the kubelet also starts etcd from {', '.join(process.manifest_copies)}",
-            f"move these copies out of {MANIFESTS}, on one host at a time: etcd can restart",
+            f"move these copies out of {MANIFESTS}, on one host at a time (etcd can restart)",
         )
 
 

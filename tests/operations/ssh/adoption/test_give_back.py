@@ -42,7 +42,9 @@ def give_back(place: Place, former_answer: str, needs: str = "/") -> subprocess.
     write_program(place.root / "releases/1/etcdctl", f'[[ "$*" != *--cert=1* ]] || {{ {former_answer}; }}')
     any_value = dict.fromkeys(("ENDPOINT", "CLIENT_CA", "TOOLS_CRT", "TOOLS_KEY", "METRICS_PORT"), "1")
     former = {"STARTER": "stack", "FORMER_REVISION": "theirs", "PROGRAM": "/bin/sh", "MINOR": "3.6", "NEEDS": needs}
-    return place.run("adoption_by_hand", **any_value, **former, TOKEN="new", START_SECONDS="0", SECONDS_EACH="30")
+    return place.run(
+        "adoption_by_hand", **any_value, **former, TOKEN="new", DISK="", START_SECONDS="0", SECONDS_EACH="30"
+    )
 
 
 def owner(place: Place) -> tuple[str, str, bool]:

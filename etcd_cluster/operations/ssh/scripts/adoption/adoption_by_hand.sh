@@ -25,6 +25,7 @@ require_readable_data() {
   version=$(cluster_version)
   [[ -n "$version" ]] || refuse "it does not answer, so the version of its data is not known"
   [[ "$version" == "$MINOR" ]] || refuse "the data have the version $version, which etcd $MINOR cannot read"
+  [[ "$(new_home)" -ef "$ROOT/data" ]] || refuse "its data are not in $(new_home) any more"
 }
 
 require_starter() {
