@@ -30,13 +30,13 @@ Elsewhere, without --stack, the desired state is read as JSON from standard inpu
 '{PROGRAM} help' lists the pages of the manual."""
 EXIT_CODES = """\
 exit codes:
-  0    done; `status`: every member is healthy and matches the configuration
+  0    done; `status`: every member is healthy and matches the last `pulumi up`
   1    failed: run the command again
   2    the command line, or the desired state, is not valid
   3    refused: the message has the reason and the fix
-  4    `status`: a member is not healthy, or does not match the configuration,
-       or a client is locked out; `compare`: the stacks differ;
-       `init`: the stack is written, but the preflight found errors on its hosts
+  4    `status`: a member is not healthy, or does not match the last `pulumi up`,
+       or a link or a client has a problem; `compare`: the stacks differ;
+       `init`: the stack is written, but a host or an adoption has errors
   130  interrupted: run the command again"""
 
 
