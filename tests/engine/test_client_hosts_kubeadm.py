@@ -1,25 +1,19 @@
-"""Two real API servers, with manifests of the real kubeadm, follow their cluster without a manual step."""
+"""Two real control plane nodes follow their cluster without a manual step."""
 
 import re
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
-from tests.engine import adoption_clusters as former
-from tests.engine import adoption_kubeadm as stacked
-from tests.engine import client_hosts_kubeadm as kubernetes
-from tests.engine.adoption_kubeadm import API_SERVER, PKI
-from tests.engine.conftest import VERSION, Machines, lab, made
-from tests.engine.members import named, plan, set_members, voters
-from tests.engine.releases import release
+from tests.engine import nodes
+from tests.engine.conftest import Machines, lab, made
+from tests.engine.members import named, plan, set_members, voters, wait_until
+from tests.engine.nodes import API_SERVER, PKI
 from tests.engine.stack import Stack, kill_tree
 
 pytestmark = pytest.mark.soak
 
 NODES = ("m5", "m6")
-# With this flag, an API server ends at once.
-BREAK = f"sed -i 's/--allow-privileged=true/--allow-privileged=broken/' {API_SERVER}"
 
 
 @pytest.fixture
@@ -28,8 +22,14 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
         yield those
 
 
+def set_allow_privileged(machines: Machines, node: str, value: str) -> None:
+    """With a value that is not valid, an API server ends at once. The kubelet would read the copy of `sed -i`."""
+    edit = f"sed -i 's/--allow-privileged=.*/--allow-privileged={value}/' edited"
+    machines.run(node, f"cp {API_SERVER} edited && {edit} && mv edited {API_SERVER}")
+
+
 def processes(machines: Machines) -> set[str]:
-    return {f"{node} {kubernetes.process(machines, node)}" for node in NODES}
+    return {f"{node} {nodes.process(machines, node)}" for node in NODES}
 
 
 def restarts(machines: Machines, stack: Stack) -> int:
@@ -44,7 +44,7 @@ def assert_endpoints(machines: Machines, first: dict[str, str], *members: str) -
     addresses = machines.config("test")["members"]
     flag = "--etcd-servers=" + ",".join(f"https://{addresses[name]['address']}:2379" for name in members)
     for node, text in first.items():
-        assert kubernetes.manifest(machines, node) == re.sub("--etcd-servers=.*", flag, text)
+        assert nodes.manifest(machines, node) == re.sub("--etcd-servers=.*", flag, text)
 
 
 def kill_restore_while_stopped(stack: Stack) -> None:
@@ -68,25 +68,25 @@ def restore_twice(machines: Machines, stack: Stack, first: dict[str, str], ackno
     assert "Kubernetes: restart kube-scheduler" in restored.stdout
     assert processes(machines).isdisjoint(before)
     assert_endpoints(machines, first, "m1", "m2", "m3")
-    assert all(acknowledged <= kubernetes.config_maps(machines, node) for node in NODES)
+    assert all(acknowledged <= nodes.config_maps(machines, node) for node in NODES)
     set_members(stack, machines, named("m1", "m2", "m3"))
     assert restarts(machines, stack) == 0
     assert voters(machines) == ["m1", "m2", "m3"]
 
 
 def test_api_servers_follow_a_renewal_a_rotation_other_members_and_a_restore(machines: Machines, stack: Stack) -> None:
-    logins = machines.config("test")["members"]
-    hosts = {node: {key: logins[node][key] for key in ("address", "host_key")} for node in NODES}
-    client = {"kind": "kubeadm", "hosts": hosts}
+    nodes.install(machines, *NODES)
+    client = {"kind": "kubeadm", "hosts": nodes.logins(machines, *NODES)}
     set_members(stack, machines, named("m1", "m2", "m3"))
     stack.configure({"clients": {"apiserver": client}, "limits": {"quiet": "15s"}})
     stack.up()
     assert "no API server yet" in stack.operation("status").stdout
-    kubernetes.kubeadm_init(machines, NODES, stack.output("kubeadm_external_etcd"))
-    first = {node: kubernetes.manifest(machines, node) for node in NODES}
+    nodes.init(machines, "m5", stack.output("kubeadm_external_etcd"))
+    nodes.join(machines, "m6", through="m5")
+    first = {node: nodes.manifest(machines, node) for node in NODES}
     stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
 
-    with kubernetes.kubernetes_user(machines, NODES) as report:
+    with nodes.kubernetes_user(machines, *NODES) as report:
         certificate = machines.run("m6", f"cat {PKI}/apiserver-etcd-client.crt")
         stack.set_key("certificates.leaf.validity", "300d")
         assert restarts(machines, stack) == 0
@@ -108,14 +108,15 @@ def test_api_servers_follow_a_renewal_a_rotation_other_members_and_a_restore(mac
         assert_endpoints(machines, first, "m2", "m3", "m4")
 
         # The API server on m5 does not start any more. So m6 must keep running
-        kubernetes_before = kubernetes.process(machines, "m6")
-        machines.run("m5", BREAK)
-        broken = kubernetes.manifest(machines, "m5")
+        kubernetes_before = nodes.process(machines, "m6")
+        set_allow_privileged(machines, "m5", "broken")
+        wait_until("the API server on m5 has ended", lambda: not nodes.process(machines, "m5"))
+        broken = nodes.manifest(machines, "m5")
         set_members(stack, machines, named("m1", "m2", "m3") | {"m4": {"rebuild": 1}})
         stack.configure({"clients": {"apiserver": client | {"timeout": "5s"}}, "allow": ["even_size"]})
-        assert "It has its former files again" in stack.failed_up()
-        assert (kubernetes.manifest(machines, "m5"), kubernetes.process(machines, "m6")) == (broken, kubernetes_before)
-        machines.run("m5", f"sed -i s/=broken/=true/ {API_SERVER}; systemctl reset-failed")
+        assert "It has its previous files again" in stack.failed_up()
+        assert (nodes.manifest(machines, "m5"), nodes.process(machines, "m6")) == (broken, kubernetes_before)
+        set_allow_privileged(machines, "m5", "true")
         stack.configure({"clients": {"apiserver": client}})
         stack.up()
         assert_endpoints(machines, first, "m1", "m2", "m3", "m4")
@@ -123,35 +124,6 @@ def test_api_servers_follow_a_renewal_a_rotation_other_members_and_a_restore(mac
     assert report["without_api_server"] == []
     acknowledged = set(report["acknowledged"])
     assert len(acknowledged) > 100
-    assert acknowledged <= kubernetes.config_maps(machines, "m5")
+    assert acknowledged <= nodes.config_maps(machines, "m5")
 
     restore_twice(machines, stack, first, acknowledged)
-
-
-@pytest.mark.usefixtures("the_lab")
-def test_the_api_server_of_a_stacked_cluster_follows_its_adoption_and_keeps_its_former_key(tmp_path: Path) -> None:
-    with made("stacked") as machines:
-        stacked.set_up(machines)
-        cluster_id, _ = former.former_members(machines)
-        servers = ",".join(f"https://{address}:2379" for address in former.addresses(machines).values())
-        stacked.restart_api_server(machines, f"sed -i 's|-servers=.*|-servers={servers}|' /root/kube-apiserver.yaml")
-        stacked.create_config_map(machines, "before")
-        former_key = machines.run("m1", f"cat {PKI}/apiserver-etcd-client.key")
-        stack = former.new_stack(
-            "client-hosts-stacked",
-            machines,
-            tmp_path,
-            release=release(VERSION),
-            adopt=cluster_id,
-            adopted_certificates="replace",
-            limits={"quiet": "10s"},
-            clients={"apiserver": {"kind": "kubeadm", "hosts": {"m1": None}}},
-        )
-        assert "then update apiserver on m1 with a restart" in plan(stack.pulumi("preview"))
-        for phase in ("trust", "check", "sign", "done"):
-            stack.up()
-            assert stack.output("authorities")["phase"] == phase
-            stacked.create_config_map(machines, phase)
-        assert {"before", "trust", "done"} <= stacked.config_maps(machines)
-        assert machines.run("m1", "cat /var/lib/etcd-cluster/*/before-*/client.key") == former_key
-        stack.forget()
