@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The output of the scripts that read a former etcd. observe/adoption.py parses it.
+# The output of the scripts that read a former etcd. observe/adoption/former_etcd.py parses it.
 source "$LIBRARY/links.sh"
 
 print_value() { echo "$1 $(base64 -w0)"; } # NAME < value
