@@ -88,7 +88,7 @@ def _plain(value: Any) -> Any:
 COUNTS_CHECKS = """
 from unittest.mock import patch
 from etcd_cluster import EtcdCluster
-from etcd_cluster.remote import artifacts
+from etcd_cluster.components.artifacts import artifacts
 
 with patch.object(artifacts, "file_sha256", wraps=artifacts.file_sha256) as digest:
     EtcdCluster()
