@@ -14,7 +14,8 @@ PROGRAM = """
     import json
     import pulumi
     import pulumi_tls as tls
-    from etcd_cluster.components import client_files, operation
+    from etcd_cluster.components import operation
+    from etcd_cluster.components.clients import files as client_files
     from etcd_cluster.operations.stack.client_directories import ClientFiles
     from etcd_cluster.operations.stack.renamed import token_prefix
 
