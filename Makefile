@@ -44,7 +44,7 @@ down: ## destroy the cluster, and remove the lab with all its processes, mounts 
 	done
 	./lab/down
 
-clean: down ## like `down`, and also delete what is slow to build: toolchain, images, releases
+clean: down ## like `down`, and also delete toolchain, images, releases, .venv and .clients
 	rm -rf .cache .venv .clients
 
 format: venv ## format the sources
