@@ -5,6 +5,7 @@ from functools import partial
 from typing import NoReturn
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.kubeadm import MANIFESTS
 from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.apply.adoption.checks import (
@@ -21,7 +22,7 @@ from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, FormerEtcd, adopted_token
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd, adopted_token
 from etcd_cluster.operations.state.adoption.stages import is_former_running, unfinished_takeover
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, ByHand, way

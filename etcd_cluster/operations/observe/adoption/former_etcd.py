@@ -9,6 +9,7 @@ import yaml
 from etcd_cluster.config.served_names import is_address
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.kubeadm import MANIFESTS
 from etcd_cluster.operations.observe import parse
 from etcd_cluster.operations.observe.adoption.certificates import parse_certificate
 from etcd_cluster.operations.observe.adoption.process import parse_process
@@ -16,7 +17,7 @@ from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import is_denial
-from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, FormerEtcd, FormerProcess
+from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd, FormerProcess
 from etcd_cluster.operations.state.adoption.urls import host_of, is_loopback, leads_to, split_urls
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Entry, ObservedHost, Unreachable

@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 import yaml
 
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, FormerProcess, Starter
+from etcd_cluster.etcd.kubeadm import MANIFESTS
+from etcd_cluster.operations.state.adoption.former_etcd import FormerProcess, Starter
 
 MANIFEST = f"{MANIFESTS}/etcd.yaml"
 PACKAGE = "etcd-server"

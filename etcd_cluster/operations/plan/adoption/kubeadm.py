@@ -2,9 +2,10 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.kubeadm import MANIFESTS
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.refusals import comma_list
-from etcd_cluster.operations.state.adoption.former_etcd import MANIFESTS, FormerProcess
+from etcd_cluster.operations.state.adoption.former_etcd import FormerProcess
 from etcd_cluster.operations.state.observed import Observation
 
 SAFE_RESET = "kubeadm reset --skip-phases=remove-etcd-member"

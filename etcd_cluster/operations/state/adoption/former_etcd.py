@@ -8,7 +8,6 @@ from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.desired import Record
 
 KEPT = paths.ROOT / "former"  # the files of the former etcd
-MANIFESTS = "/etc/kubernetes/manifests"
 ADOPTED = "-adopted-"  # in the token of an adopted cluster: no other stack accepts it by its ID
 NO_PREFIX = "(a new stack)"  # of a stack that has no resources yet: no token begins with it
 
