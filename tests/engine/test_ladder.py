@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.engine.conftest import VERSION, Machines, lab, made
-from tests.engine.members import plan
+from tests.engine.members import plan, voters
 from tests.engine.releases import FIRST, LAST, release
 from tests.engine.stack import Stack, kill_up_at
 from tests.engine.writes import writing
@@ -174,3 +174,26 @@ def test_a_killed_downgrade_is_cancelled_if_the_later_release_is_configured_agai
         upgrade_to_3_7_without_reading_log_entries_of_3_5(machines, cluster)
         cancel_a_killed_downgrade(machines, cluster)
         finish_a_killed_downgrade_with_the_same_member_ids(machines, cluster)
+
+
+def lose_a_member_that_waits_for_its_restart(machines: Machines, version: str) -> None:
+    name = next(one for one in ("m3", "m2", "m1") if version not in machines.run(one, "readlink /opt/etcd/current/bin"))
+    machines.run(name, "systemctl stop etcd && rm -r /opt/etcd/data/member")
+
+
+@pytest.mark.soak
+def test_a_member_that_loses_its_data_in_a_downgrade_joins_again(machines: Machines, tmp_path: Path) -> None:
+    with cluster_with_clients(machines, tmp_path, LAST) as cluster:
+        set_release(cluster, VERSION, downgrade="3.6")
+        cluster.configure({"pause_after": 1})
+        cluster.up()
+        lose_a_member_that_waits_for_its_restart(machines, VERSION)
+        cluster.configure({"pause_after": 0})
+        assert "s  cancel the downgrade to etcd 3.6 (no member can join" in cluster.up()
+        assert_complete(machines, VERSION)
+
+        set_release(cluster, FIRST, downgrade="3.5")
+        kill_up_at(cluster, "s  restart m", times=2)
+        lose_a_member_that_waits_for_its_restart(machines, FIRST)
+        assert "cancel the downgrade" not in cluster.up(), "no member that is left reports it"
+        assert (versions(machines), voters(machines)) == ([FIRST] * 3, ["m1", "m2", "m3"])

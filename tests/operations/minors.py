@@ -97,6 +97,9 @@ class Minors(Machines):
         if name in self.old_data:
             raise ScriptError(name, "check_v2store", 67, "detected custom v2 content")
 
+    def _cancel_unreported_downgrade(self, *_: object) -> None:
+        self.lowering = ""
+
     def _snapshot(self, name: str, *_: object) -> None:
         assert self.healthy(name)
 

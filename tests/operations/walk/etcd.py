@@ -124,6 +124,8 @@ def _create_data(world: World, name: str, machine: Machine) -> str:
         answers = any(_admits(world.machines[other], name) for other in cluster.joined)
         if not answers or set(cluster.entries) != initial.names:
             return "fatal: discovery failed: cannot fetch cluster info from peer urls"
+        if cluster.downgrade:
+            return "fatal: discovery failed: incompatible with current running cluster"
     entry = cluster.entries.get(name)
     if entry is None or entry.started:
         return "fatal: discovery failed: member has already been bootstrapped"
@@ -174,7 +176,9 @@ def _govern(world: World, cluster: Cluster) -> None:
     if len(running) == len(cluster.entries):
         minors = set(map(minor, running))
         cluster.minor = cluster.downgrade or max(cluster.minor, min(minors))
-        cluster.downgrade = 0 if minors == {cluster.downgrade} else cluster.downgrade
+        # The leader looks every 5 s. After a removal, a run adds the next member sooner.
+        if minors == {cluster.downgrade} and len(running) >= len(world.configuration.members):
+            cluster.downgrade = 0
     quota = min(int(file_set.settings.rpartition("-")[2]) for file_set in running) * GIB
     cluster.alarm = cluster.alarm or cluster.size >= quota
     _replicate(world, cluster)

@@ -268,6 +268,9 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
             case other:
                 raise NotImplementedError(f"etcdctl {other}")
 
+    def _cancel_unreported_downgrade(self) -> None:
+        self.world.cluster_of(self.name).downgrade = 0
+
     def _add(self, name: str) -> None:
         """etcd adds a learner only if the larger cluster has quorum without it."""
         cluster = self.world.cluster_of(self.name)

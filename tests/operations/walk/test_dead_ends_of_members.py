@@ -1,5 +1,7 @@
 """Histories in which the members change beside another fault, and the advice once led nowhere."""
 
+import pytest
+
 from tests.operations.walk.commands import UP, command
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.histories import (
@@ -16,7 +18,7 @@ from tests.operations.walk.histories import (
     remove_m1,
 )
 from tests.operations.walk.stack import Declared
-from tests.operations.walk.world import Machine
+from tests.operations.walk.world import Machine, World
 
 
 def test_a_full_database_does_not_keep_a_damaged_member_from_leaving() -> None:
@@ -172,4 +174,19 @@ def test_a_member_joins_a_paused_upgrade_with_the_release_of_the_others() -> Non
     world.configuration = world.configuration.with_member(Declared(upgraded, key=2))
     settle(world)
     assert 'set release.version to "3.5.35"' in command(world.copy(), *UP).words
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize(("later", "earlier"), [("3.7.5", "3.6.18"), ("3.6.18", "3.5.37")])
+@pytest.mark.parametrize("restarted", [0, 1, 2])
+@pytest.mark.parametrize("lost", ["m1", "m2"])
+def test_the_advice_leads_out_when_a_host_is_lost_during_a_downgrade(later, earlier, restarted, lost) -> None:
+    def has_come_so_far(world: World) -> bool:
+        releases = [one.running.release for one in world.machines.values() if one.running]
+        return world.cluster_of("m1").downgrade and sum(one.startswith(earlier) for one in releases) == restarted
+
+    world = cluster(version=later)
+    configure(world, version=earlier, downgrade=earlier[:3])
+    world = killed_when(has_come_so_far, world)
+    lose_host(world, lost)
     assert_leads_out(world)

@@ -7,6 +7,7 @@ from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.operations.apply.members.identity import record_new_member
 from etcd_cluster.operations.apply.members.learner import promote_learner
 from etcd_cluster.operations.apply.members.removal import remove_member
+from etcd_cluster.operations.apply.rollout.downgrade import cancel_unreported_downgrade
 from etcd_cluster.operations.errors import ChangedError
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.steps import (
@@ -50,6 +51,7 @@ async def apply_membership_step(
         case AddLearner():
             through = _best_voter(seen, desired, besides=name)
             endpoint = desired.member(through.name).loopback_client_url
+            await cancel_unreported_downgrade(through, endpoint, hosts)
             await etcdctl.add_learner(through.name, endpoint, desired.member(name), hosts)
         case StartLearner():
             await hosts.run(name, _start_learner_script(seen, desired, name))

@@ -13,9 +13,10 @@ from etcd_cluster.operations.plan.steps import (
 )
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
-from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 DowngradeStep = Downgrade | CancelDowngrade | FinishVersionChange
 
@@ -45,6 +46,12 @@ async def request_downgrade(
     through = leader_among(seen[name] for name in _storage_versions(seen))
     endpoint = desired.member(through).loopback_client_url
     await etcdctl.run_downgrade(through, endpoint, arguments, hosts)
+
+
+async def cancel_unreported_downgrade(through: ObservedHost, endpoint: str, hosts: Hosts) -> None:
+    """etcd 3.5 does not report a downgrade. So no plan can cancel it without a member of 3.6."""
+    if through.status and through.status.minor == "3.5":
+        await hosts.run(through.name, Script("cancel_unreported_downgrade", {"ENDPOINT": endpoint}))
 
 
 async def wait_for_version(minor: str, desired: Desired, hosts: Hosts) -> None:

@@ -8,6 +8,7 @@ from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.lost_quorum import refuse_replacing_only_voter, restore_ways
 from etcd_cluster.operations.plan.members import membership_refusals
 from etcd_cluster.operations.plan.questions import quorum_of, unconfigured_votes, voting_entries
+from etcd_cluster.operations.plan.rollout.downgrade import steps_before_join
 from etcd_cluster.operations.plan.rollout.upgrade import refuse_other_minor
 from etcd_cluster.operations.plan.steps import (
     AddLearner,
@@ -73,7 +74,11 @@ def plan_join(
         or (rule and rule(seen, desired, name))
         or _refuse_minor_of_newcomer(seen, desired, name)
         or refuse_weak_join(seen, desired, name)
-        or (*_removal_steps(seen, desired), *_join_steps(seen, desired, name))
+        or (
+            *steps_before_join(seen),
+            *_removal_steps(seen, desired),
+            *_join_steps(seen, desired, name),
+        )
     )
 
 

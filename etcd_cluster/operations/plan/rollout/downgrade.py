@@ -9,6 +9,7 @@ downgrade that is not configured is cancelled: an upgrade to 3.7 begins one for 
 from collections.abc import Collection
 
 from etcd_cluster.etcd.versions import minor_version, version_numbers
+from etcd_cluster.operations.plan.questions import names_of
 from etcd_cluster.operations.plan.steps import CancelDowngrade, Downgrade, FinishVersionChange, Plan
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
@@ -22,6 +23,20 @@ def downgrade_target(seen: Observation) -> str:
         if status.downgrade:
             return minor_version(status.downgrade)
     return ""
+
+
+def steps_before_join(seen: Observation) -> Plan:
+    """Cancels an enabled downgrade, in which a new member of any version does not start.
+
+    See `allowedVersionRange` in etcdserver/cluster_util.go. The data keep the earlier version as
+    long as one member runs it, so the restarts can go on afterwards.
+    """
+    serving = Observation(hosts=tuple(seen.hosts_with_quorum))
+    target = downgrade_target(serving)
+    if not target:
+        return ()
+    reason = "no member can join while it is enabled"
+    return (CancelDowngrade(members=names_of(serving.hosts), minor=target, reason=reason),)
 
 
 def steps_before_restarts(seen: Observation, desired: Desired, unhealthy: Collection[str]) -> Plan:
