@@ -56,6 +56,7 @@ class Place:
             "TIME_SOURCES": str(path / "etcd-cluster.sources"),
             "HOSTS": str(self.hosts),
             "LOCK": str(path / "lock"),
+            "HELD": str(path / "held"),
         }
         for name in ("releases/1/etcd", "releases/1/etcdctl", "credentials/c/server.crt", "data/.keep"):
             self.upload(name, name)

@@ -1,5 +1,6 @@
 """`give-back` on a directory. The former etcd is that of another stack, which needs no root."""
 
+import fcntl
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -68,4 +69,13 @@ def test_the_member_runs_again_if_the_former_etcd_does_not_serve(taken: Place) -
 def test_no_member_stops_if_the_former_etcd_lacks_a_file(taken: Place) -> None:
     done = give_back(taken, "true", needs="/\n/deleted/server.key")
     assert (done.returncode, "do not exist: /deleted/server.key." in done.stdout) == (3, True)
+    assert owner(taken) == ("ours", IDENTITY, True)
+
+
+def test_no_member_stops_while_a_run_has_locked_the_host(taken: Place, tmp_path: Path) -> None:
+    (tmp_path / "held").write_text("a rollout\n")
+    with (tmp_path / "held").open() as held:
+        fcntl.flock(held, fcntl.LOCK_EX)
+        done = give_back(taken, "true")
+    assert (done.returncode, "locked by a rollout." in done.stdout) == (75, True)
     assert owner(taken) == ("ours", IDENTITY, True)

@@ -6,9 +6,15 @@ source "$LIBRARY/adoption_return.sh"
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/locks.sh"
 
-refuse() { # REASON
+refuse() { # REASON [CODE]
   echo "The member was not given back: $1."
-  exit 3
+  exit "${2:-3}"
+}
+
+lock_out_runs() { # a run may have stopped another member, or may stop one next
+  open_lock 6 "$HELD"
+  flock -n 6 || refuse "this host is locked by $(<"$HELD"). Run the command again after that run" 75
+  echo "$KEPT/give-back" >"$HELD"
 }
 
 cluster_version() { # prints nothing if the member does not answer
@@ -62,6 +68,7 @@ report_failure() {
 is_member_serving() { here get health --keys-only &>/dev/null; }
 
 cd / # not on the disk of the data
+lock_out_runs
 lock
 if [[ "$(<"$KEPT/stage")" == taken* ]]; then
   require_readable_data
