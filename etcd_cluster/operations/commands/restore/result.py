@@ -40,7 +40,7 @@ class RestoreResult:
         lines = [
             f"{self.cluster} is restored: {names} healthy, revision {self.revision}.",
             (
-                f"The previous data of each host are in {self.previous}. "
+                f"Each host that had data keeps them in {self.previous}. "
                 "Delete them when nobody needs them any more."
             ),
             *self.clients.lines(),
