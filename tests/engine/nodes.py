@@ -104,6 +104,12 @@ def manifest(machines: Machines, node: str) -> str:
     return machines.run(node, f"cat {API_SERVER}")
 
 
+def set_flag(machines: Machines, node: str, flag: str) -> None:
+    """Gives a flag of the API server another value. The kubelet would also read the temporary file of `sed -i`."""
+    name = flag.partition("=")[0]
+    machines.run(node, f"sed 's|{name}=.*|{flag}|' {API_SERVER} >/etc/edited && mv /etc/edited {API_SERVER}")
+
+
 def etcd_of_manifest(machines: Machines, node: str) -> dict[str, Any]:
     """The flags of the API server, in the form of the key `etcd` in ClusterConfiguration."""
     flags = dict(re.findall(r"--etcd-(\w+)=(\S+)", manifest(machines, node)))

@@ -10,7 +10,7 @@ from tests.engine import adoption_clusters as former
 from tests.engine import nodes
 from tests.engine.conftest import VERSION, Machines, made
 from tests.engine.members import etcdctl, listed, plan, processes, voters, wait_until
-from tests.engine.nodes import API_SERVER, MANIFESTS, PKI
+from tests.engine.nodes import MANIFESTS, PKI
 from tests.engine.releases import release
 from tests.engine.stack import Stack
 
@@ -48,8 +48,7 @@ def set_api_servers(stack: Stack, *names: str) -> None:
 
 def write_endpoints(machines: Machines, name: str, flag: str) -> None:
     before = nodes.process(machines, name)
-    # The kubelet would also read the temporary file of `sed -i`.
-    machines.run(name, f"sed 's|--etcd-servers=.*|{flag}|' {API_SERVER} >/etc/edited && mv /etc/edited {API_SERVER}")
+    nodes.set_flag(machines, name, flag)
     wait_until("the API server restarts", lambda: nodes.process(machines, name) not in {"", before})
     nodes.wait_until_ready(machines, name)
 

@@ -8,7 +8,7 @@ import pytest
 from tests.engine import nodes
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import named, plan, set_members, voters, wait_until
-from tests.engine.nodes import API_SERVER, PKI
+from tests.engine.nodes import PKI
 from tests.engine.stack import Stack, kill_tree
 
 pytestmark = pytest.mark.soak
@@ -23,9 +23,8 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
 
 
 def set_allow_privileged(machines: Machines, node: str, value: str) -> None:
-    """With a value that is not valid, an API server ends at once. The kubelet would read the copy of `sed -i`."""
-    edit = f"sed -i 's/--allow-privileged=.*/--allow-privileged={value}/' edited"
-    machines.run(node, f"cp {API_SERVER} edited && {edit} && mv edited {API_SERVER}")
+    """With a value that is not valid, an API server ends at once."""
+    nodes.set_flag(machines, node, f"--allow-privileged={value}")
 
 
 def processes(machines: Machines) -> set[str]:

@@ -6,11 +6,11 @@ import json
 from etcd_cluster.operations.apply.scripts import etcdctl_seconds
 from etcd_cluster.operations.errors import ChangedError, RefusalError, ScriptError
 from etcd_cluster.operations.observe.adoption.former_etcd import request_variables
-from etcd_cluster.operations.plan.adoption.look import former_etcds
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.adoption.stages import former_etcds
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 from etcd_cluster.operations.state.observed import Observation

@@ -2,9 +2,9 @@
 
 from etcd_cluster.operations.apply.adoption.checks import ask_former, compare_data
 from etcd_cluster.operations.observe.wait import wait_healthy
-from etcd_cluster.operations.plan.adoption.look import former_etcds
 from etcd_cluster.operations.plan.adoption.steps import UpdatePeerUrls
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.adoption.stages import former_etcds
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 

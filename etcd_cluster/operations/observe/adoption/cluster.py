@@ -10,7 +10,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.adoption.cluster import FormerBackups, FormerCluster
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
-from etcd_cluster.operations.state.adoption.stages import own_takeover
+from etcd_cluster.operations.state.adoption.stages import former_etcds, own_takeover
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
@@ -26,8 +26,7 @@ async def read_former_cluster(desired: Desired) -> FormerCluster:
             *(read_values(name, script, desired, hosts) for name in seen.reached)
         )
     records = dict(zip(seen.reached, values, strict=True))
-    formers = _recorded_formers(seen, desired, records)
-    formers |= {host.name: host.former for host in seen.hosts if host.former}
+    formers = _recorded_formers(seen, desired, records) | former_etcds(seen)
     return FormerCluster(seen=seen, formers=formers, backups=_former_backups(formers, records))
 
 

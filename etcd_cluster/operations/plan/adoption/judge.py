@@ -8,7 +8,7 @@ from etcd_cluster.config.rules.names import is_member_name
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.quantities import SIZES, format_size
 from etcd_cluster.etcd.versions import minor_version
-from etcd_cluster.operations.plan.adoption.look import OLDEST_MINOR, former_etcds
+from etcd_cluster.operations.plan.adoption.look import OLDEST_MINOR
 from etcd_cluster.operations.plan.adoption.losses import refuse_losses
 from etcd_cluster.operations.plan.adoption.obstacles import ONE_AT_A_TIME
 from etcd_cluster.operations.plan.adoption.settings import (
@@ -20,6 +20,7 @@ from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.adoption.cluster import FormerBackups, FormerCluster
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
+from etcd_cluster.operations.state.adoption.stages import former_etcds
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, RemoveKey, SetKey, way
 from etcd_cluster.operations.state.observed import Observation

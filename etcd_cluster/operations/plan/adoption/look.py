@@ -5,14 +5,8 @@ from collections.abc import Iterator, Mapping
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.state.adoption.former_etcd import KEPT, FormerCertificate, FormerEtcd
-from etcd_cluster.operations.state.observed import Observation
 
 OLDEST_MINOR, NEXT_MINOR = "3.4", "3.5"  # the takeover of the first is the upgrade to the second
-
-
-def former_etcds(seen: Observation) -> dict[str, FormerEtcd]:
-    """The etcds that this stack has not started, by the name of their host's member."""
-    return {host.name: host.former for host in seen.hosts if host.former}
 
 
 def minor_for_takeover(version: str) -> str:

@@ -12,6 +12,7 @@ from etcd_cluster.operations.plan.refusals import comma_list, foreign_etcd, refu
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED, FormerEtcd
 from etcd_cluster.operations.state.adoption.stages import (
+    former_etcds,
     members_to_take_over,
     own_takeover,
     unfinished_takeover,
@@ -73,9 +74,7 @@ Formers = Mapping[str, FormerEtcd]
 def refuse_other_etcd(seen: Observation, desired: Desired) -> Refusal | None:
     """The refusal if hosts have an etcd that no stack runs: what it is, and how to adopt it."""
     formers = {
-        name: former
-        for name, former in look.former_etcds(seen).items()
-        if seen[name].has_other_etcd
+        name: former for name, former in former_etcds(seen).items() if seen[name].has_other_etcd
     }
     if not formers:
         starting = [host.name for host in seen.hosts if host.has_other_etcd]
@@ -148,7 +147,7 @@ def adoption_ways(theirs: Observation, desired: Desired) -> Fix:
 
 def takeover_refusals(seen: Observation, desired: Desired) -> list[Refusal]:
     """Why the next member may not be taken over. No reason follows from another one."""
-    formers = look.former_etcds(seen)
+    formers = former_etcds(seen)
     first = (
         _refuse_pause(desired)
         or _refuse_begun_restore(seen)

@@ -1,7 +1,6 @@
 """Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total."""
 
 from etcd_cluster.etcd.versions import minor_version
-from etcd_cluster.operations.plan.adoption.look import former_etcds
 from etcd_cluster.operations.plan.adoption.refusals import refuse_release, takeover_refusals
 from etcd_cluster.operations.plan.adoption.steps import GiveBack, TakeOver, UpdatePeerUrls
 from etcd_cluster.operations.plan.installation import refuse_missing_files
@@ -9,6 +8,7 @@ from etcd_cluster.operations.plan.rollout.rollout import plan_leader_move, resta
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step, UpdateFirewall
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.operations.state.adoption.stages import (
+    former_etcds,
     is_former_running,
     members_to_take_over,
     unfinished_takeover,

@@ -3,11 +3,7 @@
 from collections.abc import Collection, Iterable, Sequence
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.adoption.look import (
-    describe_formers,
-    describe_takeovers,
-    former_etcds,
-)
+from etcd_cluster.operations.plan.adoption.look import describe_formers, describe_takeovers
 from etcd_cluster.operations.plan.client_hosts.preview import (
     describe_leaving,
     with_steps_after_leaving,
@@ -32,7 +28,7 @@ from etcd_cluster.operations.plan.unreachable import (
     ways_while_unreachable,
 )
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.adoption.stages import members_to_take_over
+from etcd_cluster.operations.state.adoption.stages import former_etcds, members_to_take_over
 from etcd_cluster.operations.state.causes import known_cause
 from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, Record

@@ -5,6 +5,11 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
+def former_etcds(seen: Observation) -> dict[str, FormerEtcd]:
+    """The etcds that this stack has not started, by the name of their host's member."""
+    return {host.name: host.former for host in seen.hosts if host.former}
+
+
 def own_takeover(host: ObservedHost, desired: Desired) -> Takeover | None:
     """The record of the takeover on this host, unless it is of another stack."""
     if host.takeover and host.takeover.token.startswith(desired.token_prefix):

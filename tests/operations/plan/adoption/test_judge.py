@@ -15,12 +15,12 @@ from etcd_cluster.etcd.render import render_config
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.observe.adoption.process import options_in_file
 from etcd_cluster.operations.plan.adoption.judge import judge_adoption
-from etcd_cluster.operations.plan.adoption.look import former_etcds
 from etcd_cluster.operations.plan.adoption.losses import refuse_lost_names
 from etcd_cluster.operations.plan.adoption.proposal import adoption_keys, configuration_lines
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.state.adoption.cluster import FormerCluster
+from etcd_cluster.operations.state.adoption.stages import former_etcds
 from etcd_cluster.operations.state.observed import Observation
 from tests.operations.adoptions import foreign, taken, with_certificates, with_former, with_process
 from tests.operations.observations import changed, words
