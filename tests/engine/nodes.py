@@ -14,6 +14,7 @@ from typing import Any
 import yaml
 
 from tests.engine.conftest import Machines, lab
+from tests.engine.members import wait_until
 from tests.engine.stack import PROJECT
 
 VERSION = "1.34.0"
@@ -76,8 +77,24 @@ def join(machines: Machines, node: str, through: str) -> None:
 def upgrade(machines: Machines, node: str, *, first: bool = True) -> None:
     """Upgrades this node to NEXT_VERSION."""
     install(machines, node, version=NEXT_VERSION)
+    wait_for_the_kubelets(machines, node)
     verb = f"apply --yes v{NEXT_VERSION}" if first else "node"
     run(machines, node, f"kubeadm upgrade {verb} && systemctl restart kubelet")
+
+
+def wait_for_the_kubelets(machines: Machines, node: str) -> None:
+    """A kubelet reports only to the API server of its own node. While that restarts, the node can become NotReady.
+
+    The mark can still come until the kubelet has renewed its lease.
+    """
+
+    def renewals() -> set[str]:
+        ask = "--namespace kube-node-lease get leases -o 'jsonpath={.items[*].spec.renewTime}'"
+        return set(kubectl(machines, node, ask).split())
+
+    before = renewals()
+    wait_until("every kubelet renews its lease", lambda: not before & renewals())
+    kubectl(machines, node, "wait nodes --all --for=condition=Ready --timeout=100s")
 
 
 def kubectl(machines: Machines, node: str, arguments: str) -> str:
