@@ -11,7 +11,4 @@ ETCDCTL=$(compgen -G "$ROOT/releases/3.6.*/etcdctl" | tail -n 1) || exit 0
 # etcd 3.5 cancels, but never answers (etcdserver/apply.go). Only the next request shows the result.
 cancel >/dev/null
 answer=$(cancel)
-if [[ "$answer" != *"no inflight downgrade job"* ]]; then
-  echo "$answer" >&2
-  exit 1
-fi
+[[ "$answer" == *"no inflight downgrade job"* ]] || fault 1 etcd_error output="$answer"
