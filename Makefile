@@ -106,8 +106,10 @@ ONLY ?= dev hosts roll large restore members machines
 bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks
 	code=0; for name in $(ONLY); do $(BIN)/python -m bench.$$name || code=1; done; exit $$code
 
-lock: venv ## write requirements*.txt from pyproject.toml
-	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml -o requirements.txt
-	$(BIN)/uv pip compile -q --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' --extra dev pyproject.toml -o requirements-dev.txt
+LOCK := $(BIN)/uv pip compile -q --upgrade --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml
+lock: venv ## write requirements*.txt: the newest versions that pyproject.toml allows, and the oldest
+	$(LOCK) -o requirements.txt
+	$(LOCK) --extra dev -o requirements-dev.txt
+	$(LOCK) --resolution lowest-direct -o tests/requirements-oldest.txt
 
 .PHONY: help venv up kubernetes preview status down clean format generate lint lint-types lint-shell lint-go test-unit test-slow without-machines engine-builds test-engine test-vm test soak soak-scenarios bench lock

@@ -95,7 +95,7 @@ mend_m3() { # its name stays: a warning stops nothing
 
 break_m4() { # nobody who may be root
   useradd --create-home plain
-  cp -r /root/.ssh /home/plain/
+  cp -R /root/.ssh /home/plain/
   chown -R plain /home/plain/.ssh
 }
 

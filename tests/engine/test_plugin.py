@@ -48,7 +48,7 @@ def clone(the_lab: None, tmp_path_factory: pytest.TempPathFactory) -> Path:  # n
     uv = [sys.executable, "-m", "uv", "--quiet"]
     pins = [f"{name}=={metadata.version(name)}" for name in PROVIDERS]
     install = ["pip", "install", "--python", ".venv", "--upgrade", "--requirement", "requirements.txt", *pins]
-    for arguments in (["venv", "--python", sys.executable, ".venv"], install):
+    for arguments in (["venv", "--seed", "--python", sys.executable, ".venv"], install):
         subprocess.run([*uv, *arguments], cwd=clone / "plugin", check=True)
     return clone
 

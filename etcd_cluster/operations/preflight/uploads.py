@@ -37,6 +37,7 @@ class Uploads(Connections):
 
 
 async def _printed_before_sftp(connection: asyncssh.SSHClientConnection) -> str | None:
+    process: asyncssh.SSHClientProcess[bytes]
     try:
         process = await connection.create_process(subsystem="sftp", encoding=None)
     except asyncssh.ChannelOpenError:

@@ -13,7 +13,8 @@ from pathlib import Path
 from etcd_cluster.operations.ssh.library import asyncssh
 
 CERTIFICATE = "-cert.pub"
-ANY_TYPE = 0  # of certificate
+FIDO = b"sk-"  # begins the algorithms of security keys, for which only an agent can sign
+USER_CERTIFICATE = 1
 
 
 def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[asyncssh.SSHKeyPair]:
@@ -26,7 +27,8 @@ def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[async
         return []
     with suppress(OSError, ValueError):  # the agent has a key with a passphrase
         beside = asyncssh.read_private_key(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
-        known = [*known, *asyncssh.load_keypairs([beside])]
+        if not beside.algorithm.startswith(FIDO):
+            known = [*known, *asyncssh.load_keypairs([beside])]
     key = next((key for key in known if key.public_data == public.public_data), None)
     if key is None or certificate is None:
         return [key] if key else []
@@ -59,11 +61,12 @@ def identity_problem(name: str | None, offered: Sequence[asyncssh.SSHKeyPair]) -
 def _validity_problem(certificate: asyncssh.SSHCertificate | None, name: str) -> str:
     try:
         if isinstance(certificate, asyncssh.public_key.SSHOpenSSHCertificate):
-            certificate.validate(ANY_TYPE, None)
+            certificate.validate(USER_CERTIFICATE, None)
     except ValueError as error:
         if "expired" in str(error):
             return f"the SSH certificate {name} has expired. Get a new certificate"
-        return f"the SSH certificate {name} is not valid yet. Check the clocks"
+        if "not yet valid" in str(error):
+            return f"the SSH certificate {name} is not valid yet. Check the clocks"
     return ""
 
 

@@ -1,0 +1,28 @@
+"""The program with the oldest Python packages that pyproject.toml allows. All other tests have the newest."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+from tests.engine.conftest import Machines
+from tests.engine.project import copy_checkout
+from tests.engine.stack import PROJECT, Stack
+
+
+def test_the_oldest_packages_create_and_change_a_cluster_and_the_newest_go_on(
+    stack: Stack, machines: Machines, tmp_path: Path
+) -> None:
+    stack.program = clone = copy_checkout(tmp_path / "oldest")
+    (clone / ".cache").symlink_to(PROJECT / ".cache")
+    uv = [sys.executable, "-m", "uv", "--quiet"]
+    install = ["pip", "install", "--python", ".venv", "--require-hashes", "-r", "tests/requirements-oldest.txt"]
+    for arguments in (["venv", "--seed", "--python", sys.executable, ".venv"], install):
+        subprocess.run([*uv, *arguments], cwd=clone, check=True)
+    stack.up()
+    stack.set_key("settings.heartbeat_interval", "150ms")
+    stack.planned_up()
+    assert "heartbeat-interval: 150" in machines.run("m1", "cat /opt/etcd/cfg/etcd.yml")
+    assert "3 of 3 members healthy" in stack.operation("status").stdout
+
+    stack.program = PROJECT
+    stack.pulumi("preview", "--expect-no-changes")
