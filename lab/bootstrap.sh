@@ -15,9 +15,10 @@ sources() {
 # bootstrap CODENAME ROOT PACKAGES OPTION...: installs Debian into the new directory ROOT, with the packages of the file
 # PACKAGES. The options are for mmdebstrap.
 bootstrap() {
-  local codename=$1 root=$2 packages=$3 apt_options=$2.apt.conf sources=$2.sources.list
+  local codename=$1 root=$2 packages=$3 apt_options=$2.apt.conf sources=$2.sources.list mirrors=()
   shift 3
   sources "$codename" >"$sources"
+  [[ ! -s $sources ]] || mirrors=("$sources") # without this argument, mmdebstrap takes its default mirror
   apt-config dump 'Acquire' | grep -iE '::(http|https)(::|$)|proxy|Check-(Valid-Until|Date)' >"$apt_options" || true
   # In a separate mount namespace: otherwise, a process that reads this directory can prevent the unmount of its /proc.
   unshare --mount mmdebstrap --quiet --mode=root --variant=minbase --format=directory \
@@ -25,18 +26,26 @@ bootstrap() {
     --aptopt="$apt_options" \
     --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' \
     --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/info/*' \
-    "$@" "$codename" "$root" "$([[ -s $sources ]] && printf '%s' "$sources")"
+    "$@" "$codename" "$root" "${mirrors[@]}"
+}
+
+# Prints the mirror of Debian that this machine uses. On another system, such as Ubuntu, that of the image.
+debian_mirror() {
+  # shellcheck disable=SC2016 # variables of apt, not of the shell
+  apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' 'Created-By: Packages' |
+    awk '$2 ~ /^(bookworm|trixie)$/ && !found++ { print $1 } END { exit !found }' && return
+  "${lab_directory:?}/image" 9<&- || return
+  grep -rshoPm1 '^deb (\[.*\] )?\K\S+(?= bookworm )' "$(image_directory 12)"/root-12/etc/apt/sources.list* | sed -n 1p
 }
 
 # apt_of CODENAME ROOT ARGUMENT...: apt-get for the packages that ROOT has. Its lists and its downloads (archives/) are
 # in the working directory, so that the apt of this machine does not change.
 apt_of() {
+  local mirror
+  mirror=$(debian_mirror)
   mkdir -p lists/partial archives/partial
-  # shellcheck disable=SC2016 # variables of apt, not of the shell
-  apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' 'Created-By: Packages' |
-    awk -v to="$1" '$2 ~ /^(bookworm|trixie)$/ && !seen++ {
-      print "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg target=Packages]", $1, to, "main" }' >sources.list
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg target=Packages] $mirror $1 main" >sources.list
   apt-get -qq -o "Dir::State::Lists=$PWD/lists" -o "Dir::Cache=$PWD" -o Dir::Etc::SourceParts=/dev/null \
     -o "Dir::Etc::SourceList=$PWD/sources.list" -o "Dir::State::Status=$2/var/lib/dpkg/status" \
-    -o APT::Sandbox::User=root "${@:3}"
+    -o "APT::Sandbox::User=$(id -un)" "${@:3}"
 }

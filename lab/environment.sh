@@ -3,11 +3,11 @@
 : "${state:?}" "${checkout:?}" "${cache:?}" # set by lib.sh: source it first
 
 # Prints the path that `lab/up` recorded, because a search for the toolchain in every command would be slow.
-toolchain() { cat "$state/toolchain" 2>/dev/null || find_toolchain; }
+toolchain() { grep -s . "$state/toolchain" || find_toolchain; }
 
 find_toolchain() {
   local found=$state/.toolchain.$BASHPID # the search of a failed `lab/up` may still run
-  "$checkout/toolchain/ensure" >"$found"
+  "$checkout/toolchain/ensure" >"$found" || return
   mv "$found" "$state/toolchain"
   cat "$state/toolchain"
 }
@@ -38,6 +38,12 @@ passphrase() {
   printf '%s' "$state/passphrase"
 }
 
+link_plugins() {
+  local link=$state/pulumi/plugins
+  [[ -L $link ]] || rm -rf "$link" # Pulumi creates an empty directory if the link is missing
+  ln -sfn "$1" "$link"
+}
+
 set_environment() {
   local tools
   tools=$(toolchain)
@@ -49,6 +55,7 @@ set_environment() {
   export PULUMI_BACKEND_URL="file://$state/state?metadata=skip"
   { # The first commands of a new lab can run at the same time, and each would create these files.
     flock 8
+    link_plugins "${tools%/*}/plugins"
     PULUMI_CONFIG_PASSPHRASE_FILE=$(passphrase)
     PULUMI_OPTION_CONFIG_FILE=${PULUMI_OPTION_CONFIG_FILE:-$(configuration "$STACK")}
   } 8<"$state/pulumi"
@@ -57,10 +64,9 @@ set_environment() {
   export GOGC=400
   # With PYTHONDONTWRITEBYTECODE, every command would compile the program again.
   unset SSH_AUTH_SOCK PULUMI_CONFIG_PASSPHRASE PYTHONDONTWRITEBYTECODE
-  export PATH=$checkout/.venv/bin:$PATH
-  if [[ -n $tools ]]; then
-    # In every run, Pulumi warns about plugins on PATH. It does not warn about plugins in PULUMI_HOME.
-    ln -sfn "$cache/toolchain/plugins" "$state/pulumi/plugins"
-    export PATH=$tools:$PATH PULUMI_IGNORE_AMBIENT_PLUGINS=true PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION=true
-  fi
+  # The lab has no route to a proxy. Clients that would use one cannot reach the machines, or Pulumi on loopback.
+  unset {http,https,all,grpc}_proxy {HTTP,HTTPS,ALL}_PROXY
+  export PATH=$tools:$checkout/.venv/bin:$PATH
+  # In every run, Pulumi warns about plugins on PATH. It does not warn about plugins in PULUMI_HOME.
+  export PULUMI_IGNORE_AMBIENT_PLUGINS=true PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION=true
 }

@@ -2,21 +2,32 @@
 
 import hashlib
 import io
+import re
+import subprocess
 import tarfile
-from collections.abc import Mapping
+import zipfile
+from collections.abc import Iterable, Mapping
 from importlib import metadata
 from pathlib import Path
 
 from etcd_cluster.operations.commands.init.software import ETCD_VERSION, RESTIC_VERSION
 from etcd_cluster.operations.commands.shared.own_package import plugin_versions
 
-PULUMI_VERSION = metadata.version("pulumi")
+PROJECT = Path(__file__).parents[1]
+PULUMI_VERSION = metadata.version("pulumi")  # of a bundle
+[TOOLCHAIN_VERSION] = re.findall(r"/pkg/v3 v(\S+)", (PROJECT / "toolchain/pulumi/go.mod").read_text())
+SDK = "https://get.pulumi.com/releases/sdk"
 ETCD = f"etcd-v{ETCD_VERSION}-linux-amd64.tar.gz"
 RESTIC = f"restic_{RESTIC_VERSION}_linux_amd64.bz2"
+LANGUAGE_HOST = b"""#!/bin/sh
+python=$PWD/.venv/bin/python
+[ -x "$python" ] || python=python3
+exec "$python" -uP "${0%/*}/host.py" "$@"
+"""
 
 
-def pulumi_name(platform: str = "linux-amd64") -> str:
-    return f"pulumi-v{PULUMI_VERSION}-{platform.replace('amd64', 'x64')}.tar.gz"
+def pulumi_name(platform: str = "linux-amd64", version: str = PULUMI_VERSION) -> str:
+    return f"pulumi-v{version}-{platform.replace('amd64', 'x64')}.tar.gz"
 
 
 def plugin_names(platform: str = "linux-amd64") -> dict[str, str]:
@@ -31,12 +42,40 @@ def pack(file: Path, programs: Mapping[str, bytes]) -> None:
             archive.addfile(entry, io.BytesIO(content))
 
 
+def pack_toolchain(shelf: Path, version: str = PULUMI_VERSION) -> None:
+    """Our own builds of Pulumi and its plugins, as a release with this version."""
+    tools = Path(subprocess.check_output([PROJECT / "toolchain/build"], text=True).strip())
+    pulumi = {
+        "pulumi/pulumi": (tools / "pulumi").read_bytes(),
+        "pulumi/pulumi-language-python": LANGUAGE_HOST,
+        "pulumi/host.py": (PROJECT / "toolchain/language/host.py").read_bytes(),
+    }
+    pack(shelf / pulumi_name(version=version), pulumi)
+    for plugin, name in plugin_names().items():
+        program = tools / f"pulumi-resource-{plugin}"
+        pack(shelf / name, {program.name: program.read_bytes()})
+    publish_pulumi_checksums(shelf, version)
+
+
+def write_checksums(target: Path, files: Iterable[Path]) -> None:
+    target.write_text("".join(f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n" for file in files))
+
+
+def publish_pulumi_checksums(shelf: Path, version: str) -> None:
+    write_checksums(shelf / f"pulumi-{version}-checksums.txt", shelf.glob("pulumi-v*"))
+
+
 def publish_checksums(shelf: Path) -> None:
     """Those of Pulumi, etcd and restic."""
-    lists = {
-        "SHA256SUMS": [shelf / ETCD, shelf / RESTIC],
-        f"pulumi-{PULUMI_VERSION}-checksums.txt": shelf.glob("pulumi-v*"),
-    }
-    for name, files in lists.items():
-        lines = [f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n" for file in files]
-        (shelf / name).write_text("".join(lines))
+    write_checksums(shelf / "SHA256SUMS", [shelf / ETCD, shelf / RESTIC])
+    publish_pulumi_checksums(shelf, PULUMI_VERSION)
+
+
+def write_empty_wheel(shelf: Path, name: str, version: str, tag: str = "any") -> Path:
+    file = shelf / f"{name}-{version}-py3-none-{tag}.whl"
+    with zipfile.ZipFile(file, "w") as wheel:
+        info = f"{name}-{version}.dist-info"
+        wheel.writestr(f"{info}/METADATA", f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n")
+        wheel.writestr(f"{info}/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\n")
+        wheel.writestr(f"{info}/RECORD", "")
+    return file

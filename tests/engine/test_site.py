@@ -22,16 +22,11 @@ from etcd_cluster.operations.commands.bundle.install import own_python
 from etcd_cluster.operations.commands.bundle.wheels import fetch_wheels
 from tests.engine.conftest import VERSION, Machines, lab
 from tests.engine.stack import PROJECT, SECONDS
-from tests.mirror import ETCD, RESTIC, pack, plugin_names, publish_checksums, pulumi_name
+from tests.mirror import ETCD, RESTIC, pack, pack_toolchain, publish_checksums
 
 pytestmark = pytest.mark.soak
 USERS = {"first": 61001, "second": 61002}
 TEAM = 61000
-LANGUAGE_HOST = b"""#!/bin/sh
-python=$PWD/.venv/bin/python
-[ -x "$python" ] || python=python3
-exec "$python" -uP "${0%/*}/host.py" "$@"
-"""
 
 
 @dataclass(frozen=True)
@@ -60,16 +55,7 @@ class Person:
 
 
 def fill_mirror(shelf: Path) -> None:
-    tools = Path(subprocess.check_output([PROJECT / "toolchain/build"], text=True).strip())
-    pulumi = {
-        "pulumi/pulumi": (tools / "pulumi").read_bytes(),
-        "pulumi/pulumi-language-python": LANGUAGE_HOST,
-        "pulumi/host.py": (PROJECT / "toolchain/language/host.py").read_bytes(),
-    }
-    pack(shelf / pulumi_name(), pulumi)
-    for plugin, name in plugin_names().items():
-        program = tools / f"pulumi-resource-{plugin}"
-        pack(shelf / name, {program.name: program.read_bytes()})
+    pack_toolchain(shelf)
     binaries = (PROJECT / ".cache/release" / VERSION).glob("etcd*")
     pack(shelf / ETCD, {f"{ETCD.removesuffix('.tar.gz')}/{file.name}": file.read_bytes() for file in binaries})
     (shelf / RESTIC).write_bytes(bz2.compress(Path(lab("restic").strip()).read_bytes(), 1))

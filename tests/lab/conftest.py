@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 PROJECT = Path(__file__).resolve().parents[2]
-TOOLCHAIN = "#!/bin/sh\necho\n"
+TOOLCHAIN = '#!/bin/sh\necho "${0%/*}/bin"\n'
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

@@ -51,11 +51,17 @@ def test_commands_get_the_environment_of_the_stack_and_the_passphrase_only_as_a_
     assert environment["PULUMI_STACK"] == os.environ.get("STACK", "dev")
     assert environment["PULUMI_BACKEND_URL"] == f"file://{state}/state?metadata=skip"
     assert environment["PULUMI_HOME"] == f"{state}/pulumi"
-    assert environment["PATH"].startswith(f"{running.path}/.venv/bin:")
+    assert environment["PATH"].startswith(f"{running.path}/toolchain/bin:{running.path}/.venv/bin:")
     assert "SSH_AUTH_SOCK" not in environment
     passphrase = Path(environment["PULUMI_CONFIG_PASSPHRASE_FILE"])
     assert passphrase.stat().st_mode & 0o777 == 0o600
     assert passphrase.read_text().strip() not in "".join(environment.values())
+
+
+def test_commands_get_no_proxy_because_the_lab_cannot_reach_one(running: Checkout, monkeypatch) -> None:
+    for name in ("https_proxy", "HTTPS_PROXY", "http_proxy"):
+        monkeypatch.setenv(name, "http://127.0.0.1:9")
+    assert "127.0.0.1:9" not in running.lab("run", "env")
 
 
 def test_the_copy_of_a_configuration_file_gets_the_accelerator_and_keeps_its_salt(running: Checkout) -> None:

@@ -5,7 +5,6 @@ import json
 import os
 import subprocess
 import sys
-import zipfile
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from importlib import metadata
@@ -17,7 +16,7 @@ import pytest
 from etcd_cluster.operations.commands.bundle import install
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.errors import OperationError, RefusalError
-from tests.mirror import ETCD, RESTIC, pack, plugin_names, publish_checksums, pulumi_name
+from tests.mirror import ETCD, RESTIC, pack, plugin_names, publish_checksums, pulumi_name, write_empty_wheel
 from tests.operations.commands.calls import answer_of
 
 pytestmark = pytest.mark.slow
@@ -52,14 +51,6 @@ class Handler(BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(content)))
         self.end_headers()
         self.wfile.write(content[:100] if file.name == self.server.breaks_in else content)
-
-
-def write_empty_wheel(shelf: Path, name: str, version: str, tag: str = "any") -> None:
-    with zipfile.ZipFile(shelf / f"{name}-{version}-py3-none-{tag}.whl", "w") as wheel:
-        info = f"{name}-{version}.dist-info"
-        wheel.writestr(f"{info}/METADATA", f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n")
-        wheel.writestr(f"{info}/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\n")
-        wheel.writestr(f"{info}/RECORD", "")
 
 
 @pytest.fixture
