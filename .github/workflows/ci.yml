@@ -9,7 +9,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # tests run the first release, from the history
+          fetch-depth: 0 # tests run earlier releases, from the history
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
@@ -17,8 +17,27 @@ jobs:
         with:
           go-version: "1.26"
           cache: false # the tests run as root, with another cache
-      - uses: mamba-org/setup-micromamba@v2 # for the old programs of a stand-in
+      - uses: mamba-org/setup-micromamba@v2 # for Kubernetes, and the old programs of a stand-in
       - name: Remove the Pulumi of the image, which can be older than the tests need
         run: sudo rm -f /usr/local/bin/pulumi*
+      - name: Look for the builds of an earlier run
+        id: builds
+        uses: actions/cache/restore@v4
+        with:
+          path: ${{ runner.temp }}/builds.tar
+          key: builds-${{ runner.os }}-${{ hashFiles('toolchain/**', 'lab/**', 'tests/writer/**', 'requirements.txt') }}
+      # The action runs without root. It could not read the images, or give their files back to their owners.
+      - name: Unpack them
+        if: steps.builds.outputs.cache-hit == 'true'
+        run: sudo .ci/builds unpack "$RUNNER_TEMP/builds.tar"
       - name: Run all tests, as root for the namespaces and mounts of the lab
-        run: sudo env "PATH=$PATH" .ci/run
+        run: sudo env "PATH=$PATH" "GOCACHE=$PWD/.cache/go" .ci/run
+      - name: Pack the builds
+        if: steps.builds.outputs.cache-hit != 'true'
+        run: sudo .ci/builds pack "$RUNNER_TEMP/builds.tar"
+      - name: Keep them for the next run
+        if: steps.builds.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v4
+        with:
+          path: ${{ runner.temp }}/builds.tar
+          key: ${{ steps.builds.outputs.cache-primary-key }}
