@@ -8,10 +8,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from http import HTTPStatus
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.state.units import size_text
+from etcd_cluster.operations.web_trust import VerifyingHandler
 
 SECONDS = 10  # without data from a server
 PART = 1 << 20  # bytes
@@ -38,15 +40,28 @@ def open_url(
     headers = {"Range": f"bytes={start}-"} if start else {}
     try:
         request = urllib.request.Request(url, headers=headers)  # noqa: S310  http(s)
-        with urllib.request.urlopen(request, timeout=seconds) as response:  # noqa: S310  http(s)
+        with urllib.request.build_opener(VerifyingHandler).open(request, None, seconds) as response:
             yield response
     except urllib.error.HTTPError as error:
         error.close()
         raise DownloadError(url, f"{error.code} {error.reason}") from None
     except urllib.error.URLError as error:
-        raise DownloadError(url, getattr(error.reason, "strerror", "") or error.reason) from None
+        raise DownloadError(url, _connection_failure(url, error.reason)) from None
     except (OSError, ValueError, http.client.HTTPException) as error:
         raise DownloadError(url, error) from None
+
+
+def _connection_failure(url: str, reason: str | BaseException) -> str:
+    """If the URL has a proxy, the connection to that has failed. Its password is not printed."""
+    if not isinstance(reason, OSError):
+        return str(reason)
+    failure = reason.strerror or str(reason)
+    parts = urlsplit(url)
+    proxy = urllib.request.getproxies().get(parts.scheme)
+    if not proxy or urllib.request.proxy_bypass(parts.netloc):
+        return failure
+    address = proxy.rpartition("@")[2].rpartition("://")[2].rstrip("/")
+    return f"{failure} (through the proxy {address}, from {parts.scheme}_proxy)"
 
 
 def continue_download(url: str, file: Path) -> None:

@@ -1,16 +1,22 @@
 """Lets pip download the Python packages of a bundle."""
 
 import importlib.util
+import os
 import shutil
 import subprocess
 import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from etcd_cluster.operations.commands.bundle.install import OLDEST_GLIBC, OLDEST_MACOS
 from etcd_cluster.operations.commands.shared import own_package
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.web_trust import authority_files
 
+PIP = (sys.executable, "-m", "pip")
 TOOLS = ("pip", "setuptools", "wheel")  # `pulumi install` always upgrades them
 FIRST_MANYLINUX = 5  # the minor version of glibc
 
@@ -57,11 +63,13 @@ def fetch_wheels(folder: Path, platform: str, python: str, source: str | None) -
     wheels.mkdir()
     own_wheel.write_bytes(own_package.wheel_content())
     (folder / "requirements.txt").write_text(own_package.requirements_text())
-    argv = [sys.executable, "-m", "pip", "download", "--disable-pip-version-check"]
+    argv = [*PIP, "download", "--disable-pip-version-check"]
     argv += ["--dest", wheels.name, "--only-binary=:all:", f"--python-version={python}"]
     argv += [f"--platform={tag}" for tag in platform_tags(platform)]
     argv += [*_source_options(source), "--requirement", "requirements.txt", *TOOLS]
-    if _run_with_progress(argv, folder) != 0:
+    with _trust_options() as trust:
+        code = _run_with_progress([*argv, *trust], folder)
+    if code != 0:
         raise OperationError(
             f"pip cannot fetch the packages for Python {python} on {platform}: see above.\n"
             "Run the command again to continue, or name another index or directory with --wheels."
@@ -75,6 +83,27 @@ def _source_options(source: str | None) -> list[str]:
     if "://" in source:
         return [f"--index-url={source}"]
     return ["--no-index", f"--find-links={Path(source).expanduser().absolute()}"]
+
+
+@contextmanager
+def _trust_options() -> Iterator[list[str]]:
+    """Before 24.2, pip reads neither the store of the system nor SSL_CERT_FILE."""
+    files = authority_files()
+    if not files or _has_own_authorities():
+        yield []
+        return
+    with tempfile.NamedTemporaryFile() as all_authorities:
+        all_authorities.write(b"\n".join(file.read_bytes() for file in files))
+        all_authorities.flush()
+        yield ["--cert", all_authorities.name]
+
+
+def _has_own_authorities() -> bool:
+    """Whether the user has told pip which CAs to trust."""
+    if os.environ.get("REQUESTS_CA_BUNDLE") or os.environ.get("CURL_CA_BUNDLE"):
+        return True
+    settings = subprocess.run([*PIP, "config", "list"], capture_output=True, text=True).stdout
+    return ".cert=" in settings
 
 
 def _run_with_progress(argv: list[str], folder: Path) -> int:

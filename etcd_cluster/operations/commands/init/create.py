@@ -7,6 +7,7 @@ from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.operations.commands.init import backend, installation, report
 from etcd_cluster.operations.commands.init.backend import NewStack
 from etcd_cluster.operations.commands.init.folder import ENVIRONMENT, plan_folder, write_folder
+from etcd_cluster.operations.commands.init.loopback import is_loopback_proxied
 from etcd_cluster.operations.commands.init.private_releases import with_copied_releases
 from etcd_cluster.operations.commands.init.proposal import propose_stack, requested_hosts
 from etcd_cluster.operations.commands.init.request import DEFAULT_STACK, InitRequest
@@ -45,6 +46,7 @@ def create_stack(request: InitRequest) -> Answer:
         needs_export=asks_passphrase,
         needs_install=has_own_environment and not installation.has_package(ENVIRONMENT),
         missing_plugins=backend.missing_plugins(),
+        is_loopback_proxied=is_loopback_proxied(os.environ),
     )
     text = report.result_json(result) if request.json else report.result_text(result)
     return Answer(text, HAS_ERRORS if result.has_errors else 0)

@@ -10,6 +10,7 @@ from etcd_cluster.config.rules.backup import SET_SECRET
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
+from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.init.proposal import StackProposal
 from etcd_cluster.operations.commands.init.terminal import wrap_line, wrap_text
@@ -38,6 +39,7 @@ class InitResult:
     needs_export: bool  # the passphrase was typed
     needs_install: bool  # the virtual environment of the user lacks this program
     missing_plugins: Sequence[str]
+    is_loopback_proxied: bool = False
 
     @property
     def has_errors(self) -> bool:
@@ -182,6 +184,8 @@ def _next_text(result: InitResult) -> str:
             f"Pulumi will download its plugins {', '.join(result.missing_plugins)}. "
             f"Without internet, install them first: {manual_page('offline')} shows how."
         )
+    if result.is_loopback_proxied:
+        sentences.append("Pulumi must reach this machine without your proxy, in every shell.")
     if result.store_login:
         sentences.append(f"Write {result.store_login} into a FILE.")
     if result.proposal.cluster:
@@ -202,6 +206,8 @@ def _next_text(result: InitResult) -> str:
 def _next_commands(result: InitResult) -> list[str]:
     option = "" if result.is_selected else f" --stack {shlex.quote(result.stack)}"
     commands = [EXPORT_PASSPHRASE] if result.needs_export else []
+    if result.is_loopback_proxied:
+        commands.append(BYPASS_PROXY)
     if result.needs_install:
         commands.append("pulumi install")
     if result.store_login:

@@ -1,6 +1,7 @@
 """What `init` prints in the end fits 100 columns, and ends with the next commands."""
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
@@ -53,3 +54,8 @@ def test_it_ends_with_all_that_is_left_to_do() -> None:
 def test_it_shows_no_secret_of_a_url() -> None:
     assert "token" not in result_text(RESULT)
     assert "password" not in result_text(RESULT)
+
+
+def test_behind_a_proxy_it_prints_the_variable_that_pulumi_needs() -> None:
+    behind_proxy = replace(RESULT, is_loopback_proxied=True)
+    assert json.loads(result_json(behind_proxy))["next"] == ["export no_grpc_proxy=127.0.0.1", *COMMANDS]
