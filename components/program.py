@@ -17,7 +17,7 @@ from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.component import Component, is_inside_apply
 from etcd_cluster.components.destroy.last_backup import back_up_on_destroy
 from etcd_cluster.components.destroy.login_check import check_logins_on_destroy
-from etcd_cluster.components.engine import long_output
+from etcd_cluster.components.engine import long_output, saved_plans
 from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.hosts import ClusterHosts
@@ -238,6 +238,7 @@ def _after_checks(
     own_options = pulumi.ResourceOptions(
         depends_on=pulumi.Output.from_input(check()),
         transforms=long_output.transforms(memory.resources),
+        transformations=[saved_plans.show_unknown_inputs],
     )
     return pulumi.ResourceOptions.merge(opts, own_options)
 

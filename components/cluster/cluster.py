@@ -176,10 +176,13 @@ class RunningCluster(Component):
         name = self._cluster_name
         # After an interrupted run, the state has the previous input of the rollout, but the new
         # input of the memberships. If the previous configuration is restored, the memberships
-        # change again, and with their output the input of the rollout.
+        # change again, and their new output runs the rollout.
         outputs = [_stdout(membership, "a membership") for membership in self._memberships]
         stamps = pulumi.Output.all(*outputs).apply(" ".join)
-        stdin = replace(desired, stamps=stamps).as_stdin()
+        # Later stamps are in the environment. So a preview knows the secret input, as a saved plan
+        # needs it.
+        first_stamps = self._memory.recorded_input(export.ROLLOUT).get("stamps", stamps)
+        stdin = replace(desired, stamps=first_stamps).as_stdin()
         after_memberships = self.child(depends_on=self._memberships)
         self._rollout = rollout = local_command(
             f"{name}-rollout",
@@ -187,7 +190,7 @@ class RunningCluster(Component):
             create=command_line("converge"),
             update=command_line("converge"),
             remembers=True,  # the cluster that it bootstrapped: it never bootstraps another one
-            environment=self._check.rollout_environment(stdin),
+            environment=self._check.rollout_environment(stdin, stamps),
             opts=pulumi.ResourceOptions.merge(after_memberships, self._check.rollout_options(name)),
         )
         # A resource that is left out of a run has the inputs of an earlier run.

@@ -5,6 +5,7 @@ It is slow to import, so it is imported only if there is a host to check.
 """
 
 import asyncio
+import hashlib
 import time
 from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
@@ -25,8 +26,9 @@ if TYPE_CHECKING:
 
 # Replaces values that only `pulumi up` knows. It differs from every real value.
 UNKNOWN = "(known when it is made)"
-# A variable of the rollout that no program reads: another value runs the rollout.
+# Variables of the rollout that no program reads: another value runs the rollout.
 MARK = "ETCD_CLUSTER_RUN"
+STAMPS = "ETCD_CLUSTER_STAMPS"
 
 Recorded = Mapping[str, Mapping[str, Any]]  # members on existing hosts, as the last run had them
 
@@ -49,6 +51,7 @@ class ClusterCheck:
         self._has_left_out = "left_out" in memory.recorded_output(export.ROLLOUT)
         rollout = memory.recorded(export.LOCAL_COMMAND, export.ROLLOUT)
         self._mark = rollout.get("environment", {}).get(MARK)
+        self._first_stamps = memory.recorded_input(export.ROLLOUT).get("stamps")
         self._probe = probe
         self._result: asyncio.Future[ProbeResult | None] | None = None
         self._future_hosts: list[str] = []  # all members, if none of their hosts can be checked
@@ -110,14 +113,25 @@ class ClusterCheck:
 
             print_warnings(result)
 
-    def rollout_environment(self, stdin: pulumi.Output[str]) -> pulumi.Output[Any]:
-        """It has a new MARK if the rollout must run although its input may be the same."""
+    def rollout_environment(
+        self, stdin: pulumi.Output[str], stamps: pulumi.Output[str]
+    ) -> pulumi.Output[Any]:
+        """It changes if the rollout must run although its input may be the same.
+
+        A repair gives it a new MARK, and a run of a membership new STAMPS.
+        """
 
         async def environment() -> pulumi.Input[dict[str, str]] | None:
-            await stdin.future()  # then the memberships have run
+            await stdin.future()
+            current_stamps = await stamps.future()  # then the memberships have run
+            variables = {MARK: self._mark} if self._mark else {}
+            if current_stamps and self._first_stamps not in {None, current_stamps}:
+                variables[STAMPS] = hashlib.sha256(current_stamps.encode()).hexdigest()[:16]
             if await self._must_repair():
-                return unknown_in_preview({MARK: str(time.time_ns())})
-            return {MARK: self._mark} if self._mark else None
+                return unknown_in_preview(variables | {MARK: str(time.time_ns())})
+            if current_stamps is None:
+                return unknown_in_preview(variables)
+            return variables or None
 
         return pulumi.Output.from_input(environment())
 

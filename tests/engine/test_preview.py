@@ -1,5 +1,6 @@
 """The output of `pulumi preview` for a running cluster."""
 
+import json
 import re
 import subprocess
 from collections.abc import Iterator
@@ -42,6 +43,10 @@ def test_preview_and_up_print_the_same_plan_and_up_follows_a_saved_one(cluster: 
     assert plan(output).count("restart m") == 3
     assert plan(output).endswith("; one member restarts at a time, and the cluster keeps its quorum (2 of 3)")
     assert "keeps its quorum (2 of 3)\n\nResources:" in output
+    resources = json.loads(Path(saved).read_text())["resourcePlans"].values()
+    changes = [one.get("goal", {}).get("inputDiff", {}).get("updates", {}) for one in resources]
+    # From 3.279 on, Pulumi refuses a plan with a secret input that was unknown.
+    assert {"ciphertext" in change["stdin"] for change in changes if "stdin" in change} == {True}
     assert plan(cluster.pulumi("up", "--yes", "--skip-preview", "--plan", saved)) == plan(output)
 
 

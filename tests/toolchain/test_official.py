@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.operations.commands.init.loopback import is_loopback_proxied
 from tests.toolchain.conftest import TOOLCHAINS
 from tests.toolchain.ssh import SshServer
 from tests.toolchain.stack import Stack
@@ -31,6 +32,16 @@ FAILING = """
     first = local.Command("first", create="echo started >&2; sleep 3; echo the disk is full >&2; exit 3")
     local.Command("second", create="true", stdin=first.stdout)
 """
+UNKNOWN_SECRETS = """
+    import pulumi
+    from pulumi_command import local, remote
+    from etcd_cluster.components.engine.saved_plans import show_unknown_inputs
+    pulumi.runtime.register_stack_transformation(show_unknown_inputs)
+    secret = pulumi.Output.secret(local.Command("first", create="printf operator").stdout)
+    connection = remote.ConnectionArgs(host="127.0.0.1", port={port}, user=secret, private_key={key!r})
+    remote.Command("second", connection=connection, create="true", stdin=secret, triggers=[secret])
+"""
+NO_PROXY_THERE = "http://127.0.0.1:9"
 LONG_OUTPUT = """
     import pulumi
     from pulumi_command import local
@@ -89,3 +100,34 @@ def test_a_command_with_a_very_long_recorded_output_runs_again_and_still_gets_it
     assert stack.output("said") == "first, then key"
     stack.up()
     assert stack.output("said") == "first, then key, then key"
+
+
+@pytest.mark.parametrize("name", TOOLCHAINS)
+def test_a_saved_plan_allows_secrets_that_its_preview_does_not_know(
+    toolchains: dict[str, Path], tmp_path: Path, host: SshServer, name: str
+) -> None:
+    stack = Stack(toolchains[name], tmp_path)
+    stack.program(UNKNOWN_SECRETS.format(port=host.port, key=host.private_key))
+    stack.run("preview", "--save-plan", "plan.json")
+    stack.run("up", "--yes", "--skip-preview", "--plan", "plan.json")
+    assert "ciphertext" in stack.resources()["second"]["inputs"]["stdin"]
+    assert "ciphertext" in stack.resources()["second"]["inputs"]["triggers"][0]
+
+
+@pytest.mark.parametrize(
+    "variables",
+    [
+        {"https_proxy": NO_PROXY_THERE},
+        {"http_proxy": NO_PROXY_THERE, "no_proxy": "localhost", "NO_PROXY": "127.0.0.1"},
+        {"https_proxy": NO_PROXY_THERE, "no_proxy": "example.org, 127.0.0.0/8"},
+        {"https_proxy": NO_PROXY_THERE, "no_grpc_proxy": "127.0.0.1"},
+        {"HTTPS_PROXY": NO_PROXY_THERE},
+    ],
+    ids=" ".join,
+)
+def test_init_knows_which_proxies_keep_a_program_from_its_engine(stack: Stack, monkeypatch, variables: dict) -> None:
+    stack.program("import pulumi")
+    for name in ("https_proxy", "http_proxy", "no_proxy"):
+        monkeypatch.delenv(name, raising=False)
+    stack.environment |= variables
+    stack.run("preview", succeeds=not is_loopback_proxied(variables))

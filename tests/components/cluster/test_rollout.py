@@ -33,6 +33,19 @@ def test_an_interrupted_rollout_runs_again_if_the_previous_configuration_is_rest
     assert target["stamps"].count("cluster_id") == 3, "the output of the three memberships"
 
 
+@pytest.mark.slow
+def test_a_later_run_of_a_membership_changes_only_the_environment_of_the_rollout(on_hosts: Program) -> None:
+    rollout = on_hosts["c-rollout"]
+    recorded = {"type": rollout.type, "outputs": {"stdin": rollout.inputs["stdin"]["value"]}}
+    state = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": {"urn::c-rollout": recorded}}}
+    config = {"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3")}
+    same = run(config, state)["c-rollout"].inputs
+    later = run(config, state | {"c-m2-membership": {"stdout": '{"at": 2}'}})["c-rollout"].inputs
+    assert "environment" not in same
+    assert later.pop("environment")
+    assert later == same
+
+
 def test_a_member_joins_again_after_its_machine_was_replaced(on_vms: Program) -> None:
     membership = on_vms["c-m1-membership"].inputs
     assert membership["update"].endswith("operations join m1 --machine c-m1-domain-id")
