@@ -2,10 +2,10 @@
 
 import json
 import os
+import pwd
 import shutil
 import tempfile
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -20,7 +20,7 @@ from etcd_cluster.operations.stack.pulumi_cli import Finished, run_pulumi
 
 # Without `metadata=skip`, a killed run can leave a state that Pulumi does not read any more.
 LOCAL_BACKEND = "file://~?metadata=skip"
-CLOUD = "https://api.pulumi.com"
+LOGIN_VARIABLES = ("PULUMI_ACCESS_TOKEN", "PULUMI_CREDENTIAL_HELPER")
 PASSPHRASE = "PULUMI_CONFIG_PASSPHRASE"  # noqa: S105  the name of a variable
 PASSPHRASE_FILE = f"{PASSPHRASE}_FILE"
 EXPORT_PASSPHRASE = f"read -rs {PASSPHRASE} && export {PASSPHRASE}"
@@ -38,19 +38,44 @@ def require_pulumi() -> None:
 def current_backend(project: Mapping[str, Any]) -> str:
     """The backend that Pulumi uses for this project; empty if the user has not logged in.
 
-    Without a login, `pulumi whoami` would try to log in to Pulumi Cloud.
+    RefusalError if there is a login that does not work: `log_in` would replace it.
     """
     if url := os.environ.get("PULUMI_BACKEND_URL"):
         return url
     match project:
         case {"backend": {"url": str(url)}} if url:
             return url
+    if not _has_login():
+        return ""
+    require_pulumi()
+    process = run_pulumi("whoami", "--json")
+    if process.returncode != 0:
+        reason = process.stderr.strip().removeprefix("error: ")
+        raise RefusalError(
+            f"Pulumi cannot use your login, so nothing was written: {reason}\n"
+            "Repair the login until 'pulumi whoami' works, then run the command again. "
+            f"Or keep the state on this machine:\n  pulumi login '{LOCAL_BACKEND}'"
+        )
+    return str(json.loads(process.stdout)["url"])
+
+
+def _has_login() -> bool:
+    """Only Pulumi can read its file of credentials, which may be encrypted.
+
+    But `pulumi whoami` fails in the same way for an expired login as for none. And without a
+    login, some versions create an account at Pulumi Cloud if a coding agent has started them.
+    """
     folder = os.environ.get("PULUMI_CREDENTIALS_PATH") or os.environ.get("PULUMI_HOME")
-    credentials = Path(folder or Path.home() / ".pulumi", "credentials.json")
-    with suppress(OSError, ValueError):
-        if url := json.loads(credentials.read_text()).get("current"):
-            return str(url)
-    return CLOUD if os.environ.get("PULUMI_ACCESS_TOKEN") else ""
+    credentials = Path(folder or _home() / ".pulumi", "credentials.json")
+    return os.path.exists(credentials) or any(map(os.environ.get, LOGIN_VARIABLES))
+
+
+def _home() -> Path:
+    """Pulumi takes the home directory of the account, even if HOME is another one."""
+    try:
+        return Path(pwd.getpwuid(os.getuid()).pw_dir)
+    except KeyError:
+        return Path.home()
 
 
 def log_in() -> None:

@@ -1,6 +1,5 @@
 """`init` overwrites nothing, and writes everything or nothing."""
 
-import json
 import os
 import subprocess
 import sysconfig
@@ -19,12 +18,20 @@ from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.version import VERSION
 from tests.operations.commands.calls import answer_of
 
+PULUMI = """#!/bin/sh
+echo "$*" >>"$0.log"
+case "$*" in
+  *"${FAILS:-never}"*) echo no >&2; exit 1;;
+  whoami*) echo '{"url": "s3://states"}';;
+esac
+"""
+
 
 @pytest.fixture(autouse=True)
 def calls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """The log of a pulumi that fails if its arguments have the word FAILS."""
     pulumi = tmp_path / "pulumi"
-    pulumi.write_text('#!/bin/sh\necho "$*" >>"$0.log"\ncase "$*" in *"${FAILS:-never}"*) echo no >&2; exit 1;; esac\n')
+    pulumi.write_text(PULUMI)
     pulumi.chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     return tmp_path / "pulumi.log"
@@ -82,13 +89,18 @@ def test_files_of_the_user_stay() -> None:
         plan_folder("prod")
 
 
-@pytest.mark.parametrize("current", ["", "s3://states"])
-def test_only_a_user_without_a_login_is_logged_in_and_no_project_names_a_backend(tmp_path, calls, current) -> None:
-    (tmp_path / ".pulumi").mkdir()
-    (tmp_path / ".pulumi/credentials.json").write_text(json.dumps({"current": current}))
+def test_a_user_without_a_login_is_logged_in_without_a_question_to_pulumi_cloud(calls: Path) -> None:
     write("prod")
     assert "backend" not in yaml.safe_load(Path("Pulumi.yaml").read_text())
-    assert calls.read_text().startswith("stack init" if current else "login file://~?metadata=skip")
+    assert calls.read_text().startswith("login file://~?metadata=skip")
+
+
+def test_an_encrypted_login_stays(tmp_path: Path, calls: Path) -> None:
+    (tmp_path / ".pulumi").mkdir()
+    (tmp_path / ".pulumi/credentials.json").write_text('{"$pulumiSecureStore": 1}')
+    assert plan_folder("prod").backend_url == "s3://states"
+    write("prod")
+    assert "login" not in calls.read_text()
 
 
 def test_only_a_release_in_the_home_of_the_user_is_copied_and_never_over_another_one(tmp_path: Path) -> None:
@@ -105,7 +117,7 @@ def test_without_a_terminal_the_passphrase_must_be_set_before_any_login(monkeypa
     monkeypatch.delenv("PULUMI_CONFIG_PASSPHRASE")
     with pytest.raises(RefusalError, match="Set PULUMI_CONFIG_PASSPHRASE"):
         answer_of("init", "db1")
-    assert not backend.needs_passphrase(backend.CLOUD)
+    assert not backend.needs_passphrase("https://app.pulumi.com/alice")
 
 
 @pytest.mark.parametrize(("stack", "name"), [("acme/Prod_EU.1", "prod-eu-1"), ("2026", "etcd-2026")])
