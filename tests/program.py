@@ -123,22 +123,28 @@ def run(
     program: Path = PROJECT / "__main__.py",
     *,
     preview: bool = True,
+    checkout: Path = PROJECT,
 ) -> Program:
     """The resources that the program registers with this configuration.
 
     The program runs in a new process, because the SDK has global state. It connects to no host. `outputs` has the
     outputs of a provider by type or name of resource, if they differ from the usual ones.
     """
-    return run_with_messages(config, outputs, program, preview=preview)[0]
+    return run_with_messages(config, outputs, program, preview=preview, checkout=checkout)[0]
 
 
 def run_with_messages(
-    config: dict[str, Any], outputs: dict[str, Any] | None, program: Path, *, preview: bool = True
+    config: dict[str, Any],
+    outputs: dict[str, Any] | None,
+    program: Path,
+    *,
+    preview: bool = True,
+    checkout: Path = PROJECT,
 ) -> tuple[Program, str]:
     """The same, and the warnings and other messages that the program prints."""
     arguments = json.dumps([{"probe": False, **config}, outputs or {}, str(program), preview])
     done = subprocess.run(
-        [sys.executable, "-m", "tests.program"], input=arguments, capture_output=True, text=True, cwd=PROJECT
+        [sys.executable, "-m", "tests.program"], input=arguments, capture_output=True, text=True, cwd=checkout
     )
     assert done.returncode == 0, done.stderr
     return {name: Registered(**fields) for name, fields in json.loads(done.stdout).items()}, done.stderr

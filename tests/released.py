@@ -7,6 +7,7 @@ PROJECT = Path(__file__).parents[1]
 FIRST = "39062f2b1b98ac571926743bedba7cf402132d39"  # 0.1.0
 SECOND = "247e86da70db7081ff897b66886fec6d16dc615c"  # 0.2.0
 THIRD = "45237a2c4708377af04e4acf9e3408a17ba3cd1b"  # 0.3.0
+FOURTH = "29bbbdb90b9486a1ed072447a2699c148e1659b8"  # 0.4.0
 
 
 def checkout(folder: Path, commit: str = FIRST) -> Path:

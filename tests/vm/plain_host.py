@@ -47,9 +47,7 @@ class PlainHost:
 
     def _write_seed(self, host_key: cloud_init.HostKey) -> None:
         login = cloud_init.Login(user="admin", authorized_keys=[KEY.with_suffix(".pub").read_text().strip()])
-        interface = cloud_init.Interface(
-            mac=MAC, address=f"{self.address}/24", gateway=None, nameservers=(), name="eth0"
-        )
+        interface = cloud_init.Interface(mac=MAC, address=f"{self.address}/24", gateway=None, nameservers=())
         texts = {
             "meta-data": cloud_init.meta_data(NAME, NAME),
             "network-config": cloud_init.network_config(interface),

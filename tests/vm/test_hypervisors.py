@@ -122,7 +122,7 @@ def create(stack: Stack, home: Path) -> None:
     key.touch(0o600)
     key.write_text(stack.output("operator_key"))
     login = ["ssh", "-i", str(key), "-o", "StrictHostKeyChecking=accept-new", "etcd-admin@10.77.0.211"]
-    assert "10.77.0.211/24" in lab("run", *login, "ip address show eth0")
+    assert "10.77.0.211/24" in lab("run", *login, "ip address show")
     stack.pulumi("preview", "--refresh", "--expect-no-changes")
 
 

@@ -6,10 +6,12 @@ Everything else is installed over SSH, because cloud-init runs only once for an 
 import hashlib
 from collections.abc import Sequence
 from dataclasses import dataclass
+from enum import Enum, auto
 
 import yaml
 
 DIGITS = 8
+DEVICE = "eth0"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -29,6 +31,18 @@ class HostKey:
     kind: str  # as cloud-init names it: "ecdsa" or "ed25519"
 
 
+class Naming(Enum):
+    """How the network configuration names the interface. Another way gives another instance ID."""
+
+    # The entry is `eth0`. Without netplan, cloud-init before 22.2 takes that for the name of the
+    # device, which it is in the images of Enterprise Linux 8.
+    ENTRY = auto()
+    # As in 0.4.0: cloud-init renames the interface to `eth0`. That fails if the initrd has given
+    # the interface an address, and then the VM does not get its own (cloud-init#6887).
+    RENAME = auto()
+    NONE = auto()  # as before 0.4.0
+
+
 @dataclass(frozen=True, kw_only=True)
 class Interface:
     """The network interface of a VM, with a static address."""
@@ -37,7 +51,7 @@ class Interface:
     address: str  # with the prefix length: "10.0.0.11/24"
     gateway: str | None
     nameservers: Sequence[str]
-    name: str | None = None
+    naming: Naming = Naming.ENTRY
 
 
 def user_data(login: Login, host_key: HostKey) -> str:
@@ -82,9 +96,8 @@ def network_config(interface: Interface) -> str:
         "dhcp6": False,
         "addresses": [interface.address],
     }
-    if interface.name:
-        # Without it, cloud-init before 22.2 configures a device `primary`, unless netplan is used.
-        ethernet["set-name"] = interface.name
+    if interface.naming is Naming.RENAME:
+        ethernet["set-name"] = DEVICE
     if interface.gateway and ":" in interface.gateway:
         # cloud-init of Debian 12 writes a wrong route to ::/0.
         ethernet["gateway6"] = interface.gateway
@@ -92,4 +105,5 @@ def network_config(interface: Interface) -> str:
         ethernet["routes"] = [{"to": "0.0.0.0/0", "via": interface.gateway}]
     if interface.nameservers:
         ethernet["nameservers"] = {"addresses": list(interface.nameservers)}
-    return yaml.safe_dump({"version": 2, "ethernets": {"primary": ethernet}}, sort_keys=True)
+    entry = DEVICE if interface.naming is Naming.ENTRY else "primary"
+    return yaml.safe_dump({"version": 2, "ethernets": {entry: ethernet}}, sort_keys=True)

@@ -1,17 +1,22 @@
 """A VM: its disks, its first-boot seed and its domain."""
 
+from dataclasses import replace
+
 import pulumi
 import pulumi_libvirt as libvirt
 import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
-from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
+from etcd_cluster.components.hosts.libvirt.hypervisor import SHORT, Hypervisor
 from etcd_cluster.components.hosts.libvirt.keys import LoginKeys, create_ecdsa_key
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.remote.host import SshTarget
 
+DOMAIN = "libvirt:index/domain:Domain"
+VOLUME = "libvirt:index/volume:Volume"
 GIB = 1 << 30
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk, in the order of `disks`
 CPU_MODE = {"kvm": "host-passthrough", "qemu": "maximum"}
@@ -34,6 +39,7 @@ class Machine(Component):
         hypervisor: Hypervisor,
         *,
         logins: LoginKeys,
+        memory: Memory,
         after: list[pulumi.Resource],
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -46,6 +52,8 @@ class Machine(Component):
         self.hypervisor = hypervisor
         self.logins = logins
         self.is_from_earlier_release = logins.ecdsa is None
+        self._interface = self._choose_interface(memory)
+        self._instance_id = self._instance_id_with(self._interface)
         host_key = self._create_host_key()
         # The volumes of a pool are created one at a time: for each new volume, libvirt reads all
         # files again, and a file that is still being written looks shorter than it is
@@ -116,11 +124,14 @@ class Machine(Component):
             xml=private_mode_xml(),
         )
 
+    @property
+    def _root_kind(self) -> str:
+        return f"root-{self.declared.rebuild}" if self.declared.rebuild else "root"
+
     def _create_root_volume(self, after: list[pulumi.Resource]) -> libvirt.Volume:
-        suffix = f"-{self.declared.rebuild}" if self.declared.rebuild else ""
         return libvirt.Volume(
             f"{self.name}-root",
-            name=self._name_on_hypervisor(f"root{suffix}"),
+            name=self._name_on_hypervisor(self._root_kind),
             pool=self.hypervisor.spec.pool,
             base_volume_id=self.hypervisor.base.image,
             size=self.spec.machine.root_disk * GIB,
@@ -178,26 +189,39 @@ class Machine(Component):
 
         return pulumi.Output.all(domain.cloudinit, seed_volume.id).apply(keep_if_read)
 
-    @property
-    def _interface(self) -> cloud_init.Interface:
+    def _choose_interface(self, memory: Memory) -> cloud_init.Interface:
+        """A VM of 0.4.0 keeps its seed until it is rebuilt, because another seed replaces it."""
         network = self.hypervisor.spec
         gateway = str(network.gateway) if network.gateway else None
-        return cloud_init.Interface(
+        interface = cloud_init.Interface(
             mac=self.declared.mac,
             address=f"{self.declared.address}/{network.subnet.prefixlen}",
             gateway=gateway,
             nameservers=[str(server) for server in network.nameservers],
-            name=None if self.is_from_earlier_release else "eth0",
+        )
+        if self.is_from_earlier_release:
+            return replace(interface, naming=cloud_init.Naming.NONE)
+        renamed = replace(interface, naming=cloud_init.Naming.RENAME)
+        description = memory.recorded(DOMAIN, f"-{self.member}-domain").get("description", "")
+        is_renamed = description.endswith(self._instance_id_with(renamed))
+        return renamed if is_renamed and self._keeps_root_volume(memory) else interface
+
+    def _keeps_root_volume(self, memory: Memory) -> bool:
+        assert self.spec.image is not None  # noqa: S101  VMs without an image are refused
+        root = memory.recorded(VOLUME, f"-{self.member}-root")
+        return bool(
+            root.get("name", "").endswith(f"-{self.member}-{self._root_kind}")
+            and self.spec.image.checksum[:SHORT] in root.get("baseVolumeId", "")
+            and root.get("size") == self.spec.machine.root_disk * GIB
         )
 
     @property
     def _network(self) -> str:
         return str(self.hypervisor.spec.network or self.hypervisor.spec.bridge)
 
-    @property
-    def _instance_id(self) -> str:
+    def _instance_id_with(self, interface: cloud_init.Interface) -> str:
         return cloud_init.instance_id(
-            f"{self.spec.name}-{self.member}", self.spec.machine.user, self._interface
+            f"{self.spec.name}-{self.member}", self.spec.machine.user, interface
         )
 
     def _create_domain(

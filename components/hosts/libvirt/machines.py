@@ -27,6 +27,7 @@ class VirtualMachines:
         operator: tls.PrivateKey,
     ) -> None:
         self._spec = spec
+        self._memory = memory
         self._parent = parent
         self._prefix = prefix
         self._operator = operator
@@ -58,6 +59,7 @@ class VirtualMachines:
             self._spec,
             self._hypervisors[declared.hypervisor],
             logins=keys.LoginKeys(operator=self._operator, ecdsa=ecdsa_key),
+            memory=self._memory,
             after=after,
             opts=self._parent.child(),
         )

@@ -9,7 +9,7 @@ from etcd_cluster.components.hosts.libvirt.cloud_init import Interface, network_
 
 def network(address: str, gateway: str | None) -> dict[str, Any]:
     interface = Interface(mac="52:54:00:77:00:11", address=address, gateway=gateway, nameservers=())
-    ethernet: dict[str, Any] = yaml.safe_load(network_config(interface))["ethernets"]["primary"]
+    ethernet: dict[str, Any] = yaml.safe_load(network_config(interface))["ethernets"]["eth0"]
     return {key: value for key, value in ethernet.items() if key in {"addresses", "routes", "gateway6"}}
 
 

@@ -1,14 +1,16 @@
 """The seed, which a VM reads at its first boot."""
 
 import asyncio
+from pathlib import Path
 
 import pulumi
 import pytest
 
-from etcd_cluster.components.hosts.libvirt import seed
+from etcd_cluster.components.hosts.libvirt import cloud_init, seed
 from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError
 from tests.components.stacks import PREVIOUS, VIRTUAL, virtual
-from tests.program import run
+from tests.program import Program, run
+from tests.released import FOURTH, checkout
 
 CLOUD_INIT_DISK = "libvirt:index/cloudInitDisk:CloudInitDisk"
 
@@ -46,12 +48,46 @@ def test_only_a_new_member_gets_keys_for_fips_and_a_name_for_its_interface() -> 
     program = run(VIRTUAL | {"members": virtual("m1", "m2", "m4")}, PREVIOUS | {"c-login-key": ecdsa})
     assert [program[f"c-{name}-host-key"].inputs["algorithm"] for name in ("m1", "m4")] == ["ED25519", "ECDSA"]
     for resource, text in [
-        ("seed", "set-name: eth0"),
+        ("seed", " eth0:"),
         ("seed", "ecdsa_private"),
         ("seed", "ecdsa-sha2-nistp256 AAAA"),
         ("lifecycle-guard", "for FIPS"),
     ]:
         assert [text in str(program[f"c-{name}-{resource}"].inputs) for name in ("m1", "m4")] == [False, True]
+
+
+def test_a_new_vm_gets_its_address_without_a_rename() -> None:
+    interface = cloud_init.Interface(mac="52:54:00:77:00:11", address="192.0.2.11/24", gateway=None, nameservers=())
+    assert "set-name" not in cloud_init.network_config(interface)
+
+
+def state_of(program: Program) -> dict:
+    """The VMs of this program as recorded resources. The ID of a volume has the end of its name."""
+    resources = {f"urn::{name}": {"type": one.type, "outputs": one.inputs} for name, one in program.items()}
+    machines = {urn: one for urn, one in resources.items() if one["type"].startswith("libvirt:")}
+    return {"pulumi:pulumi:readStackResourceOutputs": {"outputs": machines}}
+
+
+def seeds(program: Program) -> list[tuple[str, str]]:
+    """What replaces m1 and m2 if it changes."""
+    inputs = {name: one.inputs for name, one in program.items()}
+    return [(inputs[f"c-{name}-seed"]["name"], inputs[f"c-{name}-domain"]["description"]) for name in ("m1", "m2")]
+
+
+@pytest.mark.slow
+def test_a_vm_of_the_fourth_release_keeps_its_seed_until_it_gets_a_new_root_disk(tmp_path: Path) -> None:
+    config = VIRTUAL | {"members": virtual("m1", "m2", "m3")}
+    fourth = run(config, program=checkout(tmp_path, FOURTH) / "__main__.py", checkout=tmp_path)
+    previous, new = seeds(fourth), seeds(run(config))
+    assert set(previous).isdisjoint(new)
+    assert seeds(run(config, state_of(fourth))) == previous
+
+    new_image = config | {"image": VIRTUAL["image"] | {"sha256": "ef" * 32}}
+    assert seeds(run(new_image, state_of(fourth))) == new
+    config["members"]["m2"]["rebuild"] = 1
+    rebuilt = run(config, state_of(fourth))
+    assert seeds(rebuilt) == [previous[0], new[1]]
+    assert seeds(run(config, state_of(rebuilt))) == seeds(rebuilt)
 
 
 def test_the_image_of_a_seed_exists_only_during_the_upload_and_only_for_its_owner(tmp_path, monkeypatch) -> None:
