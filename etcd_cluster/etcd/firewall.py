@@ -121,7 +121,7 @@ def _format_network(network: Network) -> str:
 class ClusterFiles:
     """The texts, which are the same on every host. They do not end in a newline."""
 
-    hosts: str  # the block in /etc/hosts
+    hosts: str  # the block in /etc/hosts and in /opt/etcd/members
     endpoints: str  # the client URLs, comma separated
     firewall: str
     service: str
@@ -150,7 +150,7 @@ def _cached_files(members: tuple[Member, ...], networks: Networks) -> ClusterFil
 
 
 def members_in(text: str) -> tuple[str, ...]:
-    """The names of the members in these texts, from the block in /etc/hosts."""
+    """The names of the members in the block that this text has."""
     block = text.partition(f"{BEGIN}\n")[2].partition(END)[0]
     rows = map(str.split, block.splitlines())
     return tuple(row[1] for row in rows if len(row) > 1)

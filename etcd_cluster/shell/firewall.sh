@@ -1,12 +1,14 @@
 # shellcheck shell=bash
-# Everything on this host that depends on the list of members: a block in HOSTS, the endpoints, and
-# a firewall table with its unit. Needs HOSTS_BLOCK, ENDPOINTS, FIREWALL, FIREWALL_SERVICE.
+# Everything on this host that depends on the list of members: the file `members`, a block in HOSTS,
+# the endpoints, and a firewall table with its unit.
+# Needs HOSTS_BLOCK, ENDPOINTS, FIREWALL, FIREWALL_SERVICE.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/host_firewall.sh"
 
 update_firewall() {
   command -v nft >/dev/null || fault 66 no_nft
   replace_hosts_block "$HOSTS_BLOCK"
+  put_file "$ROOT/members" <<<"$HOSTS_BLOCK"
   put_file "$ROOT/endpoints" <<<"$ENDPOINTS"
   put_file "$ROOT/firewall.nft" <<<"$FIREWALL"
   nft --check --file "$ROOT/firewall.nft" || fault 66 firewall_rejected path="$ROOT/firewall.nft"

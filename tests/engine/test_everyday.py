@@ -1,5 +1,6 @@
 """Hosts and SSH settings that change between two runs: `pulumi up` repairs them, or reports what it cannot repair."""
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -85,6 +86,8 @@ def test_a_data_disk_that_is_not_mounted_is_named_and_its_member_is_kept(cluster
 def test_up_restores_the_names_of_members_in_an_overwritten_hosts_file(cluster: Stack, machines: Machines) -> None:
     before = processes(machines, "m1", "m2", "m3")
     machines.run("m1", "echo '127.0.0.1 localhost' >/etc/hosts")
+    hosts = json.loads(cluster.operation("observe", "--json").stdout)["hosts"]
+    assert [host["peers"] for host in hosts] == [["m1", "m2", "m3"]] * 3
     repair(cluster)
     assert f"{machines.machines[1]['address']} m2" in machines.run("m1", "cat /etc/hosts")
     assert processes(machines, "m1", "m2", "m3") == before

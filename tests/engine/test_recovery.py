@@ -54,6 +54,7 @@ def test_a_survivor_continues_alone_is_restored_and_gets_its_peer_back(stack: St
     stack.up()
     machines.run("m1", "etcdctl put key later")
 
+    machines.run("m1", "echo '127.0.0.1 localhost' >/etc/hosts")  # as cloud-init does at a boot
     for step in (f"cd /root && {name_it}", *restore, f"systemctl start etcd && {check}"):
         machines.run("m1", step)
     machines.run("m1", "etcdctl put served without-a-stack")

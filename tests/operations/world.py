@@ -168,6 +168,7 @@ class World(Minors):
             "initial": machine.initial or "",
             "data": "there" if machine.data else "",
             "files": machine.files,
+            "peers": machine.files,
             "disk": "100 50",
             "status": self._status(name) if self.answers(name) else "",
             "members": self._members() if self.answers(name) else "",

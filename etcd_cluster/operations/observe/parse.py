@@ -83,7 +83,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),
         files=files_digest(values["files"]),
-        peers=members_in(values["files"]),
+        peers=members_in(values["peers"]),
         status=parse_status(values["status"]),
         entries=parse_member_list(values["members"]),
         complaint=_complaint(values),

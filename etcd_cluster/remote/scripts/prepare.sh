@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # DEVICE: the block device of the data directory, which only VMs have. Safe to run again.
+source "$LIBRARY/files.sh"
+source "$LIBRARY/hosts_block.sh"
 source "$LIBRARY/labels.sh"
 source "$LIBRARY/nftables.sh"
 
@@ -22,6 +24,12 @@ getent passwd etcd >/dev/null ||
   useradd --system $(former_id u) --gid etcd --home-dir /opt/etcd/data --no-create-home --shell /usr/sbin/nologin etcd
 install -d -m 0755 /opt/etcd /opt/etcd/releases /opt/etcd/settings /opt/etcd/revisions
 install -d -m 0750 -o root -g etcd /opt/etcd/credentials
+
+# A member of a release before 0.5.0 gets this file before the next boot can rewrite /etc/hosts.
+block=$(hosts_block /etc/hosts)
+if [ -n "$block" ] && [ -e /opt/etcd/endpoints ] && [ ! -e /opt/etcd/members ]; then
+  put_file /opt/etcd/members <<<"$block"
+fi
 
 prepare_volume() {
   [ -b "$device" ] ||

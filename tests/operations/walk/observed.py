@@ -46,6 +46,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "former_data": "lost" if had_data and is_mounted and has_lost_previous_data(machine) else "",
         "beside": "there" if restore.beside and is_mounted else "",
         "files": machine.files,
+        "peers": machine.files,
         "data": "there" if (machine.data if is_mounted else machine.identity) else "",
         "unmounted": "/opt/etcd/data" if not is_mounted else "",
         "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB}",

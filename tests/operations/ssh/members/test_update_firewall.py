@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.firewall import members_in
 from tests.operations.directory import CLUSTER_FILES, Place
 
 AFTER = ("ExecStartPost", "ExecStopPost", "ExecReload")  # each empties the ruleset
@@ -90,3 +91,20 @@ def test_without_nft_the_error_names_the_missing_package(place: Place) -> None:
     done = place.update_firewall()
     assert done.returncode == 66
     assert "install the package nftables" in done.stderr
+
+
+def observed_peers(place: Place) -> tuple[str, ...]:
+    printed = place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout
+    return members_in(printed.partition(" peers\n")[2])
+
+
+def test_the_members_are_known_after_cloud_init_has_rewritten_etc_hosts(place: Place) -> None:
+    place.update_firewall()
+    place.hosts.write_text("127.0.1.1 db1\n")
+    assert observed_peers(place) == ("m1",)
+
+
+def test_a_host_of_an_earlier_release_has_its_members_only_in_etc_hosts(place: Place) -> None:
+    place.update_firewall()
+    (place.root / "members").unlink()
+    assert observed_peers(place) == ("m1",)

@@ -7,6 +7,7 @@ source "$LIBRARY/data.sh"
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/host_firewall.sh"
+source "$LIBRARY/hosts_block.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/login.sh"
 source "$LIBRARY/time_servers.sh"
@@ -39,6 +40,7 @@ remove_files() {
     "$ROOT/textfile/write" remove || true # node_exporter would serve the last values for ever
     rm -rf "$ROOT/textfile"
   fi
+  [[ -z "$(hosts_block "$ROOT/members")" ]] || rm "$ROOT/members"
   rm -f "$ROOT"/{endpoints,firewall.nft,firewall.loaded,installed,installed.new,initial.yml,identity.json}
   rm -f "$ROOT"/rebuild{,.new}
   rm -f "$ROOT"/restore/{etcd.db,prepared.json,begun.json}{,.part,.new}

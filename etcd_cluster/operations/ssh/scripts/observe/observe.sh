@@ -7,6 +7,7 @@ source "$LIBRARY/data.sh"
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/host_firewall_state.sh"
+source "$LIBRARY/hosts_block.sh"
 source "$LIBRARY/restores.sh"
 source "$LIBRARY/served_certificates.sh"
 source "$LIBRARY/service.sh"
@@ -63,24 +64,22 @@ ask_member() {
   done
 }
 
-# Everything that `update_firewall` wrote. Nothing if the loaded table was changed, or if it would
-# be missing after the next boot or flush.
+# The members, and everything that `update_firewall` wrote. Only the members if /etc/hosts or the
+# loaded table was changed, or if the table would be missing after the next boot or flush.
 firewall_state() {
-  local line ours="" block="" loaded endpoints firewall service
+  local block loaded endpoints firewall service
+  block=$(members_block)
+  report peers "$block"
+  [[ "$block" == "$(hosts_block "$HOSTS")" ]] || return 0
   read_file loaded "$ROOT/firewall.loaded"
   local at_boot="${FIREWALL_UNIT%/*}/multi-user.target.wants/${FIREWALL_UNIT##*/}"
   [[ -n "$loaded" && -e "$AFTER_FLUSH" && -e "$at_boot" ]] || return 0
   [[ "$(exec nft --stateless list table inet etcd 2>/dev/null)" == "$loaded" ]] || return 0
-  while IFS= read -r line; do
-    [[ "$line" != '# BEGIN etcd-cluster' ]] || ours=yes
-    [[ -z "$ours" ]] || block+=$line$'\n'
-    [[ "$line" != '# END etcd-cluster' ]] || ours=""
-  done <"$HOSTS"
   read_file endpoints "$ROOT/endpoints"
   read_file firewall "$ROOT/firewall.nft"
   read_file service "$FIREWALL_UNIT"
   is_host_firewall_current "$firewall" || firewall+=" but not opened"
-  report files "$block$endpoints"$'\n'"$firewall"$'\n'"$service"
+  report files "$block"$'\n'"$endpoints"$'\n'"$firewall"$'\n'"$service"
 }
 
 # If a member finds no quorum when it starts, only its own host can show that its certificates have

@@ -4,6 +4,7 @@
 # firewall.sh needs.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/firewall.sh"
+source "$LIBRARY/hosts_block.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/service.sh"
 source "$LIBRARY/sync.sh"
@@ -17,7 +18,7 @@ save_previous_state() { # everything that the restore changes, except the data
   for file in identity.json initial.yml current proved endpoints firewall.nft; do
     [[ ! -e "$ROOT/$file" ]] || cp -P "$ROOT/$file" "$undo"
   done
-  sed -n '/^# BEGIN etcd-cluster$/,/^# END etcd-cluster$/p' "$HOSTS" >"$undo/hosts" 2>/dev/null || true
+  members_block >"$undo/hosts"
   systemctl show -p UnitFileState -p ActiveState etcd.service >"$undo/unit"
   [[ ! -e "$ROOT/data/member" ]] || : >"$undo/had_data"
   sync_found "$undo" ! -type l
