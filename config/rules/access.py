@@ -1,5 +1,6 @@
 """Ports, certificates and SSH."""
 
+import base64
 import re
 from collections import Counter
 from collections.abc import Iterator
@@ -16,6 +17,16 @@ KEY_HEADER = "-----BEGIN"
 # With a passphrase, a PEM key contains ENCRYPTED. OpenSSH's own format begins with "openssh-key-v1"
 # and the name of the cipher, which is "none" without a passphrase.
 HAS_PASSPHRASE = re.compile("ENCRYPTED|b3BlbnNzaC1rZXktdjEA(?!AAAABG5vbmU)")
+FIDO_ALGORITHM = re.compile(rb"sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com")
+
+
+def is_fido_key(text: str) -> bool:
+    """Whether this private key is on a security key. Its file has only a handle for that device."""
+    body = text.partition(f"{KEY_HEADER} OPENSSH PRIVATE KEY-----")[2].partition("-----")[0]
+    try:
+        return bool(FIDO_ALGORITHM.search(base64.b64decode(body)))
+    except ValueError:
+        return False
 
 
 def check_distinct_ports(draft: Draft) -> Iterator[Violation]:
@@ -106,11 +117,14 @@ def check_private_key(draft: Draft) -> Iterator[Violation]:
 def check_usable_key(
     key: str, secret: SecretStr, set_secret: str, other_fix: str = ""
 ) -> Iterator[Violation]:
-    """The secret is a private key without a passphrase. `other_fix` begins the fix for one."""
+    """The secret is a private key that needs no agent. `other_fix` begins the fix if it does."""
     text = secret.get_secret_value()
     if not text.lstrip().startswith(KEY_HEADER):
         problem = "is not a private key in OpenSSH format"
         fix = f"set the content of the key file, not its name: `{set_secret}`"
+    elif is_fido_key(text):
+        problem = "is a FIDO key, which this program can use only through an SSH agent"
+        fix = f"{other_fix}set a key of another type"
     elif HAS_PASSPHRASE.search(text):
         problem = "has a passphrase, and this program never asks for one"
         fix = f"{other_fix}set a copy of the key without a passphrase"

@@ -7,6 +7,7 @@ import pytest
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
+from tests import fido
 from tests.config.fixtures import FakeFiles, base, changed
 
 FORMS: tuple[list[str], ...] = ([], ["-m", "PEM"], ["-m", "PKCS8"])
@@ -27,3 +28,8 @@ def test_a_key_without_a_passphrase_is_accepted(tmp_path: Path, form: list[str])
 def test_a_key_with_a_passphrase_is_an_error_that_suggests_the_ssh_agent(tmp_path: Path, form: list[str]) -> None:
     with pytest.raises(InvalidConfigError, match=r"has a passphrase.*`ssh-add`"):
         configured(tmp_path, form, "open sesame")
+
+
+def test_a_fido_key_is_an_error_that_suggests_the_ssh_agent() -> None:
+    with pytest.raises(InvalidConfigError, match=r"is a FIDO key.*`ssh-add`"):
+        parse(changed(base(), {"ssh": {"private_key": fido.private_key()}}), secrets={"ssh"}, files=FakeFiles())

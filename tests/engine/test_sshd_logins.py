@@ -264,3 +264,23 @@ def test_init_asks_for_the_password_of_sudo_only_in_a_terminal(server: Server, s
         surveyed(server, ssh_folder, "User asked")
     assert surveyed(server, ssh_folder, "User asked").sudo_password.get_secret_value() == PASSWORD
     assert server.wrong_passwords == 1
+
+
+def test_a_host_without_a_common_key_exchange_gets_the_line_for_its_sshd(
+    ssh_folder: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    folder = tmp_path_factory.mktemp("algorithms")
+    advice = "offers sntrup761x25519-sha512. Add curve25519-sha256 .*to KexAlgorithms"
+    with running_sshd(folder, "KexAlgorithms sntrup761x25519-sha512") as port:
+        with pytest.raises(UnreachableError, match=f"no access to the host: .*{advice}"):
+            user_of(Server(folder, port).login())
+        with pytest.raises(OperationError, match=advice) as at_init:
+            surveyed(Server(folder, port), ssh_folder, "")
+    assert "reachable" not in str(at_init.value)
+    assert "answers" not in str(at_init.value)
+
+
+def test_a_host_without_the_type_of_its_pinned_key_has_another_host_key(server: Server) -> None:
+    pinned = asyncssh.generate_private_key("ecdsa-sha2-nistp256")
+    with pytest.raises(UnreachableError, match="another SSH host key"):
+        user_of(server.login(host_key=public(pinned)))

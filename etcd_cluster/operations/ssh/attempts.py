@@ -7,6 +7,7 @@ often. So existing hosts get fewer and fewer attempts, and a refused login is no
 import math
 from dataclasses import dataclass
 
+from etcd_cluster.operations.ssh.algorithms import algorithm_problem
 from etcd_cluster.operations.ssh.library import asyncssh
 
 BOOTING = 0.5  # seconds between two attempts while a VM boots
@@ -29,7 +30,8 @@ class Attempts:
 
     def add(self, error: Exception) -> None:
         """Counts a failed attempt."""
-        if isinstance(error, asyncssh.PermissionDenied) and self.refusal is None:
+        is_refusal = isinstance(error, asyncssh.PermissionDenied) or algorithm_problem(error)
+        if is_refusal and self.refusal is None:
             self.refusal = error
             self.failures = 0
         self.failures += 1

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any
 
+from etcd_cluster.operations.ssh.algorithms import algorithm_problem, has_other_host_key
 from etcd_cluster.operations.ssh.attempts import ClosedError
 from etcd_cluster.operations.ssh.identity_file import identity_keys, identity_problem
 from etcd_cluster.operations.ssh.library import asyncssh
@@ -39,7 +40,6 @@ TOO_MANY_KEYS = (
     "the SSH agent has more keys than sshd tries. Name the right public key in ssh.identity_file"
 )
 ADVICE = {  # by the class of asyncssh's error
-    "HostKeyNotVerifiable": OTHER_HOST_KEY,
     "KeyImportError": UNREADABLE_KEY,
     "PermissionDenied": REJECTED,
 }
@@ -144,15 +144,19 @@ def failure_reason(error: Exception) -> str:
         return str(error) or "no answer within the time limit"
     if isinstance(error, OSError) and error.errno:
         return os.strerror(error.errno)
+    if has_other_host_key(error):
+        return OTHER_HOST_KEY
     class_name = type(error).__name__
-    return ADVICE.get(class_name) or str(error) or class_name
+    return ADVICE.get(class_name) or algorithm_problem(error) or str(error) or class_name
 
 
 def is_login_refused(error: Exception) -> bool:
     """Whether the login is refused, so that waiting does not help."""
     if isinstance(error, NoAccessError):
         return error.refused
-    return isinstance(error, asyncssh.PermissionDenied | asyncssh.KeyImportError)
+    if isinstance(error, asyncssh.PermissionDenied | asyncssh.KeyImportError):
+        return True
+    return bool(algorithm_problem(error))
 
 
 def is_host_present(error: Exception) -> bool:
@@ -167,7 +171,7 @@ def jump_host_error(jump: SshAccess, error: Exception) -> NoAccessError:
 
     The host may be gone only if the jump host is unreachable.
     """
-    has_other_key = isinstance(error, asyncssh.HostKeyNotVerifiable)
+    has_other_key = has_other_host_key(error)
     return NoAccessError(
         f"the connection to the jump host {jump.address} failed: {failure_reason(error)}",
         refused=is_login_refused(error) or has_other_key,

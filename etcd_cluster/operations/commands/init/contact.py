@@ -10,7 +10,7 @@ from etcd_cluster.operations.commands.init import openssh
 from etcd_cluster.operations.commands.init.host_keys import PresentedKey, key_type, wanted_types
 from etcd_cluster.operations.commands.init.openssh import Destination, KnownKey
 from etcd_cluster.operations.errors import OperationError, UnreachableError
-from etcd_cluster.operations.ssh.auth import RSA_SIGNATURES, failure_reason
+from etcd_cluster.operations.ssh.auth import RSA_SIGNATURES, failure_reason, is_login_refused
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.proxy import ProxyProcess
@@ -67,14 +67,14 @@ def _is_address(host: str) -> bool:
 
 async def gather_results(
     work: Mapping[Destination, Awaitable[T]],
-) -> tuple[dict[Destination, T], dict[Destination, str]]:
-    """The results of all hosts, and the reasons of those that failed."""
+) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
+    """The results of all hosts, and the errors of those that failed."""
     results: dict[Destination, T] = {}
-    failures: dict[Destination, str] = {}
+    failures: dict[Destination, UnreachableError] = {}
     outcomes = await asyncio.gather(*work.values(), return_exceptions=True)
     for host, outcome in zip(work, outcomes, strict=True):
         if isinstance(outcome, UnreachableError):
-            failures[host] = outcome.reason
+            failures[host] = outcome
         elif isinstance(outcome, BaseException):
             raise outcome
         else:
@@ -88,13 +88,13 @@ async def read_host_keys(
     """The keys that the hosts present; OperationError with all hosts that do not answer."""
     scans = {host: _presented_key(host, tunnels.get(host.jump)) for host in hosts}
     presented, failures = await gather_results(scans)
-    if failures:
-        lines = [f"{host.typed} ({host.place}): {reason}." for host, reason in failures.items()]
-        raise OperationError(
-            "\n".join(["not every host answers.", *lines])
-            + "\nCorrect the name, or make the host reachable. Then run the command again."
-        )
-    return presented
+    if not failures:
+        return presented
+    lines = [f"{host.typed} ({host.place}): {error.reason}." for host, error in failures.items()]
+    problem, fix = "the login does not work on every host.", ""
+    if not all(error.refused for error in failures.values()):  # a refusal has its own fix
+        problem, fix = "not every host answers.", "Correct the name, or make the host reachable. "
+    raise OperationError("\n".join([problem, *lines, f"{fix}Then run the command again."]))
 
 
 async def _presented_key(host: Destination, tunnel: Tunnel) -> PresentedKey:
@@ -105,9 +105,8 @@ async def _presented_key(host: Destination, tunnel: Tunnel) -> PresentedKey:
     # Without a common type of key, a host may close the connection without a reason.
     key = await _scan(host, [*wanted, *RSA_SIGNATURES], tunnel)
     if key_type(key) not in wanted:
-        raise UnreachableError(
-            host.typed, "it has no ed25519 or ecdsa host key: run 'ssh-keygen -A' on this host"
-        )
+        reason = "it has no ed25519 or ecdsa host key: run 'ssh-keygen -A' on this host"
+        raise UnreachableError(host.typed, reason, refused=True)
     rsa_key = ""
     if {key_type(entry.key) for entry in known} == {"ssh-rsa"}:
         rsa_key = await _scan(host, [*RSA_SIGNATURES, *wanted], tunnel)
@@ -215,5 +214,6 @@ async def _scan(host: Destination, algorithms: Sequence[str], tunnel: Tunnel) ->
     except socket.gaierror:
         raise UnreachableError(host.typed, "this name has no address") from None
     except (OSError, asyncssh.Error) as error:
-        raise UnreachableError(host.typed, failure_reason(error)) from None
+        reason = failure_reason(error)
+        raise UnreachableError(host.typed, reason, refused=is_login_refused(error)) from None
     return key.export_public_key().decode().strip() if key else ""

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from pydantic import SecretStr
 
-from etcd_cluster.config.rules.access import HAS_PASSPHRASE
+from etcd_cluster.config.rules.access import HAS_PASSPHRASE, is_fido_key
 from etcd_cluster.operations.commands.init.openssh import Destination, short_path
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from etcd_cluster.operations.ssh.auth import NoAccessError, login_keys
@@ -44,13 +44,19 @@ def candidate_keys(
             named = _named_keys(identity, has_agent=has_agent)
             keys = named if hop in hosts else [*named, *keys]
         if not keys:
-            raise RefusalError(
-                "there is no SSH key: no SSH agent has one, and ssh has no key without a "
-                "passphrase.\nName a key with --identity KEY, or load it into an agent:\n"
-                + agent_command(list(filter(os.path.isfile, hop.identity_files)))
-            )
+            raise _no_key_error(list(filter(os.path.isfile, hop.identity_files)))
         candidates[hop] = list(dict.fromkeys(keys))
     return candidates
+
+
+def _no_key_error(files: Sequence[Path]) -> RefusalError:
+    problem = "ssh has no key without a passphrase"
+    if fido_file := next((file for file in files if is_fido_key(_key_text(file))), None):
+        problem = f"{short_path(fido_file)} is a FIDO key, which needs an agent"
+    return RefusalError(
+        f"there is no SSH key: no SSH agent has one, and {problem}.\n"
+        f"Name a key with --identity KEY, or load it into an agent:\n{agent_command(files)}"
+    )
 
 
 def common_agent(hosts: Iterable[Destination]) -> str | None:
@@ -111,24 +117,32 @@ def _named_keys(typed: str, *, has_agent: bool) -> list[LoginKey]:
     certificates = _public_files([Path(f"{file}{CERTIFICATE}").absolute()])
     if key := _usable_key(file):
         return [*certificates, key]
-    if not HAS_PASSPHRASE.search(text):
+    if not (HAS_PASSPHRASE.search(text) or is_fido_key(text)):
         raise InvalidInputError(f"{file} is not a private key for SSH. Correct --identity.")
     if not has_agent:
+        reason = "is a FIDO key" if is_fido_key(text) else "has a passphrase"
         raise RefusalError(
-            f"the key {file} has a passphrase, so a stack can use it only through an SSH agent.\n"
+            f"the key {file} {reason}, so a stack can use it only through an SSH agent.\n"
             f"Load the key, then run the command again:\n{agent_command([file])}"
         )
     return [*certificates, AGENT]
 
 
 def _usable_key(file: Path) -> LoginKey | None:
-    """None if the file is no private key, or has a passphrase."""
+    """None if the file is no private key, or if only an agent can use it."""
+    text = _key_text(file)
     try:
-        text = file.read_text()
         asyncssh.import_private_key(text)
-    except (OSError, ValueError):
+    except ValueError:
         return None
-    return LoginKey(short_path(file), SecretStr(text))
+    return None if is_fido_key(text) else LoginKey(short_path(file), SecretStr(text))
+
+
+def _key_text(file: Path) -> str:
+    try:
+        return file.read_text()
+    except (OSError, ValueError):
+        return ""
 
 
 async def _has_agent_keys(agent: str | None) -> bool:

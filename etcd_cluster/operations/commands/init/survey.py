@@ -163,7 +163,9 @@ class Survey:
         self, hosts: Sequence[Destination], work: Work[T]
     ) -> tuple[dict[Destination, T], dict[Destination, str]]:
         async with self.connections(hosts) as connections:
-            return await gather_results({host: work(connections, host) for host in hosts})
+            works = {host: work(connections, host) for host in hosts}
+            results, errors = await gather_results(works)
+        return results, {host: error.reason for host, error in errors.items()}
 
     async def _with_first_keys(
         self, hosts: Sequence[Destination], work: Work[T]
@@ -195,8 +197,8 @@ class Survey:
             names = dict.fromkeys(key.name for host in rejecting for key in self.candidates[host])
             lines.append(
                 f"These keys were tried: {', '.join(names)}. Name another user with USER@HOST, or "
-                "another key with --identity KEY. Load a key with a passphrase into the SSH agent "
-                "(ssh-add)."
+                "another key with --identity KEY. Load a FIDO key, or a key with a passphrase, "
+                "into the SSH agent (ssh-add)."
             )
         raise OperationError("\n".join(["the login does not work on every host.", *lines]))
 

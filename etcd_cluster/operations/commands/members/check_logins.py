@@ -5,6 +5,7 @@ has deleted the authorities of a cluster that still runs.
 """
 
 import asyncio
+import os
 from contextlib import suppress
 
 from etcd_cluster.operations.commands.shared.declaration import (
@@ -20,13 +21,12 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Way, way
 from etcd_cluster.operations.state.subject import is_in_program
 
 REPAIR = ByHand(task="repair_login", words="repair these logins")
-REMOVE_PROXY = ByHand(
-    task="remove_proxy", words="remove each `proxy_command` from the configuration"
-)
+# The names of clusters. Only `pulumi up` reads the keys of a program, and it needs the hosts.
+LOST = "ETCD_CLUSTER_HOSTS_LOST"
 
 
 async def check_logins(_options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
@@ -37,16 +37,24 @@ async def check_logins(_options: CommandOptions, desired: Desired, hosts: Hosts)
     names = [member.name for member in desired.members if not member.data_volume]
     results = await asyncio.gather(*(_login_error(name, desired, hosts) for name in names))
     errors = list(filter(None, results))
+    repair = way(REPAIR, UP, AGAIN) if is_in_program(desired) else way(REPAIR, AGAIN)
     if refused := [str(error) for error in errors if error.exists]:
         lines = ["not every login works, so nothing is deleted:", *refused, ""]
-        fix = way(REPAIR, UP, AGAIN) if is_in_program(desired) else way(REPAIR, AGAIN)
-        raise RefusalError("\n".join(lines), fix)
-    # In a program, nobody could remove the command: that needs a run, and so the hosts.
-    if all(results) and _has_proxy_command(desired) and not is_in_program(desired):
+        raise RefusalError("\n".join(lines), repair)
+    if all(results) and _has_proxy_command(desired) and desired.cluster not in _lost_clusters():
         lines = ["no host answers, so nothing is deleted:", *map(str, errors), ""]
-        give_up = way(REMOVE_PROXY, AGAIN, when="all hosts are lost for good")
-        raise RefusalError("\n".join(lines), way(REPAIR, AGAIN), give_up)
+        raise RefusalError("\n".join(lines), repair, _give_up_way(desired))
     return NO_RESULT
+
+
+def _lost_clusters() -> list[str]:
+    return os.environ.get(LOST, "").lower().replace(",", " ").split()
+
+
+def _give_up_way(desired: Desired) -> Way:
+    clusters = ",".join([*_lost_clusters(), desired.cluster])
+    confirm = ByHand(task="confirm_loss", words=f"set the environment variable {LOST}={clusters}")
+    return way(confirm, AGAIN, when="all hosts are lost for good")
 
 
 def _has_proxy_command(desired: Desired) -> bool:

@@ -16,6 +16,7 @@ from etcd_cluster.operations.commands.init.openssh import resolve_destination
 from etcd_cluster.operations.commands.init.survey import Survey, resolve_hosts
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError, StoppedError
 from etcd_cluster.operations.ssh.library import asyncssh
+from tests import fido
 
 ED25519, OTHER = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(2))
 ECDSA = asyncssh.generate_private_key("ecdsa-sha2-nistp256")
@@ -189,3 +190,17 @@ def test_a_key_with_a_passphrase_needs_an_agent(ssh_folder: Path) -> None:
     for identity in (None, "~/.ssh/id_ed25519"):
         with pytest.raises(RefusalError, match=r"ssh-add ~/.ssh/id_ed25519"):
             candidate_keys(identity, resolve_hosts(["db1"]))
+
+
+@pytest.mark.parametrize("identity", [None, "~/.ssh/id_ed25519_sk"])
+def test_a_fido_key_without_an_agent_is_named_with_the_command_that_loads_it(ssh_folder: Path, identity) -> None:
+    (ssh_folder / "id_ed25519_sk").write_text(fido.private_key())
+    with pytest.raises(RefusalError, match=r"(?s)id_ed25519_sk is a FIDO key.*ssh-add ~/\.ssh/id_ed25519_sk$"):
+        candidate_keys(identity, resolve_hosts(["root@192.0.2.1"]))
+
+
+def test_a_fido_key_beside_another_key_is_not_tried_and_so_never_stored(ssh_folder: Path) -> None:
+    (ssh_folder / "id_ed25519_sk").write_text(fido.private_key())
+    (ssh_folder / "id_ed25519").write_bytes(OTHER.export_private_key())
+    [keys] = candidate_keys(None, resolve_hosts(["root@192.0.2.1"])).values()
+    assert [key.name for key in keys] == ["~/.ssh/id_ed25519"]

@@ -1,0 +1,43 @@
+"""Explains that a host and this program have no common algorithm for SSH. Pure."""
+
+import re
+
+from etcd_cluster.operations.ssh.library import asyncssh
+
+# asyncssh has no fields for this.
+MISMATCH = re.compile(r"No matching (.+) algorithm found, sent \S+ and received (\S+)")
+HOST_KEY = "host key"
+# By the kind of algorithm: the option of sshd, and values that Pulumi's own SSH client has too.
+OPTIONS = {
+    "key exchange": ("KexAlgorithms", "curve25519-sha256 (in FIPS mode: ecdh-sha2-nistp256)"),
+    "encryption": ("Ciphers", "aes256-gcm@openssh.com"),
+    "MAC": ("MACs", "hmac-sha2-256"),
+}
+EXTENSIONS = ("ext-info-", "kex-strict-")  # sshd lists them among its key exchanges
+
+
+def _mismatch(error: Exception) -> tuple[str, list[str]]:
+    """The kind of algorithm, and those that the host offers; empty for another error."""
+    is_negotiation = isinstance(error, asyncssh.KeyExchangeFailed)
+    found = MISMATCH.search(str(error)) if is_negotiation else None
+    if not found:
+        return "", []
+    return found[1], [name for name in found[2].split(",") if not name.startswith(EXTENSIONS)]
+
+
+def has_other_host_key(error: Exception) -> bool:
+    """Whether the host has presented another key than the pinned one, or has none of its type."""
+    return isinstance(error, asyncssh.HostKeyNotVerifiable) or _mismatch(error)[0] == HOST_KEY
+
+
+def algorithm_problem(error: Exception) -> str:
+    """What sshd must allow; empty for another error."""
+    kind, offered = _mismatch(error)
+    if kind not in OPTIONS:
+        return ""
+    option, usable = OPTIONS[kind]
+    return (
+        f"the host and this program have no common {kind} algorithm for SSH. "
+        f"The host offers {', '.join(offered)}. "
+        f"Add {usable} to {option} in its sshd_config, and reload sshd"
+    )
