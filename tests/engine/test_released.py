@@ -11,8 +11,9 @@ from etcd_cluster.version import VERSION
 from tests.engine.access import BACKUP, NAMES, files_of, rights_of, urls
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, ids, named, processes, set_members, voters, wait_until
+from tests.engine.sshd import PROXY
 from tests.engine.stack import PROJECT, Stack, kill_up_at
-from tests.released import SECOND, THIRD, checkout
+from tests.released import FOURTH, SECOND, THIRD, checkout
 from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
@@ -71,15 +72,31 @@ def test_destroy_removes_a_cluster_of_the_first_release_without_an_up(cluster: S
         assert "etcd" not in machines.run(name, f"find {' '.join(ELSEWHERE)} 2>/dev/null || true")
 
 
-def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
-    machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
-) -> None:
+@pytest.fixture
+def second(machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
+    """Three members with backups, which the second release has created and still runs."""
     lab("restic")
     stack = Stack("released-2", tmp_path, machines.config("test", backup=BACKUP, limits={"quiet": "10s"}))
     stack.secret("ssh.private_key", machines.key)
     set_members(stack, machines, named("m1", "m2", "m3"))
     stack.program = checkout(tmp_path_factory.mktemp("second"), SECOND)
     stack.up()
+    yield stack
+    stack.forget()
+
+
+def test_a_stack_of_the_second_release_keeps_its_members_and_its_backup(second: Stack) -> None:
+    stored = json.loads(second.operation("backup", "--json").stdout)["id"]
+    second.program = PROJECT
+    assert not re.search("(restart|remove) m| (replaced|deleted)", second.up())
+    assert " passed " in second.operation("drill", stored).stdout
+
+
+@pytest.mark.soak
+def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
+    second: Stack, machines: Machines
+) -> None:
+    stack = second
     machines.run("m1", "etcdctl put written before-the-backup")
     stored = json.loads(stack.operation("backup", "--json").stdout)["id"]
     stack.configure({"certificates": {"authority": {"generation": 2}}})
@@ -101,7 +118,6 @@ def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
     assert stack.output("backup_password") == password
     list_drill_and_restore()
     assert voters(machines) == ["m1", "m2", "m3"]
-    stack.forget()
 
 
 @pytest.fixture
@@ -157,6 +173,34 @@ def test_a_stack_of_the_third_release_keeps_its_members_until_rebuild_is_raised(
     assert processes(machines, "m1", "m3").items() <= running.items()
     assert etcdctl(machines, "m2", "get written")["count"] == 1
     assert rights_of(files_of(third, "app"), urls(machines)["m2"]) == "-w-"
+
+
+def test_a_stack_of_the_fourth_release_keeps_its_logins_and_names_and_gets_its_list_of_members(
+    machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    stack = Stack("released-4", tmp_path, machines.config("test", certificates={"names": ["etcd.example.org"]}))
+    stack.secret("ssh.private_key", machines.key)
+    own_keys = {"m1": {"proxy_command": PROXY}, "m2": {"endpoint_name": "etcd2.example.org"}}
+    set_members(stack, machines, named(*NAMES) | own_keys)
+    stack.program = checkout(tmp_path_factory.mktemp("fourth"), FOURTH)
+    stack.up()
+    assert stack.output("etcd_cluster_version") == "0.4.0"
+    certificate = "cat /opt/etcd/ssl/server.crt"
+    before = processes(machines, *NAMES), machines.run("m2", certificate), stack.output("endpoints")
+
+    stack.program = PROJECT
+    stack.operation("status")
+    assert not re.search("(restart|remove) m|to (replace|delete)", stack.pulumi("preview"))
+    stack.up()
+    stack.pulumi("preview", "--expect-no-changes")
+    assert (processes(machines, *NAMES), machines.run("m2", certificate), stack.output("endpoints")) == before
+
+    for name in NAMES:
+        machines.run(name, "echo '127.0.0.1 localhost' >/etc/hosts")  # as cloud-init does at a boot
+    hosts = json.loads(stack.operation("observe", "--json").stdout)["hosts"]
+    assert [host["peers"] for host in hosts] == [[*NAMES]] * 3
+    stack.remove()
+    assert [machines.run(name, "ls /opt/etcd") for name in NAMES] == ["data\n"] * 3
 
 
 @pytest.mark.soak
