@@ -64,7 +64,8 @@ lint-types:
 	$(BIN)/mypy
 
 lint-shell:
-	$(BIN)/shellcheck --external-sources $(SHELL_SOURCES)
+	@echo shellcheck
+	@$(BIN)/shellcheck --external-sources $(SHELL_SOURCES)
 
 lint-go:
 	./toolchain/check

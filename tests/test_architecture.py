@@ -43,6 +43,7 @@ EVERYBODYS = {
     "progress",
     "sentences",
     "state_home",
+    "web_trust",
 }  # modules of operations/
 OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that it may import
     "state": set(),
@@ -205,7 +206,11 @@ def test_the_core_of_the_planner_imports_no_feature() -> None:
         assert not names & {*features, "planner"}, path.relative_to(PROJECT)
 
 
-@pytest.mark.parametrize(("text", "module"), [("['pulumi', ", "stack.pulumi_cli"), ("urlopen(", "downloads")])
+@pytest.mark.parametrize(("text", "module"), [("['pulumi', ", "stack.pulumi_cli"), ("build_opener(", "downloads")])
 def test_one_module_runs_pulumi_and_one_downloads(text: str, module: str) -> None:
     found = [name for name, tree in package_modules().items() if text in ast.unparse(tree)]
     assert found == [f"{PACKAGE}.operations.{module}"]
+
+
+def test_no_download_goes_around_the_trust_of_this_program() -> None:
+    assert [name for name, tree in package_modules().items() if "urlopen(" in ast.unparse(tree)] == []

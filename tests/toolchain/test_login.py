@@ -36,11 +36,13 @@ def test_a_login_is_found_until_the_user_logs_out() -> None:
     assert backend.current_backend({}) == ""
 
 
-def test_a_login_to_pulumi_cloud_needs_no_passphrase() -> None:
+def test_a_login_to_a_service_of_the_company_stays_and_needs_no_passphrase() -> None:
     with Cloud() as cloud:
-        url = cloud.environment["PULUMI_BACKEND_URL"]
-        assert run_pulumi("login", url, variables={"PULUMI_ACCESS_TOKEN": "token-of-the-mock"}).returncode == 0
-        assert not backend.needs_passphrase(backend.current_backend({}))
+        service = cloud.environment["PULUMI_BACKEND_URL"]
+        assert run_pulumi("login", service, variables={"PULUMI_ACCESS_TOKEN": "token-of-the-mock"}).returncode == 0
+        url = backend.current_backend({})
+    assert url
+    assert not backend.needs_passphrase(url)
 
 
 @pytest.mark.parametrize("content", [ENCRYPTED, {"current": "http://127.0.0.1:9"}], ids=["locked", "expired"])

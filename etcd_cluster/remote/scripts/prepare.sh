@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # DEVICE: the block device of the data directory, which only VMs have. Safe to run again.
-source "$LIBRARY/files.sh"
 source "$LIBRARY/hosts_block.sh"
 source "$LIBRARY/labels.sh"
 source "$LIBRARY/nftables.sh"
@@ -28,7 +27,8 @@ install -d -m 0750 -o root -g etcd /opt/etcd/credentials
 # A member of a release before 0.5.0 gets this file before the next boot can rewrite /etc/hosts.
 block=$(hosts_block /etc/hosts)
 if [ -n "$block" ] && [ -e /opt/etcd/endpoints ] && [ ! -e /opt/etcd/members ]; then
-  put_file /opt/etcd/members <<<"$block"
+  (umask 022 && dd of=/opt/etcd/members.copy conv=fsync status=none <<<"$block")
+  mv /opt/etcd/members.copy /opt/etcd/members
 fi
 
 prepare_volume() {

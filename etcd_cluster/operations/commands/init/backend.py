@@ -20,6 +20,7 @@ from etcd_cluster.operations.stack.pulumi_cli import Finished, run_pulumi
 
 # Without `metadata=skip`, a killed run can leave a state that Pulumi does not read any more.
 LOCAL_BACKEND = "file://~?metadata=skip"
+SERVICE = "https://"  # `pulumi whoami` prints no URL for a service without a web console
 LOGIN_VARIABLES = ("PULUMI_ACCESS_TOKEN", "PULUMI_CREDENTIAL_HELPER")
 PASSPHRASE = "PULUMI_CONFIG_PASSPHRASE"  # noqa: S105  the name of a variable
 PASSPHRASE_FILE = f"{PASSPHRASE}_FILE"
@@ -56,7 +57,7 @@ def current_backend(project: Mapping[str, Any]) -> str:
             "Repair the login until 'pulumi whoami' works, then run the command again. "
             f"Or keep the state on this machine:\n  pulumi login '{LOCAL_BACKEND}'"
         )
-    return str(json.loads(process.stdout)["url"])
+    return str(json.loads(process.stdout)["url"] or SERVICE)
 
 
 def _has_login() -> bool:

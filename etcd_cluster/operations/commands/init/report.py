@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from etcd_cluster.config.rules.backup import SET_SECRET
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE
+from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE, SERVICE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
 from etcd_cluster.operations.commands.init.members import Keys
@@ -153,6 +153,8 @@ def _source_text(source: Keys) -> str:
 
 
 def _backend_text(url: str) -> str:
+    if url == SERVICE:
+        return "in the Pulumi service of your login"
     place = url.partition("?")[0]
     if not place.startswith("file://"):
         scheme, _, rest = place.partition("://")
