@@ -19,5 +19,15 @@ class StackOutputs:
         """A preview prints every new output, but no existing one that becomes unknown."""
         if not self.prints_plan:
             pulumi.export(name, value)
-        elif not self.is_first_run or is_bound_to_plan():
-            pulumi.export(name, self.cluster_id.apply(lambda _: value))
+        elif is_bound_to_plan():
+            pulumi.export(name, pulumi.Output.from_input(self._hidden_unless_secret(value)))
+        elif not self.is_first_run:
+            pulumi.export(name, self._hidden(value))
+
+    def _hidden(self, value: object) -> pulumi.Output[object]:
+        return self.cluster_id.apply(lambda _: value)
+
+    async def _hidden_unless_secret(self, value: object) -> object:
+        """From 3.279 on, Pulumi refuses a secret output that the plan does not have as a secret."""
+        is_secret = isinstance(value, pulumi.Output) and await value.is_secret()
+        return value if is_secret else self._hidden(value)

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.components.stack.stack_state import UNKNOWN
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import plan
 from tests.engine.stack import PROJECT, SECONDS, Stack
@@ -36,6 +37,15 @@ def test_preview_reports_a_healthy_unchanged_cluster(cluster: Stack) -> None:
     assert plan(output) == "nothing to change"
 
 
+def unknown_values(saved_plan: str) -> set[str]:
+    """The names of the inputs and outputs that change to a value that the plan does not know."""
+    goals = [one.get("goal", {}) for one in json.loads(Path(saved_plan).read_text())["resourcePlans"].values()]
+    changes = [goal.get(kind, {}).get("updates", {}) for goal in goals for kind in ("inputDiff", "outputDiff")]
+    unknown = {name for change in changes for name, value in change.items() if value == UNKNOWN}
+    assert "cluster_id" in unknown
+    return unknown
+
+
 def test_preview_and_up_print_the_same_plan_and_up_follows_a_saved_one(cluster: Stack, tmp_path: Path) -> None:
     cluster.set_key("settings.heartbeat_interval", "150ms")
     saved = str(tmp_path / "plan.json")
@@ -43,10 +53,7 @@ def test_preview_and_up_print_the_same_plan_and_up_follows_a_saved_one(cluster: 
     assert plan(output).count("restart m") == 3
     assert plan(output).endswith("; one member restarts at a time, and the cluster keeps its quorum (2 of 3)")
     assert "keeps its quorum (2 of 3)\n\nResources:" in output
-    resources = json.loads(Path(saved).read_text())["resourcePlans"].values()
-    changes = [one.get("goal", {}).get("inputDiff", {}).get("updates", {}) for one in resources]
-    # From 3.279 on, Pulumi refuses a plan with a secret input that was unknown.
-    assert {"ciphertext" in change["stdin"] for change in changes if "stdin" in change} == {True}
+    assert unknown_values(saved).isdisjoint({"stdin", "admin_key", "operator_key"}), "Pulumi 3.279 would refuse them"
     assert plan(cluster.pulumi("up", "--yes", "--skip-preview", "--plan", saved)) == plan(output)
 
 

@@ -145,7 +145,8 @@ def _published_source(publisher: Publisher, version: str, architecture: str) -> 
             ) from None
         raise OperationError(
             f"this machine cannot download {publisher.program} {version}: {error.reason}.\n"
-            f"Fetch these two files on another machine:\n  {folder}/{name}\n  {folder}/{CHECKSUMS}"
+            "If it cannot reach the server, fetch these two files on another machine:\n"
+            f"  {folder}/{name}\n  {folder}/{CHECKSUMS}"
             f"\nCopy them into a directory, and run the command again with {publisher.option} "
             "DIRECTORY."
         ) from None
