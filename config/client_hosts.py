@@ -87,7 +87,7 @@ class ClientHostConfig(Strict):
     user: LoginUser = Field(default="root", description=USER_HELP)
     host_key: HostKey | None = Field(
         default=None,
-        description=f"The ed25519 host key. Required with `address`. {HOST_KEY_HELP}",
+        description=f"The SSH host key. Required with `address`. {HOST_KEY_HELP}",
         examples=[EXAMPLE_KEY],
     )
     key: Label | None = Field(default=None, description=KEY_HELP)

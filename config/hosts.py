@@ -197,7 +197,7 @@ class SshMember(Strict):
     port: int = Field(default=22, ge=1, le=65535, description="The port of sshd.")
     user: LoginUser = Field(default="root", description=USER_HELP)
     host_key: HostKey = Field(
-        description=f"The ed25519 host key of the host. {HOST_KEY_HELP}", examples=[EXAMPLE_KEY]
+        description=f"The SSH host key of the host. {HOST_KEY_HELP}", examples=[EXAMPLE_KEY]
     )
     former_host_key: HostKey | None = Field(
         default=None,

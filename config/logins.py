@@ -73,7 +73,7 @@ class JumpHop(Strict):
         default="root", description="The user for the login. No program is run on the jump host."
     )
     host_key: HostKey = Field(
-        description=f"The ed25519 host key of the jump host. {HOST_KEY_HELP}",
+        description=f"The SSH host key of the jump host. {HOST_KEY_HELP}",
         examples=[EXAMPLE_KEY],
     )
     key: Label | None = Field(default=None, description=KEY_HELP)
