@@ -120,9 +120,11 @@ def test_the_real_package_starts_and_git_ignores_the_note() -> None:
     assert subprocess.run(["git", "status", "--short"], capture_output=True, check=True).stdout == b""
 
 
-def test_a_project_that_cannot_be_written_gets_no_note(project: Path) -> None:
+def test_a_project_that_cannot_get_a_note_finds_its_own_environment(project: Path) -> None:
     (project / ".cache").write_text("")
+    install(project / ".venv/bin/python")
     operation.note_installation()
+    assert started_python() == ".venv/bin/python"
 
 
 def test_no_input_names_a_path_of_this_machine(on_hosts: Program, on_vms: Program) -> None:

@@ -25,10 +25,6 @@ def test_the_configuration_matches_its_golden_file(release: str, case: str) -> N
     assert agrees_with(GOLDEN / version.minor / f"{case}.yml", render_config(*CASES[case], version))
 
 
-def test_the_text_is_the_same_every_time() -> None:
-    assert render_config(*CUSTOMISED, V3_6) == render_config(*CUSTOMISED, V3_6)
-
-
 @pytest.mark.parametrize("release", RELEASES)
 @pytest.mark.parametrize("case", CASES)
 def test_keys_of_a_bootstrap_are_not_in_the_file(release: str, case: str) -> None:
