@@ -1,6 +1,7 @@
 """Checks the running cluster from within the Pulumi program."""
 
 import asyncio
+import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
@@ -60,7 +61,7 @@ async def probe_hosts(
     members = tuple(member for member in desired.members if member.name in existing)
     not_checked = f"{desired.cluster} was not checked"
     try:
-        seen = await observe_now(copy_with(desired, members=members), SECONDS)
+        seen = await observe_now(copy_with(desired, members=members), host_seconds(desired.limits))
     except OperationError as error:
         pulumi.log.warn(f"{not_checked}: {error}")
         return None
@@ -69,6 +70,11 @@ async def probe_hosts(
         pulumi.log.warn(problem_with_fix(problem, _connection_fix(seen, desired)))
         return None
     return ProbeResult(desired=desired, recreated=frozenset(recreated), observation=seen)
+
+
+def host_seconds(limits: DesiredLimits) -> float:
+    """Hosts that need a higher limits.observe would otherwise run the rollout in every run."""
+    return SECONDS * math.ceil(limits.observe / DesiredLimits().observe)
 
 
 def _has_slow_host(seen: Observation) -> bool:

@@ -14,7 +14,7 @@ from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.observe import roster
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.state.backups.reports import BackupAttempt, HostBackups
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import confirmed
 from tests.operations.observations import DOWN, changed, unreachable, with_settings
@@ -213,3 +213,8 @@ def test_a_slow_host_discards_no_other_answer_and_is_left_to_the_rollout(monkeyp
     printed = capsys.readouterr().err
     assert "m2: it has not answered within 0.01 s" in printed
     assert "not checked" not in printed
+
+
+@pytest.mark.parametrize(("limit", "seconds"), [(5, 10), (20, 10), (120, 60)])
+def test_a_higher_limit_gives_slow_hosts_more_time_in_a_preview(limit: float, seconds: float) -> None:
+    assert probe.host_seconds(DesiredLimits(observe=limit)) == seconds
