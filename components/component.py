@@ -1,7 +1,6 @@
 """The base of all components."""
 
 import asyncio
-import traceback
 from collections.abc import Coroutine, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar
@@ -71,15 +70,6 @@ def _with_results(value: object, results: Iterator[object]) -> object:
     if isinstance(value, list):
         return [_with_results(part, results) for part in value]
     return value
-
-
-def is_inside_apply() -> bool:
-    """Whether a callback of `Output.apply` calls this."""
-    for frame, _ in traceback.walk_stack(None):
-        is_in_sdk = frame.f_globals.get("__name__") == pulumi.Output.__module__
-        if is_in_sdk and "apply" in frame.f_code.co_qualname.split("."):
-            return True
-    return False
 
 
 def run_in_thread(work: Coroutine[Any, Any, Result]) -> Result:

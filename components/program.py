@@ -13,11 +13,14 @@ from etcd_cluster.components.clients import accounts
 from etcd_cluster.components.clients import files as client_files
 from etcd_cluster.components.clients import renamed_stack as previous_names
 from etcd_cluster.components.clients.hosts import client_hosts_input, client_places
+from etcd_cluster.components.cluster import promotion
 from etcd_cluster.components.cluster.cluster import RunningCluster
-from etcd_cluster.components.component import Component, is_inside_apply
+from etcd_cluster.components.cluster.phase import record_phase
+from etcd_cluster.components.component import Component
 from etcd_cluster.components.destroy.last_backup import back_up_on_destroy
 from etcd_cluster.components.destroy.login_check import check_logins_on_destroy
 from etcd_cluster.components.engine import long_output, saved_plans
+from etcd_cluster.components.engine.sdk import is_inside_apply, is_protected
 from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.hosts import ClusterHosts
@@ -27,21 +30,21 @@ from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
 from etcd_cluster.components.late_spec import LateSpec, read_arguments
+from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.components.members.backup import backup_password
 from etcd_cluster.components.members.member import SharedInputs, member_files
 from etcd_cluster.components.members.release import files_to_upload, warn_of_known_faults
-from etcd_cluster.components.outputs import next_steps, recovery_sheet
+from etcd_cluster.components.outputs import next_steps
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.pki.copies import record_copies
 from etcd_cluster.components.pki.pki import Pki
-from etcd_cluster.components.pki.rotation import record_phase
 from etcd_cluster.components.private_files import WriteGate, cluster_folders
-from etcd_cluster.components.stack import neighbours, promotion, protection
+from etcd_cluster.components.stack import neighbours, protection
 from etcd_cluster.components.stack.default_profile import with_default_profile
 from etcd_cluster.components.stack.memory import Memory, read_memory
 from etcd_cluster.config.rules.compaction import compaction_warnings
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import COMPONENT
 from etcd_cluster.operations.state.authorities import RotationPhases
 
 OUTPUTS_AS_ARGUMENTS = (
@@ -110,7 +113,7 @@ class Cluster(Component, ClusterOutputs):
         uploads = files_to_upload(spec)
         departures = Departures(late, memory)
         checked_options = _after_checks(opts, late, memory, adoption, departures)
-        super().__init__(export.COMPONENT, resource_name, checked_options)
+        super().__init__(COMPONENT, resource_name, checked_options)
         self._is_stack_cluster = memory.is_stack_cluster
         sentinel = protection.create_sentinel(resource_name, memory, self._part())
 
@@ -161,11 +164,11 @@ class Cluster(Component, ClusterOutputs):
         last_backup = back_up_on_destroy(late, hosts, password, self._part(removal))
         check = check_logins_on_destroy(spec.name, hosts, self._part(last_backup or removal))
         first_deleted = check or last_backup or removal
-        protection.protect_data(spec, self._part(first_deleted), is_wanted=bool(self._protect))
+        protection.protect_data(spec, self._part(first_deleted), is_wanted=is_protected(self))
 
         # Files on this machine
         gate = WriteGate(has_cluster=memory.is_bootstrapped, cluster_id=running.cluster_id)
-        previous_ca = memory.last.get("ca_certificate", "")
+        previous_ca = memory.last.ca_certificate
         self._write_client_files = partial(
             client_files.write_after_gate,
             folders,

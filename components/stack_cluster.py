@@ -6,11 +6,11 @@ from weakref import WeakSet
 
 import pulumi
 
+from etcd_cluster.components import texts as outputs
 from etcd_cluster.components.arguments import EtcdClusterArgs
-from etcd_cluster.components.component import is_inside_apply
+from etcd_cluster.components.engine.sdk import is_inside_apply
 from etcd_cluster.components.engine.tracebacks import end_without_traceback
 from etcd_cluster.components.late_spec import LateSpec, read_arguments
-from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.components.outputs.etcdctl import etcdctl_output
 from etcd_cluster.components.outputs.monitoring import prometheus_outputs
 from etcd_cluster.components.outputs.next_steps import next_steps
@@ -23,6 +23,7 @@ from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.stack.recorded import LastRun
 
 TITLE = "EtcdCluster"
 USE_CLUSTER = f"from etcd_cluster import Cluster ({manual_page('component')})"
@@ -40,7 +41,7 @@ class StackComponent(Cluster):
         self.parts = self._create(name, late, memory, pulumi.ResourceOptions())
         self.stack_outputs = StackOutputs(
             prints_plan=late.spec.probe and pulumi.runtime.is_dry_run(),
-            is_first_run=not memory.last,
+            is_first_run=memory.last == LastRun(),
             cluster_id=self.parts.running.cluster_id,
         )
         for output, value in memory.outputs.items():

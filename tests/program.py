@@ -16,7 +16,7 @@ from unittest.mock import patch
 import pulumi
 from pulumi.runtime import mocks
 
-from etcd_cluster.operations.stack.export import COMPONENT
+from etcd_cluster.operations.stack.recorded import COMPONENT
 from etcd_cluster.remote.shell_input import readable_input
 
 SLOWLY = 1.0  # seconds: a resource that does not wait for a slow one is registered before it

@@ -61,7 +61,24 @@ PURE = ("state", "plan", "environments")
 EFFECTS = {"asyncio", "os", "pathlib", "socket", "subprocess", "time"}
 WATCHED = OURS | {"pulumi", "pulumi_command", "pulumi_tls", "pulumi_libvirt"}
 CONNECTIONS = {"etcd_cluster/remote/commands.py"}
-ENGINE = "etcd_cluster/operations/commands/shared/diagnostics.py"  # reports to Pulumi's engine, with the SDK
+ENGINE = "etcd_cluster/operations/stack/pulumi_run.py"  # reports to Pulumi's engine, with the SDK
+RECORDS = "operations.stack.recorded"  # pure, so every folder may import it
+# The folders and modules of components/. Each imports only those of later lines.
+FLOORS = [
+    {"plugin", "stack_cluster"},
+    {"program"},
+    {"adoption", "outputs"},
+    {"cluster"},
+    {"clients", "destroy"},
+    {"members"},
+    {"hosts", "pki"},
+    {"probe", "texts", "operation"},
+    {"stack", "operation_input", "private_files"},
+    {"engine", "artifacts", "late_spec", "component", "arguments", "arguments_source"},
+]
+# What the SDK does not document. tests/toolchain/test_assumptions.py runs each use of it.
+INSIDE_OF_SDK = re.compile(r"from pulumi\.[\w.]+ import|noqa: SLF001|Output\.__module__|sys\.tracebacklimit")
+MAY_USE_INSIDE = ("components/engine/", ENGINE, "config/load.py", "components/plugin/server.py")
 
 
 def tracked(suffix: str) -> list[Path]:
@@ -103,14 +120,41 @@ def test_a_layer_imports_only_what_it_may(layer: str) -> None:
 def test_a_folder_of_operations_imports_only_what_it_may(folder: str) -> None:
     assert {path.name for path in OPERATIONS_FOLDER.iterdir() if path.is_dir()} - {"__pycache__"} == {*OPERATIONS}
     for path in (OPERATIONS_FOLDER / folder).rglob("*.py"):
-        names = {name.removeprefix("operations.").split(".")[0] for name in imported(path) if "operations." in name}
+        own = {name for name in imported(path) if "operations." in name} - {RECORDS}
+        names = {name.removeprefix("operations.").split(".")[0] for name in own}
         strange = names - OPERATIONS[folder] - EVERYBODYS - {folder}
         assert not strange, f"{path.relative_to(PROJECT)} imports {strange}"
 
 
+def test_a_folder_of_components_imports_only_those_below_it() -> None:
+    floor_of = {name: floor for floor, names in enumerate(FLOORS) for name in names}
+    for module, tree in package_modules().items():
+        if own := re.match(rf"{PACKAGE}\.components\.(\w+)", module):
+            used = set(re.findall(rf"{PACKAGE}\.components\.(\w+)", " ".join(imported_from(tree)))) - {own[1]}
+            above = {name for name in used if floor_of[name] <= floor_of[own[1]]}
+            assert not above, f"{module} imports {above}"
+
+
+def test_the_inside_of_pulumi_is_used_only_in_its_places() -> None:
+    sources = [str(path.relative_to(PROJECT)) for path in tracked(".py") if "tests" not in path.parts]
+    users = [name for name in sources if INSIDE_OF_SDK.search((PROJECT / name).read_text())]
+    assert [name for name in users if not name.startswith(MAY_USE_INSIDE)] == []
+
+
+def test_advice_of_commands_that_pulumi_can_start_asks_what_was_typed() -> None:
+    only_typed = re.compile(r"commands\.(init|bundle|maintenance|shared\.arguments)")
+    for module, tree in package_modules().items():
+        if ".operations." in module and not only_typed.search(module):
+            docstrings = {id(node.value) for node in ast.walk(tree) if isinstance(node, ast.Expr)}
+            texts = [
+                node.value for node in ast.walk(tree) if isinstance(node, ast.Constant) and id(node) not in docstrings
+            ]
+            assert not [text for text in texts if "the command again" in str(text)], f"{module}: use typed_command()"
+
+
 @pytest.mark.parametrize("folder", PURE)
 def test_what_decides_has_no_effects(folder: str) -> None:
-    for path in (OPERATIONS_FOLDER / folder).rglob("*.py"):
+    for path in [*(OPERATIONS_FOLDER / folder).rglob("*.py"), OPERATIONS_FOLDER / "stack/recorded.py"]:
         effects = {name.split(".")[0] for name in imported(path)} & EFFECTS
         assert not effects, f"{path.relative_to(PROJECT)} imports {effects}"
 

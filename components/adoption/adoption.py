@@ -15,7 +15,7 @@ from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.plan.adoption import phases as adoption_phases
-from etcd_cluster.operations.stack.clusters import STASH
+from etcd_cluster.operations.stack.recorded import STASH
 from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Plane, Rotation, RotationPhases
 
@@ -31,7 +31,7 @@ class Adoption:
         self._late = late
         self._memory = memory
         self._has_cluster = memory.is_bootstrapped
-        recorded = memory.recorded(STASH, RECORD).get("output")
+        recorded = memory.recorded(STASH, RECORD).stashed
         self._recorded = Adopted.model_validate_json(recorded) if recorded else None
         self._refuse_other_cluster()
         self.is_takeover = bool(late.spec.adopt) and not self._has_cluster
@@ -43,7 +43,7 @@ class Adoption:
     def phases(self, spec: ClusterSpec) -> RotationPhases:
         """The phase of the authorities in this run, of an adoption or of a rotation."""
         completed = rotation.completed_phase(self._memory.last)
-        if self._adopts and not self._memory.last.get("cluster_id"):
+        if self._adopts and not self._memory.last.cluster_id:
             generation = spec.certificates.authority.generation
             first = Rotation(generation=generation, phase="trust", adopted=True)
             return RotationPhases(completed=first, now=first)
@@ -118,7 +118,7 @@ class Adoption:
         """The password that the backups had before the adoption; empty if there were none."""
         if self.is_takeover:
             return pulumi.Output.secret(self._found_output().apply(lambda both: both[1]))
-        return pulumi.Output.secret(self._memory.recorded(STASH, PASSWORD).get("output") or "")
+        return pulumi.Output.secret(self._memory.recorded(STASH, PASSWORD).stashed)
 
     @property
     def _adopts(self) -> bool:

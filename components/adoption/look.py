@@ -16,6 +16,7 @@ from etcd_cluster.operations.observe.adoption.cluster import read_former_cluster
 from etcd_cluster.operations.plan.adoption.judge import judge_adoption
 from etcd_cluster.operations.plan.adoption.losses import refuse_lost_names
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import VACATE
 from etcd_cluster.operations.state.adoption.cluster import FormerCluster
 from etcd_cluster.operations.state.adoption.former_etcd import (
     NO_PREFIX,
@@ -72,11 +73,11 @@ async def _desired(late: LateSpec, memory: Memory) -> Desired | None:
     no_identity = pulumi.Output.from_input("")
     existing = [name for name, member in spec.members.items() if isinstance(member, SshMember)]
     members = [member_input(ssh_target(name, late, no_identity)) for name in existing]
-    recorded = (memory.recorded_input(f"-{name}{export.VACATE}") for name in spec.members)
+    recorded = (memory.recorded_input(f"-{name}{VACATE}") for name in spec.members)
     desired = replace(
         common_input(spec),
         members=[replace(member, revision=file_set) for member in members],
-        founder=next((one["founder"] for one in recorded if one), NO_PREFIX),
+        founder=next((one.founder for one in recorded if one.founder), NO_PREFIX),
         adopt=spec.adopt,
         pause_after=spec.pause_after,
     )

@@ -9,14 +9,14 @@ import pulumi
 
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.operation_input import DesiredInput, UserInput
-from etcd_cluster.components.pki import recorded
 from etcd_cluster.components.pki.certificates import KeyPair, private_key
+from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.rules.accounts import access_warnings
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import ROLLOUT, of_type
 from etcd_cluster.operations.state.accounts import ROOT
 
 Passwords = Mapping[str, pulumi.Output[str]]  # by client
@@ -32,11 +32,12 @@ def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
 
     Authentication can still be on then, and it would lock out any other name.
     """
-    requests = recorded.outputs_by_urn(memory.resources, recorded.REQUEST)
+    requests = of_type(memory.resources, recorded_keys.REQUEST)
     were_root = any(
-        request.get("subject", {}).get("commonName") == ROOT
-        for urn, request in requests.items()
-        if f"::{spec.name}-" in urn and urn.endswith("-credentials-tools-request")
+        request.outputs.get("subject", {}).get("commonName") == ROOT
+        for request in requests
+        if request.name.startswith(f"{spec.name}-")
+        and request.name.endswith("-credentials-tools-request")
     )
     return replace(spec, root_tools=spec.root_tools or were_root)
 
@@ -45,7 +46,7 @@ def print_warnings(spec: ClusterSpec, memory: Memory) -> None:
     """Prints what does not protect as much as the user may think."""
     for warning in access_warnings(spec):
         pulumi.log.warn(warning)
-    if spec.authentication is None and memory.recorded_input(export.ROLLOUT).get("authentication"):
+    if spec.authentication is None and memory.recorded_input(ROLLOUT).authentication:
         pulumi.log.warn(STAYS_ON)
 
 

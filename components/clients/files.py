@@ -11,9 +11,10 @@ from etcd_cluster.components import operation, private_files
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.private_files import WriteGate
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.stack import client_directories, export, recovery_files
+from etcd_cluster.operations.stack import client_directories, recovery_files
 from etcd_cluster.operations.stack.client_directories import ClientFiles, files_stay_note
 from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.stack.recorded import ROLLOUT
 from etcd_cluster.operations.state.client_hosts.texts import CA, KEY, PASSWORD, authority_digests
 from etcd_cluster.version import VERSION
 
@@ -34,14 +35,16 @@ def files_of_all_runs(
 
     `places` are the directories on the hosts of clients.
     """
-    recorded = memory.recorded_input(REMOVAL)
-    _warn_of_removed_hosts(recorded.get("places", ()), places)
+    stdin = memory.command(REMOVAL).stdin
+    nothing = ClientFiles(cluster=folders.cluster, stacks=(), authorities=())
+    recorded = ClientFiles.model_validate_json(stdin) if stdin else nothing
+    _warn_of_removed_hosts(recorded.places, places)
     # Releases before 0.3.0 have recorded the name of the stack only for their other commands.
-    last_name = memory.recorded_input(export.ROLLOUT).get("stack", folders.stack)
-    stacks = {folders.stack, last_name.rpartition("/")[2], *recorded.get("stacks", ())}
+    last_name = memory.recorded_input(ROLLOUT).stack or folders.stack
+    stacks = {folders.stack, last_name.rpartition("/")[2], *recorded.stacks}
 
     def with_authorities(certificate: str) -> ClientFiles:
-        authorities = authority_digests(certificate).union(recorded.get("authorities", ()))
+        authorities = authority_digests(certificate).union(recorded.authorities)
         return ClientFiles(
             cluster=folders.cluster,
             stacks=tuple(sorted(stacks)),

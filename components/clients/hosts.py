@@ -1,8 +1,6 @@
-"""The hosts of clients in the input of operations, and what the last rollout has left there."""
+"""The hosts of clients in the input of operations."""
 
 from collections.abc import Mapping
-from datetime import datetime
-from typing import Any
 
 import pulumi
 
@@ -14,12 +12,10 @@ from etcd_cluster.components.operation_input import (
     ClientInput,
 )
 from etcd_cluster.components.pki.pki import Pki
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.client_directories import ClientFiles
-from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED, client_host_name
+from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
 from etcd_cluster.operations.state.client_hosts.texts import authority_digests
 from etcd_cluster.remote.host import SshTarget
 
@@ -73,14 +69,6 @@ def _host_input(
     return ClientHostInput(name=name, login=login, patience=patience)
 
 
-def client_host_names(spec: ClusterSpec) -> list[str]:
-    """Each host of a client, as operations name it."""
-    clients = spec.clients_with_hosts
-    return [
-        client_host_name(name, host) for name in clients for host in sorted(clients[name].hosts)
-    ]
-
-
 def client_places(spec: ClusterSpec) -> tuple[str, ...]:
     """Each host of a client, with the directory of its files."""
     return tuple(
@@ -88,20 +76,3 @@ def client_places(spec: ClusterSpec) -> tuple[str, ...]:
         for name, client in spec.clients_with_hosts.items()
         for host in sorted(client.hosts)
     )
-
-
-def last_delivered(memory: Memory) -> Mapping[str, Any]:
-    """What the hosts of clients had after the last rollout: a `Delivered` for each."""
-    delivered: Mapping[str, Any] = memory.recorded_output(export.ROLLOUT).get(DELIVERED, {})
-    return delivered
-
-
-def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
-    """For each client, the end of the first certificate that the last rollout did not replace."""
-    delivered = export.parse_delivered(last_delivered(memory))
-    expiries: dict[str, datetime] = {}
-    for name, client in spec.clients_with_hosts.items():
-        hosts = filter(None, (delivered.get(client_host_name(name, host)) for host in client.hosts))
-        if ends := [host.expires for host in hosts if host.is_behind and host.expires]:
-            expiries[name] = min(ends)
-    return expiries

@@ -9,7 +9,7 @@ import pulumi
 
 from etcd_cluster.components import private_files
 from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.outputs import recovery_sheet
+from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack import client_directories, recovery_files
 from etcd_cluster.operations.stack.client_directories import ClientFiles

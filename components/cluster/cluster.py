@@ -1,8 +1,7 @@
 """The running cluster: its members, and every change of them. operations/ makes all decisions."""
 
-import json
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -28,8 +27,7 @@ from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.clusters import STASH
+from etcd_cluster.operations.stack.recorded import BOOTSTRAP, MEMBERSHIP, STASH, RolloutOutput
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import WITH_FORMER
 from etcd_cluster.remote.host import SshTarget
@@ -48,8 +46,8 @@ class RunningCluster(Component):
     left_out: pulumi.Output[list[str]]  # members whose hosts were unreachable
     # Clients of the previous authority, and clients that connected without it. Both are None if
     # this run did not look for them.
-    refused: pulumi.Output[list[str] | None]
-    accepted: pulumi.Output[list[str] | None]
+    refused: pulumi.Output[Sequence[str] | None]
+    accepted: pulumi.Output[Sequence[str] | None]
     applied: pulumi.Output[bool]  # False if the rollout was left out, for example by --target
 
     def __init__(
@@ -69,7 +67,7 @@ class RunningCluster(Component):
         self._cluster_name = spec.name
         self._members = members
         self._memory = memory
-        self._recorded_id = str(memory.recorded(STASH, "-founded").get("output", ""))
+        self._recorded_id = memory.recorded(STASH, "-founded").stashed
         self._departures = hosts.departures
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
         desired = _rollout_input(spec, hosts.common_input, members, pki.rotation, memory)
@@ -136,7 +134,7 @@ class RunningCluster(Component):
         run, members on existing hosts do not leave their join to the rollout.
         """
         at_once = f"{join} --now"
-        recorded = self._memory.recorded(export.LOCAL_COMMAND, f"-{member}{export.MEMBERSHIP}")
+        recorded = self._memory.command(f"-{member}{MEMBERSHIP}").outputs
         if recorded.get("create") in {join, at_once}:
             return str(recorded["create"])
         return at_once if self._departures.leaving else join
@@ -161,7 +159,7 @@ class RunningCluster(Component):
     def _create_bootstrap(self, desired: DesiredInput) -> pulumi.Output[str]:
         """The ID of the new cluster. The stack has it also if the rollout fails at a client."""
         bootstrap = local_command(
-            f"{self._cluster_name}{export.BOOTSTRAP}",
+            f"{self._cluster_name}{BOOTSTRAP}",
             stdin=replace(desired, declared=None, users=None).as_stdin(),
             create=command_line("converge", "--bootstrap"),
             # An update would lose its output.
@@ -169,8 +167,8 @@ class RunningCluster(Component):
                 depends_on=self._memberships, ignore_changes=["stdin", "create", "interpreter"]
             ),
         )
-        output = _stdout(bootstrap, "the bootstrap").apply(json.loads)
-        return output.apply(lambda result: str(result["cluster_id"]))
+        output = _stdout(bootstrap, "the bootstrap").apply(RolloutOutput.parse)
+        return output.apply(lambda result: result.cluster_id)
 
     def _create_rollout(self, desired: DesiredInput) -> None:
         name = self._cluster_name
@@ -181,8 +179,8 @@ class RunningCluster(Component):
         stamps = pulumi.Output.all(*outputs).apply(" ".join)
         # Later stamps are in the environment. So a preview knows the secret input, as a saved plan
         # needs it.
-        first_stamps = self._memory.recorded_input(export.ROLLOUT).get("stamps", stamps)
-        stdin = replace(desired, stamps=first_stamps).as_stdin()
+        first_stamps = self._check.first_stamps
+        stdin = replace(desired, stamps=stamps if first_stamps is None else first_stamps).as_stdin()
         after_memberships = self.child(depends_on=self._memberships)
         self._rollout = rollout = local_command(
             f"{name}-rollout",
@@ -197,12 +195,12 @@ class RunningCluster(Component):
         is_applied = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
         self.applied = pulumi.Output.unsecret(is_applied)
         rollout.stdout.apply(lambda _: self._check.warn_unless_rolled_out())
-        output = _stdout(rollout, "the rollout").apply(json.loads)
-        self.cluster_id = output.apply(lambda result: str(result["cluster_id"]))
-        self.waiting = output.apply(lambda result: _warn_of_pause(name, result.get("waiting", [])))
-        self.left_out = output.apply(lambda result: result.get("left_out", []))
-        self.refused = output.apply(lambda result: result.get("refused"))
-        self.accepted = output.apply(lambda result: result.get("accepted"))
+        output = _stdout(rollout, "the rollout").apply(RolloutOutput.parse)
+        self.cluster_id = output.apply(lambda result: result.cluster_id)
+        self.waiting = output.apply(lambda result: _warn_of_pause(name, list(result.waiting or ())))
+        self.left_out = output.apply(lambda result: list(result.left_out))
+        self.refused = output.apply(lambda result: result.refused)
+        self.accepted = output.apply(lambda result: result.accepted)
 
     def _record_cluster_id(self) -> pulumi.Output[str]:
         """The ID of the cluster. A preview knows it too, unlike the output of the rollout.
@@ -227,7 +225,7 @@ class RunningCluster(Component):
 def _needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:
     """Clients without hosts get their files only after the rollout, which records the ID too."""
     if memory.is_bootstrapped:
-        return bool(memory.recorded_output(export.BOOTSTRAP))
+        return bool(memory.command(BOOTSTRAP).stdout)
     return bool(spec.clients_with_hosts) and not spec.adopt
 
 

@@ -12,17 +12,16 @@ from typing import TYPE_CHECKING, Any
 
 import pulumi
 
-from etcd_cluster.components.clients.hosts import last_delivered
 from etcd_cluster.components.component import gather
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.operation_input import DesiredInput
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.plan.preview.plan_lines import plan_lines, with_first_files
-from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import ROLLOUT, RecordedMember
 from etcd_cluster.operations.state.desired import Desired
 
 if TYPE_CHECKING:
-    from etcd_cluster.components.cluster.probe import ProbeResult
+    from etcd_cluster.components.probe import ProbeResult
 
 # Replaces values that only `pulumi up` knows. It differs from every real value.
 UNKNOWN = "(known when it is made)"
@@ -30,7 +29,7 @@ UNKNOWN = "(known when it is made)"
 MARK = "ETCD_CLUSTER_RUN"
 STAMPS = "ETCD_CLUSTER_STAMPS"
 
-Recorded = Mapping[str, Mapping[str, Any]]  # members on existing hosts, as the last run had them
+Recorded = Mapping[str, RecordedMember]  # members on existing hosts, as the last run had them
 
 
 class ClusterCheck:
@@ -46,12 +45,11 @@ class ClusterCheck:
     ) -> None:
         self._desired = desired
         self._recorded = recorded
-        self._delivered = last_delivered(memory)  # to the hosts of clients
+        self._delivered = memory.rollout.client_hosts
         self._cluster_id = memory.cluster_id
-        self._has_left_out = "left_out" in memory.recorded_output(export.ROLLOUT)
-        rollout = memory.recorded(export.LOCAL_COMMAND, export.ROLLOUT)
-        self._mark = rollout.get("environment", {}).get(MARK)
-        self._first_stamps = memory.recorded_input(export.ROLLOUT).get("stamps")
+        self._has_left_out = bool(memory.rollout.left_out)
+        self._mark = memory.command(ROLLOUT).outputs.get("environment", {}).get(MARK)
+        self.first_stamps = memory.recorded_input(ROLLOUT).stamps
         self._probe = probe
         self._result: asyncio.Future[ProbeResult | None] | None = None
         self._future_hosts: list[str] = []  # all members, if none of their hosts can be checked
@@ -69,7 +67,7 @@ class ClusterCheck:
         if not existing:
             self._future_hosts = sorted(recreated)
             return None
-        from etcd_cluster.components.cluster.probe import probe_hosts  # noqa: PLC0415
+        from etcd_cluster.components.probe import probe_hosts  # noqa: PLC0415
 
         _mark_future_client_hosts(resolved, recreated)
         desired = Desired.model_validate({**resolved, "delivered": self._delivered})
@@ -92,7 +90,7 @@ class ClusterCheck:
             leaves_first, installing_members = values
             cluster_id = known_cluster or self._cluster_id
             if result := await self.result():
-                from etcd_cluster.components.cluster.probe import print_preview  # noqa: PLC0415
+                from etcd_cluster.components.probe import print_preview  # noqa: PLC0415
 
                 print_preview(result, cluster_id, result.joining(leaves_first), installing_members)
             elif self._future_hosts:
@@ -109,7 +107,7 @@ class ClusterCheck:
         if self._result is None or not self._result.done():
             return
         if result := self._result.result():
-            from etcd_cluster.components.cluster.probe import print_warnings  # noqa: PLC0415
+            from etcd_cluster.components.probe import print_warnings  # noqa: PLC0415
 
             print_warnings(result)
 
@@ -125,7 +123,7 @@ class ClusterCheck:
             await stdin.future()
             current_stamps = await stamps.future()  # then the memberships have run
             variables = {MARK: self._mark} if self._mark else {}
-            if current_stamps and self._first_stamps not in {None, current_stamps}:
+            if current_stamps and self.first_stamps not in {None, current_stamps}:
                 variables[STAMPS] = hashlib.sha256(current_stamps.encode()).hexdigest()[:16]
             if await self._must_repair():
                 return unknown_in_preview(variables | {MARK: str(time.time_ns())})
@@ -143,7 +141,7 @@ class ClusterCheck:
         result = await self.result()
         if result is None:
             return False
-        from etcd_cluster.components.cluster.probe import is_repair_needed  # noqa: PLC0415
+        from etcd_cluster.components.probe import is_repair_needed  # noqa: PLC0415
 
         is_back = self._has_left_out and not result.observation.unreachable
         return is_back or is_repair_needed(result)
@@ -180,7 +178,7 @@ async def _resolve_hosts(
         name = member["name"]
         if name in recorded and _has_placeholder([member["host"], member["address"]]):
             # The member is still on its previous machine, and the previous login still works.
-            member.update(host=recorded[name]["host"], address=recorded[name]["address"])
+            member.update(host=recorded[name].host, address=recorded[name].address)
         has_login = not _has_placeholder(member["host"])
         if has_login:
             existing.add(name)

@@ -6,9 +6,9 @@ import pulumi
 
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import member_input
-from etcd_cluster.components.outputs import recovery_sheet
 
 
 def back_up_on_destroy(

@@ -4,19 +4,15 @@ Pulumi gives a command the output of its previous run in the environment, and Li
 command with a variable of 128 KiB. Releases before 0.2.0 did not limit what their commands print.
 """
 
-from collections.abc import Mapping
-from typing import Any
-
 import pulumi
 
-from etcd_cluster.components.stack import stack_state
-from etcd_cluster.operations.stack.export import LOCAL_COMMAND
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
+from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND, Resources, of_type
 
 LIMIT = 120_000  # bytes
 
 
-def transforms(resources: Mapping[str, Any]) -> list[pulumi.ResourceTransform]:
+def transforms(resources: Resources) -> list[pulumi.ResourceTransform]:
     """They give such a command only its previous standard output. Then it records a short one."""
     environments = _short_environments(resources)
 
@@ -33,14 +29,10 @@ def transforms(resources: Mapping[str, Any]) -> list[pulumi.ResourceTransform]:
     return [shorten] if environments else []
 
 
-def _short_environments(resources: Mapping[str, Any]) -> dict[str, dict[str, str]]:
+def _short_environments(resources: Resources) -> dict[str, dict[str, str]]:
     """The environment for each command whose standard error is too long, by its name."""
-    environments = {}
-    for urn, resource in resources.items():
-        if resource["type"] != LOCAL_COMMAND:
-            continue
-        outputs = resource["outputs"]
-        stderr = outputs.get("stderr") or ""
-        if len(stderr.encode()) > LIMIT:
-            environments[stack_state.resource_name(urn)] = {PREVIOUS: outputs["stdout"]}
-    return environments
+    return {
+        command.name: {PREVIOUS: command.stdout}
+        for command in of_type(resources, LOCAL_COMMAND)
+        if len(command.outputs.get("stderr", "").encode()) > LIMIT
+    }

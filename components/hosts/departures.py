@@ -1,6 +1,5 @@
 """Checks the hosts that a run gives up, before any resource changes, also without a preview."""
 
-import json
 from dataclasses import replace
 
 import pulumi
@@ -12,7 +11,6 @@ from etcd_cluster.components.operation_input import (
     preflight_input,
     resolve_member,
 )
-from etcd_cluster.components.stack import stack_state
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.config.late import is_new_machine
@@ -22,6 +20,7 @@ from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.logins import (
     with_configured_logins,
 )
+from etcd_cluster.operations.stack.recorded import MEMBERSHIP, VACATE, RecordedInput
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.member_notes import MemberNotes
 
@@ -76,7 +75,7 @@ class Departures:
         if self._late.is_late(("members", name, AWAITED_ALONE)):
             return False
         identity = await machine_identity(self._late, name, self._memory).future()
-        return bool(identity != recorded["host_identity"])
+        return bool(identity != recorded.host_identity)
 
     async def _successor(self, name: str) -> DesiredMember | None:
         """The member on its new host; None if that host need not exist yet."""
@@ -93,8 +92,7 @@ class Departures:
         """The members on the machines of the last run, with the logins of this one."""
         recorded = {name: export.parse_desired(stdin) for name, stdin in self._inputs.items()}
         for name in self._newcomers:
-            own_input = self._memory.recorded_input(f"-{name}{export.VACATE}")
-            recorded[name] = Desired.model_validate(own_input)
+            recorded[name] = export.parse_desired(self._memory.command(f"-{name}{VACATE}").stdin)
         machines = [recorded[name].target(name) for name in sorted(recorded)]
         members = with_configured_logins(machines, spec, self.replaced)
         common = replace(
@@ -119,10 +117,10 @@ class Departures:
 def _membership_inputs(memory: Memory) -> dict[str, str]:
     """The recorded input of each membership, by member. No bootstrap begins without it."""
     inputs = {}
-    for urn, resource in memory.resources.items():
-        stdin = resource["outputs"].get("stdin")
-        is_membership = export.COMMAND in urn and urn.endswith(export.MEMBERSHIP)
-        if is_membership and stdin and json.loads(stdin)["cluster"] == memory.cluster:
-            name = stack_state.resource_name(urn).removeprefix(f"{memory.cluster}-")
-            inputs[name.removesuffix(export.MEMBERSHIP)] = stdin
+    for resource in memory.resources:
+        if not resource.is_command(MEMBERSHIP):
+            continue
+        if RecordedInput.parse(resource.stdin).cluster == memory.cluster:
+            name = resource.name.removeprefix(f"{memory.cluster}-").removesuffix(MEMBERSHIP)
+            inputs[name] = resource.stdin
     return inputs

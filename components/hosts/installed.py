@@ -14,14 +14,13 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components.operation_input import resolve_member
-from etcd_cluster.components.stack import stack_state
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.preflight.host_checks import login_shell_error
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.stack.export import LOCAL_COMMAND
+from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
 from etcd_cluster.operations.state.desired import DesiredLimits
 from etcd_cluster.operations.state.inventory import Inventory, describe_missing
 from etcd_cluster.remote.host import SshTarget
@@ -250,13 +249,13 @@ def _recorded_commands(memory: Memory, host: SshTarget) -> dict[str, Recorded]:
     writers = {f"{prefix}-{part}" for part in WRITERS}
     own = {*writers, f"{prefix}-preflight"}
     recorded: dict[str, Recorded] = {}
-    for urn, resource in memory.resources.items():
-        name, outputs = stack_state.resource_name(urn), resource["outputs"]
-        if name not in own or not resource["type"].startswith("command:"):
+    for resource in memory.resources:
+        name, outputs = resource.name, resource.outputs
+        if name not in own or not resource.type.startswith("command:"):
             continue
-        is_local = resource["type"] == LOCAL_COMMAND
+        is_local = resource.type == LOCAL_COMMAND
         if is_local and name in writers:
-            request = json.loads(outputs.get("stdin", "{}"))
+            request = json.loads(resource.stdin or "{}")
             work = {"stdin": request.get("shell_input"), "remotePath": request.get("remote_path")}
             outputs = {**outputs, **work, RELAYED: True}
         if name not in recorded or is_local == host.needs_relay:

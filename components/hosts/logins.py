@@ -1,88 +1,83 @@
 """The logins to existing hosts. Each value depends only on the Outputs that it is made of."""
 
 from collections.abc import Callable
-from dataclasses import replace
 
 import pulumi
 from pydantic import SecretStr
 
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.config.client_hosts import ClientHostConfig
-from etcd_cluster.config.logins import Jump, JumpHop, Ssh
+from etcd_cluster.config.routes import Hop, host_route
 from etcd_cluster.config.schema_walk import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.remote.host import SshLogin
 
 ReadHost = Callable[[ClusterSpec], SshMember | ClientHostConfig]
+ReadHop = Callable[[ClusterSpec], Hop]
 
 
 def host_login(
     late: LateSpec, place: Place, declared: ReadHost, *, address: pulumi.Input[str]
 ) -> SshLogin:
     """The login to the host at this place of the configuration."""
-    host, name = declared(late.spec), str(place[-1])
-    host_key = late.value(lambda known: str(declared(known).host_key), (*place, "host_key"))
-    has_own_password = name in late.spec.ssh.sudo_passwords
-    password_keys = ("sudo_passwords", name) if has_own_password else ("sudo_password",)
-    return replace(
-        _hop_login(late, host, address, host_key),
-        jump=_jump_login(late, place, declared),
-        proxy_command=late.spec.ssh.route_of(host).proxy_command,
-        has_own_proxy=bool(host.proxy_command) or None,
-        sudo_password=_secret(late, lambda ssh: ssh.password_of(name, host.user), password_keys),
-        password_name=name if has_own_password else None,
-    )
+
+    def route(spec: ClusterSpec) -> Hop:
+        return host_route(spec.ssh, str(place[-1]), declared(spec), address="")
+
+    jump_place = (*place, "jump") if declared(late.spec).jump else ("ssh", "jump")
+    host_key = late.value(lambda known: route(known).host_key, (*place, "host_key"))
+    return _login(late, route, address, host_key, _jump_login(late, route, [jump_place]))
 
 
-def _jump_login(late: LateSpec, host_place: Place, declared: ReadHost) -> SshLogin | None:
-    host = declared(late.spec)
-    if late.spec.ssh.route_of(host).jump is None:
+def _jump_login(late: LateSpec, behind: ReadHop, places: list[Place]) -> SshLogin | None:
+    """The jump host before this hop. Only the last one can have Outputs, at these places."""
+    if behind(late.spec).jump is None:
         return None
-    place = (*host_place, "jump") if host.jump else ("ssh", "jump")
 
-    def jump(spec: ClusterSpec) -> Jump:
-        configured = spec.ssh.route_of(declared(spec)).jump
-        assert configured is not None  # noqa: S101  no Output decides this
-        return configured
+    def jump(spec: ClusterSpec) -> Hop:
+        hop = behind(spec).jump
+        assert hop is not None  # noqa: S101  no Output decides this
+        return hop
 
-    before = None
-    for hop in jump(late.spec).via:
-        before = replace(_hop_login(late, hop, str(hop.address), hop.host_key), jump=before)
-    address = late.value(lambda known: str(jump(known).address), place)
-    host_key = late.value(lambda known: jump(known).host_key, place)
-    return replace(_hop_login(late, jump(late.spec), address, host_key), jump=before)
+    address = late.value(lambda known: jump(known).address, *places)
+    host_key = late.value(lambda known: jump(known).host_key, *places)
+    return _login(late, jump, address, host_key, _jump_login(late, jump, []))
 
 
-def _hop_login(
+def _login(
     late: LateSpec,
-    hop: SshMember | ClientHostConfig | JumpHop,
+    read: ReadHop,
     address: pulumi.Input[str],
     host_key: pulumi.Input[str],
+    jump: SshLogin | None,
 ) -> SshLogin:
-    keys = ("private_keys", hop.key) if hop.key else ("private_key",)
+    hop = read(late.spec)
     return SshLogin(
         address=address,
         port=hop.port,
         user=hop.user,
         host_key=host_key,
-        private_key=_secret(late, lambda ssh: ssh.key_of(hop.key), keys),
-        key_name=hop.key,
-        identity_file=hop.identity_file or late.spec.ssh.identity_file,
-        agent=late.spec.ssh.agent,
+        private_key=_secret(late, lambda spec: read(spec).private_key, hop.key_place),
+        jump=jump,
+        key_name=hop.key_name,
+        identity_file=hop.identity_file,
+        agent=hop.agent,
         proxy_command=hop.proxy_command,
+        has_own_proxy=hop.has_own_proxy or None,
+        sudo_password=_secret(late, lambda spec: read(spec).sudo_password, hop.password_place),
+        password_name=hop.password_name,
     )
 
 
 def _secret(
-    late: LateSpec, read: Callable[[Ssh], SecretStr | None], keys: Place
+    late: LateSpec, read: Callable[[ClusterSpec], SecretStr | None], place: Place
 ) -> pulumi.Output[str] | None:
-    """The secret at these keys below `ssh`; None if it is not set."""
-    place = ("ssh", *keys)
+    """The secret at this place; None if it is not set."""
 
     def text(spec: ClusterSpec) -> str:
-        secret = read(spec.ssh)
+        secret = read(spec)
         if secret is None:
             raise pulumi.RunError(f"{late.title}: the Output of {key_path(place)} has no value")
         return secret.get_secret_value()
 
-    return None if read(late.spec.ssh) is None else late.value(text, place)
+    return None if read(late.spec) is None else late.value(text, place)

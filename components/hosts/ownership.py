@@ -79,7 +79,7 @@ class Ownership:
         if all([await host.is_known_as_own(desired.token_prefix) for host in self._installations]):
             return OwnershipResult()
         # Slow to import, and most runs do not need them.
-        from etcd_cluster.components.cluster.probe import observe_now  # noqa: PLC0415
+        from etcd_cluster.components.probe import observe_now  # noqa: PLC0415
         from etcd_cluster.operations.plan.planner import refuse_foreign  # noqa: PLC0415
         from etcd_cluster.operations.state.adoption import stages as adoption_stages  # noqa: PLC0415
 

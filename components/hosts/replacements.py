@@ -1,14 +1,12 @@
 """Machines of other resources that a run replaces. Their members can only leave one at a time."""
 
-from collections.abc import Mapping
-from typing import Any
-
 import pulumi
 
 from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity, recorded_member
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.stack.recorded import RecordedMember
 
 ONLY_UPDATED = (
     "If the machines are only updated, and keep their addresses and host keys, "
@@ -16,7 +14,7 @@ ONLY_UPDATED = (
 )
 
 
-def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, Mapping[str, Any]]:
+def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, RecordedMember]:
     """The members that have an existing host since an earlier run, as `vacate` has them."""
     names = [name for name, declared in late.spec.members.items() if declared.kind == "ssh"]
     return {name: member for name in names if (member := recorded_member(name, memory))}
@@ -40,7 +38,7 @@ async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
     for name, member in recorded.items():
         identity = await machine_identity(late, name, memory).future()
         has_unknown_machine |= identity is None
-        if identity != member["host_identity"]:
+        if identity != member.host_identity:
             replaced.add(name)
     is_plugin = pulumi.runtime.get_root_resource() is None
     if is_plugin and (unknown or has_unknown_machine) and len(replaced) > 1:

@@ -1,8 +1,7 @@
 """An existing host: Pulumi creates no machine, and uninstalls etcd when the member leaves."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import replace
-from typing import Any
 
 import pulumi
 
@@ -14,7 +13,7 @@ from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec, SshMember
-from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import MEMBERSHIP, VACATE, RecordedMember
 from etcd_cluster.remote.host import SshTarget
 
 LOGIN_KEYS = ("address", "ssh_address", "host_key")
@@ -41,7 +40,7 @@ class ExistingHost(Component):
         rebuild = first_rebuild(member, spec, memory)
         data_identity = pulumi.Output.concat(target.identity, f" {rebuild}" if rebuild else "")
         uninstall = local_command(
-            f"{spec.name}-{member}{export.VACATE}",
+            f"{spec.name}-{member}{VACATE}",
             stdin=desired.as_stdin(),
             delete=command_line("vacate", member),
             triggers=[target.identity],
@@ -103,8 +102,8 @@ def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Outp
             return declared.machine
         at_address = f"{declared.machine} at {declared.address}"
         is_late = late.is_late(("members", member, "address"))
-        has_moved = is_late and recorded["address"] != str(declared.address)
-        if has_moved or recorded["host_identity"] == at_address:
+        has_moved = is_late and recorded.address != str(declared.address)
+        if has_moved or recorded.host_identity == at_address:
             return at_address
         return declared.machine
 
@@ -117,20 +116,18 @@ def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
     It stays in its trigger, behind the machine. So Pulumi lets no member leave for another number:
     the plan does that.
     """
-    triggers = memory.recorded(export.LOCAL_COMMAND, f"-{member}{export.MEMBERSHIP}").get(
-        "triggers"
-    )
+    triggers = memory.command(f"-{member}{MEMBERSHIP}").outputs.get("triggers")
     recorded = recorded_member(member, memory)
     if not triggers or not recorded:
         return spec.members[member].rebuild
-    number = triggers[0].removeprefix(recorded["host_identity"]).strip()
+    number = triggers[0].removeprefix(recorded.host_identity).strip()
     return int(number) if number.isdecimal() else 0
 
 
-def recorded_member(member: str, memory: Memory) -> Mapping[str, Any]:
-    """The member as `vacate` has it since an earlier run; empty if it has no existing host."""
-    desired = memory.recorded_input(f"-{member}{export.VACATE}")
-    return next(iter(desired.get("members", ())), {})
+def recorded_member(member: str, memory: Memory) -> RecordedMember | None:
+    """The member as `vacate` has it since an earlier run; None if it has no existing host."""
+    desired = memory.recorded_input(f"-{member}{VACATE}")
+    return next(iter(desired.members), None)
 
 
 def _declared(spec: ClusterSpec, member: str) -> SshMember:

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.components import texts as outputs
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.members.timers import settings_file
-from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd import paths

@@ -7,11 +7,11 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.components import texts as outputs
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
-from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.components.outputs.monitoring import prometheus_outputs
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.applied import applied_output
@@ -19,7 +19,6 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.environments import history
-from etcd_cluster.operations.stack.clusters import FROM_ARGUMENTS
 
 
 @dataclass(frozen=True)
@@ -59,7 +58,7 @@ class ClusterParts:
 
     def with_memory(self, spec: ClusterSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
         """The outputs of the component in the state, which are `Memory.last` of the next run."""
-        origin = {FROM_ARGUMENTS: True} if spec.from_arguments else {}
+        origin = {"from_arguments": True} if spec.from_arguments else {}
         return {
             "name": memory.cluster,
             "cluster_id": self.running.cluster_id,

@@ -3,8 +3,8 @@
 import sys
 from pathlib import Path
 
-from etcd_cluster.components.outputs import texts as outputs
-from etcd_cluster.components.stack.stack_state import own_name
+from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.operations.invocation import PROGRAM

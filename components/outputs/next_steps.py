@@ -30,7 +30,7 @@ def print_after_first_run(
     spec: ClusterSpec, memory: Memory, cluster_id: pulumi.Output[str]
 ) -> None:
     """Prints them when the cluster is healthy, if no earlier run has ended."""
-    if "cluster_id" in memory.last or pulumi.runtime.is_dry_run():
+    if memory.last.cluster_id or pulumi.runtime.is_dry_run():
         return
     text = "\n".join(next_steps(spec))
     cluster_id.apply(lambda _: pulumi.log.info(text))

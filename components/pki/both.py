@@ -11,11 +11,10 @@ from datetime import UTC, datetime
 
 import pulumi
 
-from etcd_cluster.components.outputs import texts as outputs
-from etcd_cluster.components.pki import recorded
-from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.stack.clusters import STASH
+from etcd_cluster.operations.stack.recorded import STASH, of_type
 from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
 
 
@@ -37,9 +36,9 @@ def _recorded_names(memory: Memory, other: str) -> Iterator[tuple[re.Match[str],
     """The name and the text of each certificate that `other` has signed for another cluster."""
     ending = purpose("(?P<client>.+)", re.escape(other))
     pattern = rf"(?P<cluster>.+)-client-authority-g(?P<generation>\d+)-{ending}"
-    for urn, values in recorded.outputs_by_urn(memory.resources, recorded.CERTIFICATE).items():
-        if name := re.fullmatch(pattern, stack_state.resource_name(urn)):
-            yield name, values["certPem"]
+    for certificate in of_type(memory.resources, recorded_keys.CERTIFICATE):
+        if name := re.fullmatch(pattern, certificate.name):
+            yield name, certificate.outputs["certPem"]
 
 
 def has_guests(memory: Memory) -> bool:
@@ -51,7 +50,7 @@ def recorded_signatures(memory: Memory, client: str, other: str) -> list[CrossSi
     """Those that the state has for this client, and the previous ones that a run has noted."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 
-    noted = memory.recorded(STASH, f"-{purpose(client, other)}").get("input") or ()
+    noted = memory.recorded(STASH, f"-{purpose(client, other)}").outputs.get("input") or ()
     signatures = {
         CrossSignature(
             generation=int(one["generation"]), signer=int(one["signer"]), expires=one["expires"]

@@ -11,7 +11,7 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.clients import lasting_clients
 from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import ROLLOUT
 from etcd_cluster.operations.state.desired import Desired
 
 
@@ -30,8 +30,8 @@ def _last_desired(memory: Memory) -> Desired:
 
     Unlike `pulumi stack export`, the engine can read it with a typed passphrase.
     """
-    if desired := memory.recorded_input(export.ROLLOUT):
-        return Desired.model_validate(desired)
+    if stdin := memory.command(ROLLOUT).stdin:
+        return Desired.model_validate_json(stdin)
     raise OperationError("the state of the stack has no rollout")
 
 

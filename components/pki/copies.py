@@ -3,17 +3,16 @@
 from collections.abc import Mapping
 from datetime import datetime
 from functools import partial
-from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.clients.hosts import expiries_behind
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.stack.recorded import LastRun
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.client_copies import (
     COPIES_OUTPUT,
@@ -22,6 +21,7 @@ from etcd_cluster.operations.state.client_copies import (
     copies_in_use,
     old_copies_warning,
 )
+from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
 
 
 def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[ExpiryByClient]:
@@ -35,13 +35,24 @@ def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[
     return in_use.apply(_first_expiry)
 
 
+def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
+    """For each client, the end of the first certificate that the last rollout did not replace."""
+    delivered = memory.rollout.client_hosts
+    expiries: dict[str, datetime] = {}
+    for name, client in spec.clients_with_hosts.items():
+        hosts = filter(None, (delivered.get(client_host_name(name, host)) for host in client.hosts))
+        if ends := [host.expires for host in hosts if host.is_behind and host.expires]:
+            expiries[name] = min(ends)
+    return expiries
+
+
 def _first_expiry(in_use: Mapping[str, ExpiryByGeneration]) -> ExpiryByClient:
     return {client: min(ends.values()) for client, ends in in_use.items()}
 
 
 def in_use_after_run(
     spec: ClusterSpec,
-    last: Mapping[str, Any],
+    last: LastRun,
     phase: Rotation,
     current: Mapping[str, str | None],
     *,
@@ -82,11 +93,11 @@ def _as_texts(ends: ExpiryByGeneration) -> dict[str, str]:
     return {str(generation): end.isoformat() for generation, end in ends.items()}
 
 
-def _in_use_before(last: Mapping[str, Any], client: str) -> ExpiryByGeneration:
-    if ends := last.get(COPIES_OUTPUT, {}).get(client):
+def _in_use_before(last: LastRun, client: str) -> ExpiryByGeneration:
+    if ends := last.client_copies.get(client):
         return {int(generation): datetime.fromisoformat(end) for generation, end in ends.items()}
     # Stacks of earlier versions have recorded only the certificate of their last run.
-    end = last.get("certificates", {}).get(f"client-{client}")
+    end = last.certificates.get(f"client-{client}")
     if not end:
         return {}
     generation = rotation.completed_phase(last).trust("client").signs

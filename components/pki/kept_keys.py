@@ -5,20 +5,20 @@ this: the certificates for the previous keys stay valid for as long as members t
 that signed them.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
-from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.outputs import texts as outputs
-from etcd_cluster.components.pki import recorded
+from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.engine import stack_state
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import key_name
-from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import Resources, of_type
 from etcd_cluster.operations.state.authorities import Rotation
 
 # An output of the component Pki: the keys themselves may be replaced or renamed in this run.
@@ -32,7 +32,7 @@ def warn_of_kept_keys(memory: Memory, rotation: Rotation) -> dict[str, list[str]
     generations = [generation for generation in rotation.trust("client").trusted if generation > 1]
     if not generations:
         return {}
-    noted_owners = memory.recorded(recorded.PKI, "-pki").get(OUTPUT) or {}
+    noted_owners = memory.recorded(recorded_keys.PKI, "-pki").outputs.get(OUTPUT) or {}
     kept = {}
     for generation in generations:
         owners = noted_owners.get(str(generation)) or _kept_owners(memory, generation)
@@ -48,46 +48,46 @@ def _kept_owners(memory: Memory, generation: int) -> list[str]:
     if not keys:
         return []
     try:
-        exported = export.export_stack(stack_state.own_name(), secrets=False)
+        exported = export.read_resources(stack_state.own_name(), secrets=False)
     except OperationError as error:
         pulumi.log.warn(
             f"it was not checked whether generation {generation} has replaced all keys: {error}"
         )
         return []
     authority_key = key_name(f"{cluster}-client-authority-g{generation}")
-    names = map(stack_state.resource_name, older_keys(keys, authority_key, exported))
+    names = [key.name for key in older_keys(keys, authority_key, exported)]
     return sorted(name.removeprefix(f"{cluster}-").removesuffix("-key") for name in names)
 
 
-def keys_to_check(resources: recorded.Resources, authority: str) -> list[str]:
+def keys_to_check(resources: Resources, authority: str) -> list[str]:
     """The URNs of keys with a certificate of this authority, and no generation in their names."""
     public_keys = {
-        urn: outputs_of_key["publicKeyPem"]
-        for urn, outputs_of_key in recorded.outputs_by_urn(resources, recorded.KEY).items()
-        if "etcd:pki:Leaf$" in urn and urn.endswith("-key")
+        key.urn: key.outputs["publicKeyPem"]
+        for key in of_type(resources, recorded_keys.KEY)
+        if "etcd:pki:Leaf$" in key.urn and key.name.endswith("-key")
     }
     if not public_keys:
         return []
     # Slow to import.
     from cryptography.hazmat.primitives.serialization import load_pem_public_key  # noqa: PLC0415
 
-    certificates = recorded.certificates_signed_by(resources, authority)
+    certificates = recorded_keys.certificates_signed_by(resources, authority)
     signed = [certificate.public_key() for certificate in certificates]
     return [urn for urn, pem in public_keys.items() if load_pem_public_key(pem.encode()) in signed]
 
 
-def older_keys(keys: Iterable[str], authority_key: str, exported: Mapping[str, Any]) -> list[str]:
+def older_keys(urns: Collection[str], authority_key: str, exported: Resources) -> Resources:
     """Those of the keys that are from an earlier run than the key with the name `authority_key`."""
-    created = {
-        resource["urn"]: datetime.fromisoformat(resource["created"])
-        for resource in exported["deployment"]["resources"]
-        if resource.get("created") and not resource.get("delete")
-    }
-    authority = next((urn for urn in created if urn.endswith(f"::{authority_key}")), None)
+    keys = [resource for resource in exported if resource.created and not resource.delete]
+    authority = next((key for key in keys if key.name == authority_key), None)
     if authority is None:
         return []
-    start_of_run = created[authority] - SAME_RUN
-    return [urn for urn in keys if urn in created and created[urn] < start_of_run]
+    start_of_run = datetime.fromisoformat(authority.created) - SAME_RUN
+    return [
+        key
+        for key in keys
+        if key.urn in urns and datetime.fromisoformat(key.created) < start_of_run
+    ]
 
 
 def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation) -> str:

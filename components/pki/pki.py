@@ -9,8 +9,8 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.components import texts as outputs
 from etcd_cluster.components.component import Component
-from etcd_cluster.components.outputs import texts as outputs
 from etcd_cluster.components.pki import both, company, kept_keys
 from etcd_cluster.components.pki.authority import Authority, authority_name
 from etcd_cluster.components.pki.certificates import (

@@ -1,54 +1,36 @@
-"""The phase of this run in a rotation of the authorities, and the last completed phase."""
+"""The phase of this run in a rotation of the authorities."""
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.clients.hosts import client_host_names
-from etcd_cluster.components.cluster.cluster import RunningCluster
-from etcd_cluster.components.outputs import texts as outputs
+from etcd_cluster.components import texts as outputs
 from etcd_cluster.components.pki import both, company
 from etcd_cluster.components.pki.authority import authority_name
-from etcd_cluster.components.pki.recorded import (
+from etcd_cluster.components.private_files import cluster_folders
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_keys import (
     AUTHORITY,
     PKI,
     certificates_signed_by,
-    outputs_by_urn,
 )
-from etcd_cluster.components.private_files import cluster_folders
-from etcd_cluster.components.stack import stack_state
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.quantities import format_duration
-from etcd_cluster.operations.environments.history import OUTPUT as HISTORY
 from etcd_cluster.operations.plan.rotation.phases import (
     describe_phase,
     last_valid_phase,
     next_phase,
 )
+from etcd_cluster.operations.stack.recorded import LastRun, of_type
 from etcd_cluster.operations.state.authorities import PLANES, Rotation, RotationPhases
+from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
 
-OUTPUT = "authorities"
 KEY = "certificates.authority.generation"
 REMOVE_REVOKE_FORMER = (
     "remove certificates.authority.revoke_former after this run. Otherwise, "
     "the next replacement of the authorities refuses all clients until they have their new files"
 )
-
-
-@dataclass(frozen=True, kw_only=True)
-class RolloutResult:
-    """The resolved attributes of `RunningCluster` that decide whether a phase is complete."""
-
-    applied: bool = True
-    waiting: Sequence[str] = ()
-    left_out: Sequence[str] = ()
-    refused: Sequence[str] | None = None
-    accepted: Sequence[str] | None = None
 
 
 def rotation_phases(spec: ClusterSpec, memory: Memory) -> RotationPhases:
@@ -59,7 +41,7 @@ def rotation_phases(spec: ClusterSpec, memory: Memory) -> RotationPhases:
 def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
     authority = spec.certificates.authority
     folder = authority.company_folder
-    if not (memory.last.get("cluster_id") or memory.last.get(HISTORY)):
+    if not (memory.last.cluster_id or memory.last.healthy_since):
         _refuse_loss_of_authorities(authority.generation, memory)
         return Rotation(generation=authority.generation)  # a new cluster
     before = _last_phase(spec, memory)
@@ -88,7 +70,7 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
     if not memory.is_bootstrapped:
         return
     prefix = f"{memory.cluster}-client-authority-g"
-    names = map(stack_state.resource_name, outputs_by_urn(memory.resources, AUTHORITY))
+    names = [authority.name for authority in of_type(memory.resources, AUTHORITY)]
     recorded = [int(name.removeprefix(prefix)) for name in names if name.startswith(prefix)]
     if recorded and generation != min(recorded):
         raise pulumi.RunError(
@@ -125,9 +107,9 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_gues
         pulumi.log.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
 
 
-def completed_phase(last: Mapping[str, Any]) -> Rotation:
+def completed_phase(last: LastRun) -> Rotation:
     """The last completed phase. Stacks that never rotated their authorities have no record."""
-    return Rotation.model_validate(last.get(OUTPUT) or {})
+    return Rotation.model_validate(last.authorities)
 
 
 def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
@@ -140,10 +122,9 @@ def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
         if _has_signed(memory, completed.generation):
             return copy_with(completed, phase="sign")
         return completed
-    for urn, outputs_of_pki in outputs_by_urn(memory.resources, PKI).items():
-        if stack_state.resource_name(urn) == f"{memory.cluster}-pki":
-            begun = Rotation.model_validate(outputs_of_pki.get("renewal") or {})
-            return last_valid_phase(completed, begun)
+    if (pki := memory.recorded(PKI, "-pki")).urn:
+        begun = Rotation.model_validate(pki.outputs.get("renewal") or {})
+        return last_valid_phase(completed, begun)
     return completed
 
 
@@ -161,7 +142,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
         return False
     if last.accepted is None:
         reason = "an earlier version of this program made the last check, at only one member"
-    elif unchecked := [name for name in client_host_names(spec) if name not in last.accepted]:
+    elif unchecked := [name for name in _client_host_names(spec) if name not in last.accepted]:
         reason = f"these hosts of clients are new since the last check: {', '.join(unchecked)}"
     elif pulumi.runtime.is_dry_run() and not spec.probe:
         reason = ""
@@ -174,38 +155,9 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
     return bool(reason)
 
 
-def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Rotation:
-    """The last completed phase after this run; RunError if the run must not end."""
-    if rollout.left_out and now.phase == "done" and last.phase != "done":
-        # At the end of the run, Pulumi would delete the previous authorities.
-        raise pulumi.RunError(
-            f"the rotation of the authorities cannot end without {', '.join(rollout.left_out)}. "
-            "Run 'pulumi up' again when every host answers, or is replaced"
-        )
-    if not rollout.applied or rollout.waiting or rollout.left_out:
-        return last  # the rollout was left out, or has not reached all members
-    if now.phase == "check" and rollout.refused is None:
-        return last  # the rollout has not looked for clients
-    refused = tuple(rollout.refused or ())
-    accepted = None if rollout.accepted is None else tuple(rollout.accepted)
-    return copy_with(now, refused=refused, accepted=accepted)
-
-
-def record_phase(memory: Memory, phases: RotationPhases, cluster: RunningCluster) -> None:
-    """Records the last completed phase, unless the cluster has never rotated its authorities."""
-    before, now = phases.completed, phases.now
-    if now == before == Rotation():
-        return
-
-    def output_after(values: dict[str, Any]) -> dict[str, Any]:
-        phase = phase_after_run(before, now, RolloutResult(**values))
-        return phase.model_dump(mode="json")
-
-    rollout = pulumi.Output.all(
-        applied=cluster.applied,
-        waiting=cluster.waiting,
-        left_out=cluster.left_out,
-        refused=cluster.refused,
-        accepted=cluster.accepted,
-    )
-    memory.outputs[OUTPUT] = rollout.apply(output_after)
+def _client_host_names(spec: ClusterSpec) -> list[str]:
+    """Each host of a client, as operations name it."""
+    clients = spec.clients_with_hosts
+    return [
+        client_host_name(name, host) for name in clients for host in sorted(clients[name].hosts)
+    ]

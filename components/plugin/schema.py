@@ -19,7 +19,7 @@ from etcd_cluster.config.late import may_be_late
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import bare_type, is_model, keys_of, kind_of, variants
-from etcd_cluster.operations.stack.export import COMPONENT
+from etcd_cluster.operations.stack.recorded import COMPONENT
 from etcd_cluster.version import VERSION
 
 Schema = dict[str, Any]

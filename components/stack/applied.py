@@ -13,7 +13,7 @@ def applied_output(
     """The output of the component; none if its keys are arguments, which no command can read."""
     if spec.from_arguments or spec.by_name:
         return {}
-    record, previous = configuration_record(spec), str(memory.last.get(APPLIED, ""))
+    record, previous = configuration_record(spec), memory.last.applied_configuration
     return {
         APPLIED: pulumi.Output.secret(is_applied.apply(lambda yes: record if yes else previous))
     }

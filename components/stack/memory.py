@@ -3,16 +3,27 @@
 Its memory is in the outputs of its component. Releases before 0.3.0 had it in those of the stack.
 """
 
-import json
-from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.stack import stack_state
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.clusters import STACK_SENTINEL, STASH
+from etcd_cluster.components.engine import stack_state
+from etcd_cluster.operations.stack.clusters import STACK_SENTINEL
+from etcd_cluster.operations.stack.recorded import (
+    COMPONENT,
+    LOCAL_COMMAND,
+    STASH,
+    LastRun,
+    RecordedInput,
+    RecordedResource,
+    Resources,
+    RolloutOutput,
+    find_resource,
+    of_type,
+    rollout_output,
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -23,45 +34,36 @@ class Memory:
     # The one cluster of a stack that `EtcdCluster` has created. Its resources were directly below
     # the stack, and its files and commands do not have its name.
     is_stack_cluster: bool
-    last: Mapping[str, Any]  # the outputs of the last run that ended; empty if there was none
-    resources: Mapping[str, Any]  # of the whole stack, as `recorded_resources` returns them
-    outputs: dict[str, pulumi.Input[Any]] = field(default_factory=dict)  # for the next run
+    last: LastRun  # empty if no run has ended
+    resources: Resources  # of the whole stack
+    outputs: dict[str, pulumi.Input[Any]] = field(default_factory=dict)  # `last` of the next run
 
-    def recorded(self, kind: str, suffix: str) -> Mapping[str, Any]:
-        """The outputs of the resource `<cluster><suffix>` of this type; empty if there is none."""
-        return recorded_outputs(self.resources, kind, f"{self.cluster}{suffix}")
+    def recorded(self, kind: str, suffix: str) -> RecordedResource:
+        """The resource `<cluster><suffix>` of this type; an empty one if there is none."""
+        return find_resource(self.resources, kind, f"{self.cluster}{suffix}")
 
-    def recorded_input(self, suffix: str) -> Mapping[str, Any]:
+    def command(self, suffix: str) -> RecordedResource:
+        """The same for a local command."""
+        return self.recorded(LOCAL_COMMAND, suffix)
+
+    def recorded_input(self, suffix: str) -> RecordedInput:
         """The desired state with which this command last ran; empty if it never did."""
-        stdin = self.recorded(export.LOCAL_COMMAND, suffix).get("stdin")
-        desired: Mapping[str, Any] = json.loads(stdin) if stdin else {}
-        return desired
+        return RecordedInput.parse(self.command(suffix).stdin)
 
-    def recorded_output(self, suffix: str) -> Mapping[str, Any]:
-        """What this command has last printed; empty if it never ran."""
-        stdout = self.recorded(export.LOCAL_COMMAND, suffix).get("stdout")
-        output: Mapping[str, Any] = json.loads(stdout) if stdout else {}
-        return output
+    @cached_property
+    def rollout(self) -> RolloutOutput:
+        """What the last rollout has printed, also in a run that did not end."""
+        return rollout_output(self.resources, self.cluster)
 
     @property
     def cluster_id(self) -> str:
-        """The ID of the cluster, also from a run that did not end; empty if there is none."""
-        output = self.recorded_output(export.ROLLOUT) or self.recorded_output(export.BOOTSTRAP)
-        return str((output or self.last).get("cluster_id", ""))
+        """The ID of the cluster; empty if there is none."""
+        return self.rollout.cluster_id or self.last.cluster_id
 
     @property
     def is_bootstrapped(self) -> bool:
         """Whether the stack has a cluster."""
         return bool(self.cluster_id)
-
-
-def recorded_outputs(resources: Mapping[str, Any], kind: str, name: str) -> Mapping[str, Any]:
-    """The outputs of the resource with this type and name; empty if there is none."""
-    for urn, resource in resources.items():
-        if resource["type"] == kind and stack_state.resource_name(urn) == name:
-            outputs: Mapping[str, Any] = resource["outputs"]
-            return outputs
-    return {}
 
 
 def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memory:
@@ -75,7 +77,7 @@ def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memor
     is_stack_cluster = not own_name and (wants_stack or stack_name == cluster)
     _refuse_other_name(cluster, stack_name if is_stack_cluster else own_name)
     last = _component_outputs(resources, cluster)
-    if not last and is_stack_cluster:
+    if last == LastRun() and is_stack_cluster:
         last = stack_state.last_outputs(pulumi.get_stack())
     return Memory(
         cluster=cluster, is_stack_cluster=is_stack_cluster, last=last, resources=resources
@@ -87,16 +89,13 @@ def sentinel_name(resource_name: str, *, is_stack_cluster: bool) -> str:
     return STACK_SENTINEL if is_stack_cluster else f"{resource_name}-{STACK_SENTINEL}"
 
 
-def _stashed_name(resources: Mapping[str, Any], sentinel: str) -> str:
-    return str(recorded_outputs(resources, STASH, sentinel).get("output", ""))
+def _stashed_name(resources: Resources, sentinel: str) -> str:
+    return find_resource(resources, STASH, sentinel).stashed
 
 
-def _component_outputs(resources: Mapping[str, Any], cluster: str) -> Mapping[str, Any]:
-    for resource in resources.values():
-        outputs: Mapping[str, Any] = resource["outputs"]
-        if resource["type"] == export.COMPONENT and outputs.get("name") == cluster:
-            return outputs
-    return {}
+def _component_outputs(resources: Resources, cluster: str) -> LastRun:
+    runs = (LastRun.parse(component.outputs) for component in of_type(resources, COMPONENT))
+    return next((run for run in runs if run.name == cluster), LastRun())
 
 
 def _refuse_other_name(cluster: str, recorded: str) -> None:

@@ -1,6 +1,5 @@
 """Keeps the clusters of one stack apart: each has its own name and its own hosts."""
 
-import json
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
@@ -9,12 +8,11 @@ from weakref import WeakKeyDictionary
 import pulumi
 
 from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.stack import stack_state
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec, SshMember
-from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import RecordedInput
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.subject import advice_for
 
@@ -87,13 +85,12 @@ def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
 
 def _recorded_uses(memory: Memory) -> Iterator[HostUse]:
     """The existing hosts from which Pulumi has not uninstalled etcd yet."""
-    for urn, resource in memory.resources.items():
-        if export.EXISTING_HOST in urn and stack_state.resource_name(urn).endswith(export.VACATE):
-            desired = json.loads(resource["outputs"]["stdin"])
-            [member] = desired["members"]
-            host_key = member["host"]["host_key"]
+    for resource in memory.resources:
+        if resource.is_vacate:
+            desired = RecordedInput.parse(resource.stdin)
+            [member] = desired.members
             yield HostUse(
-                cluster=desired["cluster"], member=member["name"], key="host_key", value=host_key
+                cluster=desired.cluster, member=member.name, key="host_key", value=member.host_key
             )
 
 

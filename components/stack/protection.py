@@ -12,7 +12,7 @@ Resources = list[pulumi.Input[pulumi.Resource]]
 
 def record_version(memory: Memory) -> None:
     """Records the version of this program; RunError if a later version has changed the cluster."""
-    if refusal := version.version_refusal(pulumi.get_stack(), memory.last):
+    if refusal := version.version_refusal(pulumi.get_stack(), memory.last.etcd_cluster_version):
         raise pulumi.RunError(str(refusal))
     memory.outputs[version.OUTPUT] = VERSION
 

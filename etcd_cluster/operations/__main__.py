@@ -18,7 +18,7 @@ from etcd_cluster.operations.commands.shared.imports import without_garbage_coll
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal, read_selected_stack
 from etcd_cluster.operations.detach import detach
 from etcd_cluster.operations.errors import OperationError, RefusalError, StoppedError
-from etcd_cluster.operations.invocation import PROGRAM
+from etcd_cluster.operations.invocation import PROGRAM, TYPED_COMMAND, typed_command
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack.pulumi_run import current_run
 
@@ -29,6 +29,7 @@ def main() -> int:
     """The exit code."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     sys.excepthook = _print_traceback
+    TYPED_COMMAND.set(lambda: current_run().typed_command)
     arguments = sys.argv[1:]
     try:
         command, options = _read_command_line(arguments)
@@ -37,7 +38,7 @@ def main() -> int:
         return _run_and_print(command, options)
     except KeyboardInterrupt:
         name = arguments[0] if arguments else PROGRAM
-        _print_ending(f"{name} was interrupted. Run the command again to continue")
+        _print_ending(f"{name} was interrupted. Run {typed_command()} again to continue")
         return StoppedError.exit_code
     finally:
         _flush_output()
@@ -86,7 +87,7 @@ def _print_error(error: OperationError, options: CommandOptions) -> None:
 
 
 def _print_ending(text: str) -> None:
-    print_progress(current_run().with_own_command(text), last=True)
+    print_progress(text, last=True)
 
 
 def _print_result(text: str) -> None:

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.sentences import problem_with_fix
 
 if TYPE_CHECKING:  # slow to import
@@ -62,7 +63,13 @@ class UnreachableError(OperationError):
     """A host is unreachable, or its connection broke."""
 
     def __init__(
-        self, name: str, reason: str, *, refused: bool = False, exists: bool = False
+        self,
+        name: str,
+        reason: str,
+        *,
+        refused: bool = False,
+        exists: bool = False,
+        has_other_host_key: bool = False,
     ) -> None:
         problem = "no access to the host" if refused else "the host is unreachable"
         super().__init__(f"{name}: {problem}: {reason}")
@@ -70,6 +77,7 @@ class UnreachableError(OperationError):
         self.reason = reason
         self.refused = refused  # the host answers, but rejects the login or sudo
         self.exists = refused or exists  # so it still has what is installed on it
+        self.has_other_host_key = has_other_host_key
 
 
 class NotHealthyError(OperationError):
@@ -90,7 +98,7 @@ class ChangedError(NotHealthyError):
     """The cluster changed after the step was planned: a new observation leads to another plan."""
 
     def __init__(self, cause: str) -> None:
-        super().__init__(f"{cause}; run the command again")
+        super().__init__(f"{cause}; run {typed_command()} again")
         self.cause = cause
 
 
@@ -104,15 +112,14 @@ class ScriptError(OperationError):
     def __init__(
         self, name: str, script: str, code: int, stderr: str, fault: "Fault | None" = None
     ) -> None:
-        super().__init__(
-            f"{name}: {script} failed on the host (exit code {code}): {stderr or 'no error output'}"
-        )
+        failed = f"{name}: {script} failed on the host (exit code {code})"
+        super().__init__(f"{failed}: {stderr or 'no error output'}")
         self.name = name
         self.code = code
         self.stderr = stderr
         self.fault = fault
         if fault and (fix := fault.fix(name)):  # the text keeps the advice of the sentence
-            self.problem = self.problem.replace(f". {fault.advice}", "")
+            self.problem = f"{failed}: {fault.problem}"
             self.fix = fix
 
     @property

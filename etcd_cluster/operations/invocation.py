@@ -1,6 +1,6 @@
 """How a person starts this program. Messages use it to name a command, or a page of the manual."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextvars import ContextVar
 
 from etcd_cluster.config.stack_names import typed_name
@@ -11,6 +11,14 @@ CLUSTER_OPTION = "--cluster"
 # The value of --cluster in advice, so that no function that words advice has to pass it on.
 # A command sets it when it has read its input, and a Pulumi program for each check of a cluster.
 SUBJECT = ContextVar("subject", default="")
+# What a person has typed. Nobody has typed a command that Pulumi starts, so nobody can run that one
+# again. It is a function because the answer takes time, and most runs print no advice.
+TYPED_COMMAND: ContextVar[Callable[[], str]] = ContextVar("typed", default=lambda: "the command")
+
+
+def typed_command() -> str:
+    """The words between "run" and "again"."""
+    return TYPED_COMMAND.get()()
 
 
 def with_cluster_option(arguments: Sequence[str]) -> tuple[str, ...]:

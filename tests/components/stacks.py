@@ -8,6 +8,7 @@ import pulumi
 
 from etcd_cluster.components.private_files import WriteGate
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.operations.stack.recorded import LastRun, engine_resources
 
 RELEASE = {"version": "3.6.16", "url": "https://example.org/etcd-v3.6.16-linux-amd64.tar.gz", "sha256": "ab" * 32}
 
@@ -58,9 +59,10 @@ def rollout_gate(*, has_cluster: bool, is_refused: bool) -> WriteGate:
     return WriteGate(has_cluster=has_cluster, cluster_id=cluster_id)
 
 
-def memory(**fields: Any) -> Memory:
-    """The memory of the cluster `c`."""
-    return Memory(**{"cluster": "c", "is_stack_cluster": True, "last": {}, "resources": {}} | fields)
+def memory(last=None, resources=None, **fields: Any) -> Memory:
+    """The memory of the cluster `c`, from what the engine returns."""
+    records = {"last": LastRun.parse(last or {}), "resources": engine_resources(resources or {})}
+    return Memory(**{"cluster": "c", "is_stack_cluster": True} | records | fields)
 
 
 def own_program(folder: Path, *lines: str) -> Path:

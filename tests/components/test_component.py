@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.operations.stack.export import COMPONENT
+from etcd_cluster.operations.stack.recorded import COMPONENT
 from tests.components.recorded import released, released_by_arguments
 from tests.components.stacks import RELEASE, S3, existing, host_key, own_program
 from tests.program import OUTPUTS, PUBLIC_KEY, Program, run

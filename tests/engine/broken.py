@@ -10,7 +10,8 @@ from typing import Any
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack.clusters import choose_cluster
-from etcd_cluster.operations.stack.export import require_desired, stack_resources
+from etcd_cluster.operations.stack.export import require_desired
+from etcd_cluster.operations.stack.recorded import exported_resources
 from etcd_cluster.operations.state.desired import Desired
 from tests.engine.conftest import Machines
 from tests.engine.stack import Stack, start_program, wait_for_end
@@ -45,7 +46,7 @@ class Breakable:
 
     def desired(self, *, step: float) -> DesiredState:
         """The desired state that the stack recorded, with `step` as limits.step in seconds."""
-        cluster = choose_cluster(self.stack.name, stack_resources(self.exported()), "")
+        cluster = choose_cluster(self.stack.name, exported_resources(self.exported()), "")
         state = copy_with(require_desired(self.stack.name, cluster), known_cluster="")
         return _with_keys(state, self.machines.key) | {"limits": {"step": step}}
 

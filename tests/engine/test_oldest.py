@@ -1,12 +1,11 @@
 """The program with the oldest Python packages that pyproject.toml allows. All other tests have the newest."""
 
-import subprocess
-import sys
 from pathlib import Path
 
 from tests.engine.conftest import Machines
 from tests.engine.project import copy_checkout
 from tests.engine.stack import PROJECT, Stack
+from tests.oldest import oldest_environment
 
 
 def test_the_oldest_packages_create_and_change_a_cluster_and_the_newest_go_on(
@@ -14,10 +13,7 @@ def test_the_oldest_packages_create_and_change_a_cluster_and_the_newest_go_on(
 ) -> None:
     stack.program = clone = copy_checkout(tmp_path / "oldest")
     (clone / ".cache").symlink_to(PROJECT / ".cache")
-    uv = [sys.executable, "-m", "uv", "--quiet"]
-    install = ["pip", "install", "--python", ".venv", "--require-hashes", "-r", "tests/requirements-oldest.txt"]
-    for arguments in (["venv", "--seed", "--python", sys.executable, ".venv"], install):
-        subprocess.run([*uv, *arguments], cwd=clone, check=True)
+    oldest_environment(clone)
     stack.up()
     stack.set_key("settings.heartbeat_interval", "150ms")
     stack.planned_up()

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.components.stack.stack_state import UNKNOWN
+from etcd_cluster.components.engine.stack_state import UNKNOWN
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import plan
 from tests.engine.stack import PROJECT, SECONDS, Stack

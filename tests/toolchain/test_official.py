@@ -46,7 +46,7 @@ LONG_OUTPUT = """
     import pulumi
     from pulumi_command import local
     from etcd_cluster.components.engine import long_output
-    from etcd_cluster.components.stack import stack_state
+    from etcd_cluster.components.engine import stack_state
     transforms = long_output.transforms(stack_state.recorded_resources()) if {recovers} else []
     parent = pulumi.ComponentResource("a:b:C", "parent", opts=pulumi.ResourceOptions(transforms=transforms))
     it = local.Command("it", create={command!r}, logging=local.Logging.NONE, add_previous_output_in_env=True,

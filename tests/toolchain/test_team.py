@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import exported_resources
 from etcd_cluster.operations.stack.renamed import with_current_stack
 from etcd_cluster.operations.state.desired import Desired
 from tests.toolchain.stack import CHECKOUT, PROJECT, Stack
@@ -55,7 +56,8 @@ def test_a_recorded_input_finds_its_renamed_stack(stack: Stack, monkeypatch: pyt
         monkeypatch.setenv(name, value)
     assert with_current_stack(recorded) == recorded
     stack.run("stack", "rename", "new")
-    assert export.recorded_desired(stack.resources()["c-rollout"]).stack == "organization/test/new"
+    [rollout] = exported_resources({"deployment": {"resources": [stack.resources()["c-rollout"]]}})
+    assert export.recorded_desired(rollout).stack == "organization/test/new"
     assert with_current_stack(recorded).stack == "organization/test/new"
     stack.run("stack", "init", "test")
     stack.up()

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 import pulumi
 import pulumi_tls as tls
 
-from etcd_cluster.components.pki.recorded import KEY
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_keys import KEY
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -33,7 +33,7 @@ def is_from_earlier_release(member: str, memory: Memory) -> bool:
     Another seed replaces the VM. Even a new image cannot bring other host keys: the first member
     would join with the new keys of all VMs, while the other VMs still have their previous ones.
     """
-    return memory.recorded(KEY, f"-{member}-host-key").get("algorithm") == "ED25519"
+    return memory.recorded(KEY, f"-{member}-host-key").outputs.get("algorithm") == "ED25519"
 
 
 def create_ecdsa_key(name: str, opts: pulumi.ResourceOptions) -> tls.PrivateKey:

@@ -202,13 +202,15 @@ class Machine(Component):
         if self.is_from_earlier_release:
             return replace(interface, naming=cloud_init.Naming.NONE)
         renamed = replace(interface, naming=cloud_init.Naming.RENAME)
-        description = memory.recorded(DOMAIN, f"-{self.member}-domain").get("description", "")
+        description = memory.recorded(DOMAIN, f"-{self.member}-domain").outputs.get(
+            "description", ""
+        )
         is_renamed = description.endswith(self._instance_id_with(renamed))
         return renamed if is_renamed and self._keeps_root_volume(memory) else interface
 
     def _keeps_root_volume(self, memory: Memory) -> bool:
         assert self.spec.image is not None  # noqa: S101  VMs without an image are refused
-        root = memory.recorded(VOLUME, f"-{self.member}-root")
+        root = memory.recorded(VOLUME, f"-{self.member}-root").outputs
         return bool(
             root.get("name", "").endswith(f"-{self.member}-{self._root_kind}")
             and self.spec.image.checksum[:SHORT] in root.get("baseVolumeId", "")

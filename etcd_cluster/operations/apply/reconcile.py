@@ -1,6 +1,5 @@
 """Observes the cluster, plans, does the first step, and repeats this until the plan is empty."""
 
-import json
 from collections.abc import Callable
 from itertools import count
 
@@ -20,6 +19,7 @@ from etcd_cluster.operations.errors import (
     ScriptError,
     UnreachableError,
 )
+from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
@@ -44,9 +44,10 @@ from etcd_cluster.operations.plan.unreachable import left_out_warning
 from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
+from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.client_hosts.endpoints import missing_name_warnings
-from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED, delivered_hosts
+from etcd_cluster.operations.state.client_hosts.hosts import delivered_hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Command, way
 from etcd_cluster.operations.state.observed import Observation
@@ -58,10 +59,6 @@ SURPRISE_PAUSE = 2.0  # seconds until the next observation after such a change
 STEPS_PER_MEMBER = 10
 STEPS_PER_CLIENT = 4
 SPARE_STEPS = 8
-ENDLESS = (
-    "the plan is not empty after more steps than a change needs. "
-    "Run the command again, and report this bug."
-)
 
 Planner = Callable[[Observation, Desired], Plan | Refusal]
 
@@ -73,8 +70,8 @@ async def converge(
     planner: Planner = plan,
     *,
     is_new: bool = False,
-) -> str:
-    """Changes the cluster to the desired state, and returns its IDs as JSON.
+) -> RolloutOutput:
+    """Changes the cluster to the desired state.
 
     An OperationError has the reason if the cluster cannot be changed. If the cluster `is_new`, no
     client has used it.
@@ -105,22 +102,23 @@ async def converge(
     pauses = [step for step in planner(seen, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
     print_progress(_final_message(seen, desired, paused))
-    return outcome_json(seen, desired, paused)
+    return rollout_result(seen, desired, paused)
 
 
-def outcome_json(seen: Observation, desired: Desired, paused: tuple[str, ...] = ()) -> str:
+def rollout_result(
+    seen: Observation, desired: Desired, paused: tuple[str, ...] = ()
+) -> RolloutOutput:
     """The IDs of the cluster and its members, and the members that wait for `pause_after`."""
     [cluster_id] = {identity.cluster_id for identity in seen.identities.values()}
     members = {name: identity.member_id for name, identity in seen.identities.items()}
     members |= {one.name: one.id for one in seen.member_list if one.name in seen.why_unreachable}
-    outcome: dict[str, object] = {"cluster_id": cluster_id, "members": members, "waiting": paused}
-    if seen.unreachable:
-        outcome["left_out"] = sorted(seen.why_unreachable)
-    if delivered := delivered_hosts(seen.client_hosts, desired):
-        outcome[DELIVERED] = {
-            name: host.model_dump(mode="json") for name, host in delivered.items()
-        }
-    return json.dumps(outcome, sort_keys=True)
+    return RolloutOutput(
+        cluster_id=cluster_id,
+        members=members,
+        waiting=paused,
+        left_out=sorted(seen.why_unreachable),
+        client_hosts=delivered_hosts(seen.client_hosts, desired),
+    )
 
 
 def _final_message(seen: Observation, desired: Desired, paused: tuple[str, ...]) -> str:
@@ -244,7 +242,10 @@ async def _do_steps(
             _announce_surprise(error)
             # Never repeat a step without a new observation: it may be done.
             seen = await _observe_after_pause(desired, hosts)
-    raise NotHealthyError(f"{desired.cluster}: {ENDLESS}")
+    raise NotHealthyError(
+        f"{desired.cluster}: the plan is not empty after more steps than a change needs. "
+        f"Run {typed_command()} again, and report this bug."
+    )
 
 
 async def _with_users(

@@ -19,7 +19,6 @@ from etcd_cluster.operations.commands.shared.histories import OTHER_STACK_HELP, 
 from etcd_cluster.operations.commands.shared.other_stacks import read_counterpart, read_own_cluster
 from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.environments.history import (
-    OUTPUT,
     running_values,
 )
 from etcd_cluster.operations.environments.profiles import effective_values
@@ -80,15 +79,15 @@ def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
 
 def _read_values(stack: str, cluster: RecordedCluster) -> Mapping[str, str]:
     """What the cluster runs. If that was not recorded, its configuration."""
-    outputs = cluster.memory
-    if OUTPUT in outputs or is_outputs_file(stack) or cluster.is_in_program:
+    last = cluster.memory
+    if last.healthy_since is not None or is_outputs_file(stack) or cluster.is_in_program:
         return running_values(required_history(stack, cluster))
     print_progress(f"{stack} has not recorded what it runs, so its configuration is compared")
     try:
         spec = parse(read_without_secrets(stack), stack=stack)
     except InvalidConfigError as error:
         raise OperationError(str(error)) from None
-    return comparable_values(replace(spec, profile=spec.profile or default_profile(outputs)))
+    return comparable_values(replace(spec, profile=spec.profile or default_profile(last)))
 
 
 COMMAND = Subcommand(

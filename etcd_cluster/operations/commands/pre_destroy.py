@@ -52,7 +52,7 @@ class PreDestroyOptions(CommandOptions):
 
 def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     """Checks this installation, then removes the keys of the cluster from this machine."""
-    if refusal := version.version_refusal(options.name, {version.OUTPUT: options.recorded_by}):
+    if refusal := version.version_refusal(options.name, options.recorded_by):
         raise refusal
     _import_later_commands()
     files = _read_input()

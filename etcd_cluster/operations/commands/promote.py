@@ -36,7 +36,6 @@ from etcd_cluster.operations.commands.shared.other_stacks import read_counterpar
 from etcd_cluster.operations.environments import config_changes, gate
 from etcd_cluster.operations.environments.edit import NotEditableError, edit_yaml
 from etcd_cluster.operations.environments.history import (
-    OUTPUT,
     History,
     running_values,
 )
@@ -253,7 +252,7 @@ def _reasons_to_wait(
     stack: str, own: RecordedCluster, promotion: Promotion, source_history: History
 ) -> list[str]:
     """The changes that `pulumi preview` will refuse, and until when."""
-    history = whole_history(stack, own.name, own.memory.get(OUTPUT) or {})
+    history = whole_history(stack, own.name, own.memory.healthy_since or {})
     if not history:
         return []
     values = config_changes.promoted_values(running_values(source_history), promotion.exceptions)

@@ -5,11 +5,12 @@ They are an output of its stack.
 
 from collections.abc import Mapping
 from datetime import UTC, datetime
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from etcd_cluster.config.stack_names import is_outputs_file
 from etcd_cluster.operations.environments.values import DEFAULT
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack.recorded import LastRun
 
 History = Mapping[str, Mapping[str, str]]  # key -> time -> the value since then
 
@@ -26,9 +27,9 @@ class Period(NamedTuple):
     end: datetime | None  # None: the cluster still runs it
 
 
-def history_from_outputs(stack: str, outputs: Mapping[str, Any]) -> History:
+def history_from_outputs(stack: str, last: LastRun) -> History:
     """The history in the outputs of this stack or file; OperationError if there is none."""
-    history: History = outputs.get(OUTPUT) or {}
+    history = last.healthy_since
     if history and _is_valid(history):
         return history
     if is_outputs_file(stack):
@@ -37,7 +38,7 @@ def history_from_outputs(stack: str, outputs: Mapping[str, Any]) -> History:
             f"export the attribute {OUTPUT} under this name if its program uses Cluster, "
             "run 'pulumi up' for its stack, then write the file again"
         )
-    if outputs.get("cluster_id"):
+    if last.cluster_id:
         raise OperationError(
             f"{stack} does not have the output {OUTPUT}, "
             "because an earlier version of this program changed it last; "

@@ -5,16 +5,18 @@ value. So its history is the same for the 5s of the profile `kubernetes` and for
 The state of the stack shows which it is: the command that installs a member has its etcd.yml.
 """
 
-from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any
 
 from etcd_cluster.config.profile import KUBERNETES
 from etcd_cluster.operations.environments.history import History, running_values, timestamp
 from etcd_cluster.operations.environments.profiles import profile_value
 from etcd_cluster.operations.environments.values import PROFILE
-
-Resource = Mapping[str, Any]  # as `pulumi stack export` prints it
+from etcd_cluster.operations.stack.recorded import (
+    ROLLOUT,
+    RecordedResource,
+    Resources,
+    RolloutOutput,
+)
 
 # No configuration has this value, so no change counts as run during its time.
 UNKNOWN = "not recorded"
@@ -33,7 +35,7 @@ def doubtful_keys(history: History) -> list[str]:
     return [key for key in PROFILE_LINES if key not in runs]
 
 
-def completed_history(history: History, resources: Sequence[Resource], now: datetime) -> History:
+def completed_history(history: History, resources: Resources, now: datetime) -> History:
     """The history with the values that the members have instead of those of the profile."""
     installs = [resource for resource in resources if CONFIG_MARK in _text_with_settings(resource)]
     completed = dict(history)
@@ -50,14 +52,14 @@ def completed_history(history: History, resources: Sequence[Resource], now: date
     return completed
 
 
-def _text_with_settings(resource: Resource) -> str:
+def _text_with_settings(resource: RecordedResource) -> str:
     """After a failed first run of a later version, the component of the member has the file."""
-    if shown := (resource.get("inputs") or {}).get("etcd.yml"):
+    if shown := resource.inputs.get("etcd.yml"):
         return f"{CONFIG_MARK}\n{shown}"
-    return str(resource.get("outputs", {}).get("create", ""))
+    return str(resource.outputs.get("create", ""))
 
 
-def _rollout_end(installs: Sequence[Resource], resources: Sequence[Resource]) -> datetime | None:
+def _rollout_end(installs: Resources, resources: Resources) -> datetime | None:
     """When the last rollout ended; None unless it gave all members the files that they have now."""
     rollout = next(filter(_is_complete_rollout, resources), None)
     if rollout is None:
@@ -68,10 +70,12 @@ def _rollout_end(installs: Sequence[Resource], resources: Sequence[Resource]) ->
     return end
 
 
-def _is_complete_rollout(resource: Resource) -> bool:
-    is_complete = '"waiting": []' in str(resource.get("outputs", {}).get("stdout"))
-    return is_complete and "modified" in resource and resource["urn"].endswith("-rollout")
+def _is_complete_rollout(resource: RecordedResource) -> bool:
+    if not (resource.is_command(ROLLOUT) and resource.modified):
+        return False
+    waiting = RolloutOutput.parse(resource.stdout).waiting
+    return waiting is not None and not waiting
 
 
-def _modified_at(resource: Resource) -> datetime:
-    return datetime.fromisoformat(resource["modified"])
+def _modified_at(resource: RecordedResource) -> datetime:
+    return datetime.fromisoformat(resource.modified)

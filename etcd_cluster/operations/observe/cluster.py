@@ -60,9 +60,15 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
 
         return await adoption.with_former_etcd(host, desired, hosts, request_seconds(desired))
     except UnreachableError as error:
-        return Unreachable(name=name, reason=error.reason, refused=error.refused)
+        return Unreachable(
+            name=name,
+            reason=error.reason,
+            refused=error.refused,
+            has_other_host_key=error.has_other_host_key,
+        )
     except ScriptError as error:
-        return Unreachable(name=name, reason=f"the script 'observe' failed: {error.reason}")
+        reason = f"the script 'observe' failed: {error.reason}"
+        return Unreachable(name=name, reason=reason, has_run_script=True)
 
 
 def _has_former_etcd(host: ObservedHost, desired: Desired) -> bool:

@@ -39,7 +39,7 @@ def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
         return _build_host(member, _split_values(printed))
     except (ValueError, KeyError, TypeError, AttributeError, yaml.YAMLError) as error:
         reason = f"the output of 'observe' is not valid: {type(error).__name__}: {error}"
-        return Unreachable(name=member.name, reason=reason)
+        return Unreachable(name=member.name, reason=reason, has_run_script=True)
 
 
 def _split_values(printed: str) -> defaultdict[str, str]:

@@ -31,7 +31,7 @@ def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     """No reachable host has data: bootstraps a new cluster, but only if every host answers."""
     if seen.unreachable:
         fix = _ways_to_reach_all(seen, desired)
-        return refusals.unreachable_before_bootstrap(seen.unreachable_text, fix)
+        return refusals.unreachable_before_bootstrap(seen, fix)
     if foreign := names_of(host for host in seen.hosts if _has_foreign_etcd(host)):
         return refusals.foreign_etcd(foreign)
     names = desired.names
@@ -67,7 +67,7 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
         return (switch, *_start_and_record(seen, names))
     if seen.unreachable and not can_start:
         fix = _ways_to_reach_all(seen, desired)
-        return refusals.unreachable_host(seen.unreachable_text, fix, (), quorum=seen.has_quorum)
+        return refusals.unreachable_host(seen, fix, ())
     return _start_and_record(seen, names)
 
 

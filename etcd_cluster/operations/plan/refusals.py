@@ -30,7 +30,6 @@ from etcd_cluster.operations.state.fixes import (
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
-from etcd_cluster.operations.state.unreachable import hosts_problem
 
 DATA = f"{paths.DATA}/member"
 IDENTITY = str(paths.IDENTITY)
@@ -125,10 +124,10 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
     )
 
 
-def unreachable_before_bootstrap(unreachable_text: str, fix: Fix) -> Refusal:
+def unreachable_before_bootstrap(seen: Observation, fix: Fix) -> Refusal:
     """An unreachable host may hold the data of a cluster."""
     return refusal(
-        f"{hosts_problem(unreachable_text)}: {unreachable_text}. "
+        f"{seen.unreachable_problem}: {seen.unreachable_text}. "
         "A new cluster is bootstrapped only when every host answers, "
         "because an unreachable host may hold data.",
         *fix,
@@ -377,13 +376,11 @@ def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
     )
 
 
-def unreachable_host(
-    unreachable_text: str, fix: Fix, issues: Iterable[HealthIssue], *, quorum: bool
-) -> Refusal:
+def unreachable_host(seen: Observation, fix: Fix, issues: Iterable[HealthIssue]) -> Refusal:
     """A host of an existing cluster is unreachable."""
-    state = "The cluster has quorum" if quorum else "The cluster does not answer"
+    state = "The cluster has quorum" if seen.has_quorum else "The cluster does not answer"
     return refusal(
-        f"{hosts_problem(unreachable_text)}: {unreachable_text}. {state}.", *fix, issues=issues
+        f"{seen.unreachable_problem}: {seen.unreachable_text}. {state}.", *fix, issues=issues
     )
 
 

@@ -59,7 +59,7 @@ def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
         return None
     issues = issues_blocking_quorum(seen, desired)
     fix = ways_while_unreachable(seen, desired, seen.why_unreachable, issues)
-    return refusals.unreachable_host(seen.unreachable_text, fix, issues, quorum=seen.has_quorum)
+    return refusals.unreachable_host(seen, fix, issues)
 
 
 def ways_while_unreachable(

@@ -168,7 +168,9 @@ def _ways_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) ->
     if len(away) < len(names):
         return (repair, *replace)
     reasons = [
-        observed.Unreachable(name=name, reason=visit.unreachable[name].reason) for name in away
+        observed.Unreachable(name=name, reason=host.why, has_other_host_key=host.has_other_host_key)
+        for name, host in visit.unreachable.items()
+        if name in away
     ]
     seen = observed.Observation(hosts=(), unreachable=tuple(reasons))
     return (unreachable.bring_back_way(seen, desired), *replace)

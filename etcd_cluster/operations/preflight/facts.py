@@ -30,14 +30,10 @@ class UnreachableHost(Strict):
 
     why: str
     refuses: bool  # the host answers, but the scripts cannot run as root
+    has_other_host_key: bool = False
     script_failed: bool = False  # the login has worked
     lacks: tuple[str, ...] = ()  # all missing programs, if the script needs one of them
     package_manager: str = ""
-
-    @property
-    def reason(self) -> str:
-        """Why the connection failed, as an observation reports it."""
-        return self.why.removeprefix("the host is unreachable: ")
 
 
 class Facts(Strict):

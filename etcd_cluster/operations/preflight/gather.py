@@ -138,7 +138,9 @@ def _host_with_failed_script(error: ScriptError) -> UnreachableHost:
 
 def _unreachable_host(error: UnreachableError) -> UnreachableHost:
     why = error.reason if error.refused else f"the host is unreachable: {error.reason}"
-    return UnreachableHost(why=why, refuses=error.refused)
+    return UnreachableHost(
+        why=why, refuses=error.refused, has_other_host_key=error.has_other_host_key
+    )
 
 
 async def _clock_offsets(sessions: Mapping[str, _Questions]) -> dict[str, tuple[float, float]]:

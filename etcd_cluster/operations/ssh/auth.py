@@ -10,14 +10,13 @@ from etcd_cluster.operations.ssh.algorithms import algorithm_problem, has_other_
 from etcd_cluster.operations.ssh.attempts import ClosedError
 from etcd_cluster.operations.ssh.identity_file import identity_keys, identity_problem
 from etcd_cluster.operations.ssh.library import asyncssh
-from etcd_cluster.operations.state import observed
 from etcd_cluster.operations.state.desired import SshAccess
 
 RSA_SIGNATURES = ["rsa-sha2-512", "rsa-sha2-256"]  # an ssh-rsa key signs with these
 AGENT = 5.0  # seconds that the SSH agent may take
 
 OTHER_HOST_KEY = (
-    f"{observed.OTHER_HOST_KEY}. "
+    "the host has another SSH host key than expected. "
     "Either the host was reinstalled, or another machine answers in its place, "
     "which may be an attack. "
     "Run `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of the host "

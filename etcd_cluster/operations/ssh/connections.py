@@ -11,6 +11,7 @@ from types import TracebackType
 from typing import Any, Self
 
 from etcd_cluster.operations.errors import OperationError, UnreachableError
+from etcd_cluster.operations.ssh.algorithms import has_other_host_key
 from etcd_cluster.operations.ssh.attempts import Attempts
 from etcd_cluster.operations.ssh.auth import (
     NoAccessError,
@@ -188,6 +189,7 @@ class Connections:
                 failure_reason(error),
                 refused=is_login_refused(error),
                 exists=is_host_present(error),
+                has_other_host_key=has_other_host_key(error),
             ) from None
 
     async def _script_error(

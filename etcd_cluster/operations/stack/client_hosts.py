@@ -35,7 +35,7 @@ def with_removed_client_hosts(desired: Desired, cluster: RecordedCluster) -> Des
     """
     if not desired.delivered:
         return desired
-    commands = sorted(export.desired_state_commands(cluster.resources), key=export.modified_at)
+    commands = export.desired_state_commands(cluster.resources)
     records = [*map(export.recorded_desired, commands), desired]
     clients: dict[str, DesiredClient] = {}
     for client in (client for record in records for client in record.declared):

@@ -5,25 +5,25 @@ component, so all other resources belong to the stack cluster: the one that `Etc
 After a failed first run of a later version, that cluster has resources in both places.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any
 
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.invocation import CLUSTER_OPTION
+from etcd_cluster.operations.stack.recorded import (
+    COMPONENT,
+    ROLLOUT,
+    ROOT,
+    STASH,
+    LastRun,
+    RecordedResource,
+    Resources,
+    of_type,
+)
 from etcd_cluster.operations.state.fixes import Again, way
 from etcd_cluster.operations.state.names import known_spelling
 
-Resource = dict[str, Any]  # as `pulumi stack export` prints it
-
-COMPONENT = "etcd-cluster:index:Cluster"  # the type of `Cluster`
 STACK_SENTINEL = "sentinel"  # the sentinels of other clusters end with -sentinel
-# Parts of URNs. COMMAND includes the parent, because users may have other local commands.
-ROOT = "::pulumi:pulumi:Stack::"
-COMMAND = "etcd:cluster:Cluster$command:local:Command::"
-STASH = "pulumi:index:Stash"
-ROLLOUT = "-rollout"
-FROM_ARGUMENTS = "from_arguments"  # in the memory of a stack cluster that a program describes
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -31,18 +31,18 @@ class RecordedCluster:
     """One cluster in the state of a stack. Without resources, the stack does not have it."""
 
     name: str
-    resources: Sequence[Resource] = ()
-    memory: Mapping[str, Any] = field(default_factory=dict)  # what its last whole run recorded
+    resources: Resources = ()
+    memory: LastRun = field(default_factory=LastRun)
     is_stack_cluster: bool = True
     has_neighbours: bool = False  # its stack has other clusters
 
     @property
     def is_in_program(self) -> bool:
         """Whether its keys are arguments, so that the file of the stack does not describe it."""
-        return not self.is_stack_cluster or bool(self.memory.get(FROM_ARGUMENTS))
+        return not self.is_stack_cluster or self.memory.from_arguments
 
 
-def recorded_clusters(resources: Sequence[Resource]) -> dict[str, RecordedCluster]:
+def recorded_clusters(resources: Resources) -> dict[str, RecordedCluster]:
     """The clusters among the resources of a stack, by their names."""
     by_component = _group_by_component(resources)
     outside = by_component.pop("", [])
@@ -63,18 +63,18 @@ def recorded_clusters(resources: Sequence[Resource]) -> dict[str, RecordedCluste
     }
 
 
-def find_cluster(resources: Sequence[Resource], name: str) -> RecordedCluster:
+def find_cluster(resources: Resources, name: str) -> RecordedCluster:
     """The cluster with exactly this name; one without resources if the stack does not have it."""
     return recorded_clusters(resources).get(name) or RecordedCluster(name=name)
 
 
-def choose_cluster(stack: str, resources: Sequence[Resource], typed: str) -> RecordedCluster:
+def choose_cluster(stack: str, resources: Resources, typed: str) -> RecordedCluster:
     """The cluster that a person has named, or the only one; OperationError if that is not clear."""
     clusters = recorded_clusters(resources)
     return named_cluster(stack, clusters, typed) if clusters else no_cluster(resources, typed)
 
 
-def no_cluster(resources: Sequence[Resource], name: str = "") -> RecordedCluster:
+def no_cluster(resources: Resources, name: str = "") -> RecordedCluster:
     """Stands for the cluster of a stack that has none yet."""
     return RecordedCluster(name=name, resources=resources, memory=_memory(resources))
 
@@ -118,66 +118,51 @@ def counterpart(
     )
 
 
-def _group_by_component(resources: Sequence[Resource]) -> dict[str, list[Resource]]:
+def _group_by_component(resources: Resources) -> dict[str, list[RecordedResource]]:
     """The resources by the URN of their component; by "" those that have none."""
     component_of: dict[str, str] = {}
-    groups: dict[str, list[Resource]] = {}
+    groups: dict[str, list[RecordedResource]] = {}
     for resource in resources:  # Pulumi keeps each parent before its children
-        urn = resource["urn"]
-        is_component = resource.get("type") == COMPONENT
-        component = urn if is_component else component_of.get(resource.get("parent", ""), "")
+        urn = resource.urn
+        is_component = resource.type == COMPONENT
+        component = urn if is_component else component_of.get(resource.parent, "")
         component_of[urn] = component
         groups.setdefault(component, []).append(resource)
     return groups
 
 
-def _stack_cluster_name(
-    outside: Sequence[Resource], by_component: Mapping[str, Sequence[Resource]]
-) -> str:
+def _stack_cluster_name(outside: Resources, by_component: Mapping[str, Resources]) -> str:
     """The name of the stack cluster; empty if the stack has none."""
     for component, parts in by_component.items():
         for sentinel in _sentinels(component, parts):
-            if _resource_name(sentinel) == STACK_SENTINEL:
-                return _stashed(sentinel)
+            if sentinel.name == STACK_SENTINEL:
+                return sentinel.stashed
     for resource in outside:
-        if resource.get("type") == STASH and _resource_name(resource) == STACK_SENTINEL:
-            return _stashed(resource)
+        if resource.type == STASH and resource.name == STACK_SENTINEL:
+            return resource.stashed
     return _name_of_rollout(outside)
 
 
-def _cluster_name(component: str, parts: Sequence[Resource]) -> str:
+def _cluster_name(component: str, parts: Resources) -> str:
     """The name of the component's cluster. The component has it only after a whole run."""
-    names = [_stashed(sentinel) for sentinel in _sentinels(component, parts)]
-    names += [str(_memory(parts).get("name", "")), _name_of_rollout(parts)]
+    names = [sentinel.stashed for sentinel in _sentinels(component, parts)]
+    names += [_memory(parts).name, _name_of_rollout(parts)]
     return next(filter(None, names), "")
 
 
-def _sentinels(component: str, parts: Sequence[Resource]) -> list[Resource]:
+def _sentinels(component: str, parts: Resources) -> list[RecordedResource]:
     own_names = {STACK_SENTINEL, f"{component.rpartition('::')[2]}-{STACK_SENTINEL}"}
-    return [
-        resource
-        for resource in parts
-        if resource.get("type") == STASH and _resource_name(resource) in own_names
-    ]
+    return [stash for stash in of_type(parts, STASH) if stash.name in own_names]
 
 
-def _stashed(stash: Resource) -> str:
-    return str((stash.get("outputs") or {}).get("output", ""))
-
-
-def _name_of_rollout(resources: Sequence[Resource]) -> str:
+def _name_of_rollout(resources: Resources) -> str:
     for resource in resources:
-        if COMMAND in resource["urn"] and resource["urn"].endswith(ROLLOUT):
-            return _resource_name(resource).removesuffix(ROLLOUT)
+        if resource.is_command(ROLLOUT):
+            return resource.name.removesuffix(ROLLOUT)
     return ""
 
 
-def _memory(parts: Sequence[Resource]) -> Mapping[str, Any]:
+def _memory(parts: Resources) -> LastRun:
     """The outputs of the component. Until it has some, a stack cluster has those of the stack."""
-    holders = [resource for resource in parts if resource.get("type") == COMPONENT]
-    holders += [resource for resource in parts if ROOT in resource["urn"]]
-    return next((holder["outputs"] for holder in holders if holder.get("outputs")), {})
-
-
-def _resource_name(resource: Resource) -> str:
-    return str(resource["urn"]).rpartition("::")[2]
+    holders = [*of_type(parts, COMPONENT), *(one for one in parts if ROOT in one.urn)]
+    return LastRun.parse(next((holder.outputs for holder in holders if holder.outputs), {}))

@@ -1,15 +1,12 @@
 """The profile of a stack whose configuration names none. The stack has it among its outputs."""
 
-from collections.abc import Mapping
-from typing import Any
-
 from etcd_cluster.config.profile import KUBERNETES, Profile
-from etcd_cluster.operations.stack import version
+from etcd_cluster.operations.stack.recorded import LastRun
 
 OUTPUT = "etcd_cluster_profile"
 
 
-def default_profile(outputs: Mapping[str, Any]) -> Profile | None:
+def default_profile(last: LastRun) -> Profile | None:
     """The default profile of this stack; None if a version without profiles created its cluster."""
-    is_new = "cluster_id" not in outputs and version.OUTPUT not in outputs
-    return KUBERNETES if is_new else outputs.get(OUTPUT)
+    is_new = not (last.cluster_id or last.etcd_cluster_version)
+    return KUBERNETES if is_new else last.etcd_cluster_profile

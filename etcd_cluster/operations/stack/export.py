@@ -2,7 +2,6 @@
 
 import json
 import re
-from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -11,25 +10,21 @@ from pydantic import ValidationError
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import clusters, version
-from etcd_cluster.operations.stack.clusters import RecordedCluster, Resource
+from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
-from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT
-from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED
-from etcd_cluster.operations.state.desired import Delivered, Desired, DesiredMember
+from etcd_cluster.operations.stack.recorded import (
+    CLIENT_CERTIFICATE,
+    MEMBERSHIP,
+    ROLLOUT,
+    LastRun,
+    RecordedResource,
+    Resources,
+    exported_resources,
+    rollout_output,
+    stack_outputs,
+)
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import UP, way
-
-COMPONENT = clusters.COMPONENT
-LOCAL_COMMAND = "command:local:Command"
-# Parts of URNs
-ROOT = clusters.ROOT
-COMMAND = clusters.COMMAND
-EXISTING_HOST = "etcd:hosts:Existing$command:local:Command::"
-CLIENT_CERTIFICATE = "etcd:pki:Pki$etcd:pki:Leaf$tls:index/locallySignedCert:LocallySignedCert::"
-# The endings of the commands whose input is the whole desired state.
-ROLLOUT = clusters.ROLLOUT
-MEMBERSHIP = "-membership"
-BOOTSTRAP = "-bootstrap"  # it keeps the input of its only run
-VACATE = "-vacate"  # its input has one member, on an existing host
 
 
 def read_desired(stack: str, cluster: str = "") -> Desired:
@@ -42,65 +37,49 @@ def read_desired(stack: str, cluster: str = "") -> Desired:
 
 def read_cluster(stack: str, typed: str, *, secrets: bool = True) -> RecordedCluster:
     """The cluster that a person has named, or the only one; OperationError if that is not clear."""
-    resources = stack_resources(export_stack(stack, secrets=secrets))
+    resources = read_resources(stack, secrets=secrets)
     return _unless_later_version(stack, clusters.choose_cluster(stack, resources, typed))
 
 
 def read_cluster_id(desired: Desired) -> str:
     """The ID that the stack has for this cluster; empty if no run has bootstrapped it."""
-    return _cluster_id(own_cluster(desired, export_stack(desired.stack)).resources)
+    cluster = own_cluster(desired, read_resources(desired.stack))
+    return rollout_output(cluster.resources, cluster.name).cluster_id
 
 
-def own_cluster(desired: Desired, exported: dict[str, Any]) -> RecordedCluster:
-    """What this export has of the cluster of this desired state, which may be nothing yet."""
-    cluster = clusters.find_cluster(stack_resources(exported), desired.cluster)
+def own_cluster(desired: Desired, resources: Resources) -> RecordedCluster:
+    """What the stack has of the cluster of this desired state, which may be nothing yet."""
+    cluster = clusters.find_cluster(resources, desired.cluster)
     return _unless_later_version(desired.stack, cluster)
 
 
 def _unless_later_version(stack: str, cluster: RecordedCluster) -> RecordedCluster:
-    if refusal := version.version_refusal(stack, cluster.memory):
+    if refusal := version.version_refusal(stack, cluster.memory.etcd_cluster_version):
         raise refusal
     return cluster
 
 
-def export_stack(stack: str, *, secrets: bool = True) -> dict[str, Any]:
-    """The output of `pulumi stack export`; OperationError if the stack cannot be read.
+def read_resources(stack: str, *, secrets: bool = True) -> Resources:
+    """All resources of the stack; OperationError if this version cannot read them.
 
     Without `secrets`, it needs no passphrase.
     """
+    resources = exported_resources(export_stack(stack, secrets=secrets))
+    recorded_by = LastRun.parse(stack_outputs(resources)).etcd_cluster_version
+    if refusal := version.version_refusal(stack, recorded_by):
+        raise refusal
+    return resources
+
+
+def export_stack(stack: str, *, secrets: bool) -> dict[str, Any]:
+    """The output of `pulumi stack export`; OperationError if the stack cannot be read."""
     options = ["--show-secrets"] if secrets else []
     process = run_pulumi("stack", "export", *options, stack=stack)
     if process.returncode != 0:
         reason = process.stderr.strip() or process.stdout.strip()
         raise OperationError(f"the stack {stack} cannot be read: {reason}")
     exported: dict[str, Any] = json.loads(process.stdout)
-    if refusal := version.version_refusal(stack, stack_outputs(exported)):
-        raise refusal
     return exported
-
-
-def stack_resources(exported: dict[str, Any]) -> list[Resource]:
-    """All resources in the state of the stack."""
-    return exported.get("deployment", {}).get("resources") or []
-
-
-def modified_at(resource: Resource) -> str:
-    """When the resource was last changed, as text that sorts by time."""
-    return str(resource.get("modified", ""))
-
-
-def stack_outputs(exported: dict[str, Any]) -> dict[str, Any]:
-    """The outputs of the stack itself."""
-    for resource in stack_resources(exported):
-        if ROOT in resource["urn"]:
-            return resource.get("outputs") or {}
-    return {}
-
-
-def resource_ids(exported: dict[str, Any]) -> frozenset[str]:
-    """The IDs of all resources in the state of the stack."""
-    resources = stack_resources(exported)
-    return frozenset(str(resource["id"]) for resource in resources if resource.get("id"))
 
 
 def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
@@ -119,13 +98,14 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     if not commands:
         return None
     # After a run that was interrupted or failed, only some of them have the newest desired state.
-    desired = recorded_desired(max(commands, key=modified_at))
-    certificates = [resource for resource in resources if CLIENT_CERTIFICATE in resource["urn"]]
+    desired = recorded_desired(max(commands, key=lambda command: command.modified))
+    certificates = [resource for resource in resources if CLIENT_CERTIFICATE in resource.urn]
+    rollout = rollout_output(resources, cluster.name)
     return copy_with(
         desired,
-        known_cluster=_cluster_id(resources),
+        known_cluster=rollout.cluster_id,
         departed=departed_members(desired, cluster),
-        delivered=parse_delivered(_command_output(resources, ROLLOUT).get(DELIVERED)),
+        delivered=rollout.client_hosts,
         clients=_client_expiries(desired.cluster, certificates),
         client_copies=_copy_expiries(cluster.memory),
         renew_clients=_renewal_window(certificates),
@@ -137,21 +117,22 @@ def departed_members(desired: Desired, cluster: RecordedCluster) -> tuple[Desire
     # A record with the address of a member is that member under a previous name.
     addresses = {member.address for member in desired.members}
     departed = {}
-    for command in sorted(desired_state_commands(cluster.resources), key=modified_at):
+    for command in desired_state_commands(cluster.resources):
         for member in recorded_desired(command).members:
             if member.name not in desired.names and member.address not in addresses:
                 departed[member.name] = member
     return tuple(departed.values())
 
 
-def desired_state_commands(resources: Sequence[Resource]) -> list[Resource]:
-    """The commands whose input is the whole desired state."""
-    return [resource for resource in resources if _is_command(resource, ROLLOUT, MEMBERSHIP)]
+def desired_state_commands(resources: Resources) -> Resources:
+    """The commands whose input is the whole desired state, the newest one last."""
+    commands = [resource for resource in resources if resource.is_command(ROLLOUT, MEMBERSHIP)]
+    return sorted(commands, key=lambda command: command.modified)
 
 
-def recorded_desired(command: Resource) -> Desired:
+def recorded_desired(command: RecordedResource) -> Desired:
     """The desired state that this command last ran with."""
-    return with_stack_of(parse_desired(_plain_text(command["inputs"]["stdin"])), command["urn"])
+    return with_stack_of(parse_desired(command.stdin), command.urn)
 
 
 def with_stack_of(desired: Desired, urn: str) -> Desired:
@@ -164,38 +145,28 @@ def with_stack_of(desired: Desired, urn: str) -> Desired:
     return copy_with(desired, stack=stack)
 
 
-def _is_command(resource: Resource, *endings: str) -> bool:
-    urn: str = resource["urn"]
-    return COMMAND in urn and urn.endswith(endings)
-
-
-def _copy_expiries(memory: Mapping[str, Any]) -> dict[str, datetime]:
+def _copy_expiries(memory: LastRun) -> dict[str, datetime]:
     """When the first certificate of each client expires that may be in use."""
     expiries = {}
-    for client, ends in memory.get(COPIES_OUTPUT, {}).items():
+    for client, ends in memory.client_copies.items():
         expiries[client] = min(map(datetime.fromisoformat, ends.values()))
     return expiries
 
 
-def _renewal_window(certificates: list[Resource]) -> timedelta:
+def _renewal_window(certificates: Resources) -> timedelta:
     """The time before expiry in which `pulumi up` renews every one of these certificates."""
-    hours = []
-    for certificate in certificates:
-        inputs = certificate.get("inputs") or {}
-        hours.append(inputs.get("earlyRenewalHours", 0))
+    hours = [certificate.inputs.get("earlyRenewalHours", 0) for certificate in certificates]
     return timedelta(hours=min(hours, default=0))
 
 
-def _client_expiries(cluster: str, certificates: list[Resource]) -> dict[str, datetime]:
+def _client_expiries(cluster: str, certificates: Resources) -> dict[str, datetime]:
     """When the certificate of each client expires."""
     expiries = {}
     for certificate in certificates:
-        if certificate.get("delete"):
+        if certificate.delete:
             continue
-        name = certificate["urn"].rpartition("::")[2]
-        client = name.removeprefix(f"{cluster}-client-").removesuffix("-certificate")
-        outputs = certificate.get("outputs") or {}
-        expiries[client] = datetime.fromisoformat(str(outputs.get("validityEndTime")))
+        client = certificate.name.removeprefix(f"{cluster}-client-").removesuffix("-certificate")
+        expiries[client] = datetime.fromisoformat(str(certificate.outputs.get("validityEndTime")))
     return expiries
 
 
@@ -213,31 +184,3 @@ def parse_desired(desired_json: str) -> Desired:
             key = ".".join(map(str, detail["loc"]))
             faults.append(f"{key}: {detail['msg']}" if key else detail["msg"])
         raise InvalidInputError(f"the desired state is not valid: {'; '.join(faults)}") from None
-
-
-def parse_delivered(printed: Mapping[str, object] | None) -> dict[str, Delivered]:
-    """What a rollout has printed of the hosts of clients."""
-    return {name: Delivered.model_validate(host) for name, host in (printed or {}).items()}
-
-
-def _cluster_id(resources: Sequence[Resource]) -> str:
-    """The ID that the rollout has printed, or else the bootstrap; empty if there is none."""
-    output = _command_output(resources, ROLLOUT) or _command_output(resources, BOOTSTRAP)
-    return str(output.get("cluster_id", ""))
-
-
-def _command_output(resources: Sequence[Resource], ending: str) -> dict[str, Any]:
-    commands = [resource for resource in resources if _is_command(resource, ending)]
-    if not commands:
-        return {}
-    try:
-        return dict(json.loads(_plain_text(commands[0]["outputs"]["stdout"])))
-    except (ValueError, KeyError, TypeError):
-        return {}
-
-
-def _plain_text(value: object) -> str:
-    """The text of a value. Pulumi writes a secret as JSON inside an object."""
-    if isinstance(value, dict):
-        return str(json.loads(value["plaintext"]))
-    return str(value)

@@ -7,7 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack.lock import REPAIR_FILE, lock_path
+from etcd_cluster.operations.stack.lock import file_advice, lock_path
 
 
 def read_note(topic: str) -> str:
@@ -23,7 +23,9 @@ def write_note(topic: str, text: str) -> None:
     try:
         path.write_text(text)
     except OSError as error:
-        raise OperationError(f"{path} cannot be written: {error.strerror}. {REPAIR_FILE}") from None
+        raise OperationError(
+            f"{path} cannot be written: {error.strerror}. {file_advice()}"
+        ) from None
 
 
 def delete_note(topic: str) -> None:

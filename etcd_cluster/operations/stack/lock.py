@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.state_home import state_home
 
@@ -30,7 +31,6 @@ PAUSE = 0.05  # seconds between two attempts
 TURN = 1.0  # seconds that other commands of the same run have to take the lock
 # Different reasons to wait for. Without a limit, reasons that always change could block for ever.
 MOST_REASONS = 9
-REPAIR_FILE = "Correct the permissions, or free up space, then run the command again"
 
 T = TypeVar("T")
 
@@ -119,7 +119,8 @@ def _explain_errors(path: Path, stack: str) -> Iterator[None]:
         yield
     except OSError as error:
         raise OperationError(
-            f"{path}, the lock file of {stack}, cannot be written: {error.strerror}. {REPAIR_FILE}"
+            f"{path}, the lock file of {stack}, cannot be written: {error.strerror}. "
+            f"{file_advice()}"
         ) from None
 
 
@@ -147,3 +148,8 @@ def _try_lock(descriptor: int) -> bool:
     except BlockingIOError:
         return False
     return True
+
+
+def file_advice() -> str:
+    """What to do about a file of this program that cannot be written."""
+    return f"Correct the permissions, or free up space, then run {typed_command()} again"

@@ -6,10 +6,12 @@ The schema of the configuration is slow to import, so this module does not impor
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import asdict
 from typing import TYPE_CHECKING
 
 from pydantic import SecretStr
 
+from etcd_cluster.config.routes import Hop, host_route, jump_route
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, SshAccess
 from etcd_cluster.operations.state.subject import is_in_program
@@ -17,7 +19,7 @@ from etcd_cluster.operations.state.subject import is_in_program
 if TYPE_CHECKING:
     from etcd_cluster.config.client_hosts import ClientHostConfig
     from etcd_cluster.config.hosts import SshMember
-    from etcd_cluster.config.logins import Jump, JumpHop, Ssh
+    from etcd_cluster.config.logins import Ssh
     from etcd_cluster.config.spec import ClusterSpec
 
 
@@ -105,7 +107,8 @@ def removed_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess
     if name in ssh.sudo_passwords or (ssh.sudo_password and not recorded.password_name):
         access = copy_with(access, sudo_password=ssh.password_of(name, recorded.user))
     if (ssh.jump or ssh.proxy_command) and not recorded.has_own_proxy:
-        jump = _jump_access(ssh, ssh.jump)
+        route = jump_route(ssh, ssh.jump)
+        jump = _access(route) if route else None
         access = copy_with(access, jump=jump, proxy_command=ssh.proxy_command)
     keys = {None: ssh.private_key} | ssh.private_keys
     return _with_keys(access, keys)
@@ -114,36 +117,9 @@ def removed_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess
 def host_access(
     ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", address: str
 ) -> SshAccess:
-    """The login to a configured host, as components/hosts/logins.py records it."""
-    route = ssh.route_of(host)
-    return copy_with(
-        _hop_access(ssh, host, address, _jump_access(ssh, route.jump)),
-        proxy_command=route.proxy_command,
-        has_own_proxy=bool(host.proxy_command),
-        sudo_password=ssh.password_of(name, host.user),
-        password_name=name if name in ssh.sudo_passwords else None,
-    )
+    """The login to a configured host."""
+    return _access(host_route(ssh, name, host, address))
 
 
-def _jump_access(ssh: "Ssh", jump: "Jump | None") -> SshAccess | None:
-    access = None
-    for hop in jump.hops if jump else ():
-        access = _hop_access(ssh, hop, str(hop.address), access)
-    return access
-
-
-def _hop_access(
-    ssh: "Ssh", hop: "SshMember | ClientHostConfig | JumpHop", address: str, jump: SshAccess | None
-) -> SshAccess:
-    return SshAccess(
-        address=address,
-        port=hop.port,
-        user=hop.user,
-        host_key=str(hop.host_key),
-        private_key=ssh.key_of(hop.key),
-        jump=jump,
-        key_name=hop.key,
-        identity_file=hop.identity_file or ssh.identity_file,
-        agent=ssh.agent,
-        proxy_command=hop.proxy_command,
-    )
+def _access(hop: Hop) -> SshAccess:
+    return SshAccess.model_validate(asdict(hop))

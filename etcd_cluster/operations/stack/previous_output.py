@@ -3,23 +3,23 @@
 import json
 import os
 import time
-from typing import Any
+
+from etcd_cluster.operations.stack.recorded import RolloutOutput
 
 PREVIOUS = "PULUMI_COMMAND_STDOUT"  # pulumi-command sets it for an update
 
 
-def previous_value(key: str) -> Any:  # noqa: ANN401  what the command printed
-    """The value of this key in the previous output; None if there is none."""
-    try:
-        return json.loads(os.environ.get(PREVIOUS, ""))[key]
-    except (ValueError, KeyError, TypeError):
-        return None
+def previous_rollout() -> RolloutOutput:
+    """The previous output of the rollout; an empty one before its first run."""
+    return RolloutOutput.parse(os.environ.get(PREVIOUS, ""))
 
 
 def previous_text(key: str) -> str:
-    """The same value as text; empty if there is none."""
-    value = previous_value(key)
-    return "" if value is None else str(value)
+    """The value of this key in the previous output; empty if there is none."""
+    try:
+        return str(json.loads(os.environ.get(PREVIOUS, ""))[key] or "")
+    except (ValueError, KeyError, TypeError):
+        return ""
 
 
 def join_output(machine: str) -> str:

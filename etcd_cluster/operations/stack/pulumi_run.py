@@ -1,9 +1,15 @@
-"""The run of Pulumi that has started this process. Only the command lines of its parents tell."""
+"""The run of Pulumi that has started this process.
 
+This module has all that commands assume of Pulumi without a promise: the command lines of their
+parents, the port of the engine, and its rows. tests/toolchain/test_assumptions.py checks each.
+"""
+
+import os
 import re
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache
+from itertools import count
 from pathlib import Path
 
 # Starts the commands of the Pulumi program. Its last argument is the address of the engine.
@@ -11,6 +17,8 @@ PLUGIN = "pulumi-resource-command"
 ADDRESS = re.compile(r"[\w.\[\]:-]+:\d+")
 DESTROY = {"destroy", "down", "dn"}
 WITHOUT_TABLE = {"--non-interactive", "--diff", "--json", "-j"}
+SECONDS = 5.0  # for a message to the engine
+_rows = count()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -27,12 +35,46 @@ class PulumiRun:
         """Whether a person sees a row for each resource, and no lines of progress."""
         return self.has_terminal and not self.words & WITHOUT_TABLE
 
-    def with_own_command(self, advice: str) -> str:
-        """Nobody has typed a command that Pulumi starts, so nobody can run that one again."""
+    @property
+    def typed_command(self) -> str:
+        """What a person has typed, as advice names it."""
         if not self.engine:
-            return advice
-        verb = "destroy" if self.words & DESTROY else "up"
-        return re.sub("(?<=[Rr]un )the command(?= again)", f"'pulumi {verb}'", advice)
+            return "the command"
+        return "'pulumi destroy'" if self.words & DESTROY else "'pulumi up'"
+
+    def report(
+        self, message: str, severity: str, urn: str = "", *, ephemeral: bool = False
+    ) -> bool:
+        """Whether Pulumi has got the message, for this resource or for the stack."""
+        if not self.engine:
+            return False
+        # The SDK is slow to import, and such messages are rare.
+        import grpc  # noqa: PLC0415
+        from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc  # noqa: PLC0415
+
+        level = engine_pb2.LogSeverity.Value(severity)
+        request = engine_pb2.LogRequest(
+            severity=level, message=message, urn=urn, ephemeral=ephemeral
+        )
+        try:
+            with grpc.insecure_channel(self.engine, [("grpc.enable_http_proxy", 0)]) as channel:
+                engine_pb2_grpc.EngineStub(channel).Log(request, timeout=SECONDS)
+        except grpc.RpcError:
+            return False
+        return True
+
+    def add_row(self, kind: str, name: str, status: str) -> None:
+        """Pulumi's table has a row for every URN that gets a message, and records nothing of it."""
+        parent = f"etcd:process{os.getpid()}:Step{next(_rows)}"  # a name can come twice
+        urn = f"urn:pulumi:stack::project::{parent}${kind}::{name}"
+        self.report(status, "INFO", urn, ephemeral=True)
+
+
+def resource_urn(stack: str, types_and_name: str) -> str:
+    """The URN of a resource in the stack `organization/project/stack`."""
+    path, _, name = stack.rpartition("/")
+    project = path.rpartition("/")[2]
+    return f"urn:pulumi:{name}::{project}::{types_and_name}"
 
 
 @cache

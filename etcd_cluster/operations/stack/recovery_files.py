@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import BinaryIO
 
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.invocation import typed_command
 
 PAGE = "recovery.md"
 CHECKSUM_BYTES = 32  # a snapshot ends with the SHA-256 of everything before
-DAMAGED = "the snapshot was damaged on its way to this machine. Run the command again"
 
 
 async def save_snapshot(path: Path, parts: AsyncGenerator[bytes]) -> None:
@@ -47,7 +47,9 @@ async def _write_and_verify(file: BinaryIO, parts: AsyncGenerator[bytes]) -> Non
     file.flush()
     os.fsync(file.fileno())
     if digest.digest() != tail:
-        raise OperationError(DAMAGED)
+        raise OperationError(
+            f"the snapshot was damaged on its way to this machine. Run {typed_command()} again"
+        )
 
 
 def save_page(path: Path, text: str) -> None:

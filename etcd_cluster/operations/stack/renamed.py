@@ -53,8 +53,8 @@ def read_stack_names() -> list[str]:
 
 def _operator_key_urn(stack: str, desired: Desired) -> str:
     """Empty if this stack does not have the cluster. Pulumi deletes the key after all commands."""
-    for resource in export.stack_resources(export.export_stack(stack, secrets=False)):
-        fingerprint = (resource.get("outputs") or {}).get("publicKeyFingerprintSha256")
+    for resource in export.read_resources(stack, secrets=False):
+        fingerprint = resource.outputs.get("publicKeyFingerprintSha256")
         if token_prefix(desired.cluster, str(fingerprint)) == desired.token_prefix:
-            return str(resource["urn"])
+            return resource.urn
     return ""

@@ -5,7 +5,7 @@ joined or left, logins may have changed, and a machine may have been deleted.
 """
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from pydantic import SecretStr
 
@@ -23,6 +23,7 @@ from etcd_cluster.operations.stack.logins import (
     with_configured_logins,
     with_recorded_login,
 )
+from etcd_cluster.operations.stack.recorded import Resources
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.member_notes import MemberNotes
 from etcd_cluster.operations.state.subject import is_in_program
@@ -44,10 +45,10 @@ def read_roster(desired: Desired, own: str = "") -> Desired:
 def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNotes]:
     """The same, with the notes about the `own` member."""
     try:
-        exported = export.export_stack(recorded.stack)
-        desired = with_newest_state(recorded, own, exported)
+        resources = export.read_resources(recorded.stack)
+        desired = with_newest_state(recorded, own, resources)
         notes = MemberNotes(
-            vm_deleted=bool(own) and is_vm_deleted(recorded.target(own), exported),
+            vm_deleted=bool(own) and is_vm_deleted(recorded.target(own), resources),
             newcomers=tuple(name for name in desired.names if name not in recorded.names),
         )
     except OperationError as error:
@@ -61,9 +62,9 @@ def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNote
     return with_configuration(desired, own, spec), replace(notes, returning=returning)
 
 
-def with_newest_state(desired: Desired, own: str, exported: dict[str, Any]) -> Desired:
-    """The desired state, updated from the output of `pulumi stack export --show-secrets`."""
-    cluster = export.own_cluster(desired, exported)
+def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desired:
+    """The desired state, updated from the resources of its stack."""
+    cluster = export.own_cluster(desired, resources)
     if own:
         if newest := export.newest_desired(cluster):
             desired = _with_members_of(newest, with_client_hosts_of(newest, desired), own)
@@ -112,11 +113,11 @@ def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
     )
 
 
-def is_vm_deleted(member: DesiredMember, exported: dict[str, Any]) -> bool:
-    """Whether the member had a VM, which this export does not have any more."""
+def is_vm_deleted(member: DesiredMember, resources: Resources) -> bool:
+    """Whether the member had a VM, which the stack does not have any more."""
     if not member.data_volume or not member.host_identity:
         return False
-    ids = export.resource_ids(exported)
+    ids = {resource.id for resource in resources if resource.id}
     return bool(ids) and member.host_identity not in ids
 
 
@@ -132,10 +133,6 @@ def _with_program_logins(
 
 def _members_on_existing_hosts(cluster: RecordedCluster) -> list[DesiredMember]:
     """Each with its login, the newest record last. A run records these before all else."""
-    commands = [
-        resource
-        for resource in cluster.resources
-        if export.EXISTING_HOST in resource["urn"] and resource["urn"].endswith(export.VACATE)
-    ]
-    commands.sort(key=export.modified_at)
+    commands = [resource for resource in cluster.resources if resource.is_vacate]
+    commands.sort(key=lambda command: command.modified)
     return [export.recorded_desired(command).members[0] for command in commands]

@@ -8,6 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.invocation import typed_command
 
 # With these encodings, a byte order mark is a character of the text, so it is written again.
 KEEPING_BOM = {"utf-8-sig": "utf-8", "utf-16": "utf-16-le"}
@@ -23,7 +24,7 @@ def read_text_file(path: Path) -> tuple[str, str]:
         raise OperationError(f"{path} cannot be read: {error.strerror}") from None
     except UnicodeDecodeError:
         raise OperationError(
-            f"{path} is not in UTF-8: save the file in UTF-8, then run the command again"
+            f"{path} is not in UTF-8: save the file in UTF-8, then run {typed_command()} again"
         ) from None
 
 

@@ -1,7 +1,5 @@
 """The version of this program that changed a stack last. The stack has it among its outputs."""
 
-from collections.abc import Mapping
-
 from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
@@ -10,9 +8,8 @@ from etcd_cluster.version import VERSION
 OUTPUT = "etcd_cluster_version"
 
 
-def version_refusal(stack: str, outputs: Mapping[str, object]) -> RefusalError | None:
-    """Why this version may not change the stack, which has these outputs; None if it may."""
-    previous = str(outputs.get(OUTPUT) or "")
+def version_refusal(stack: str, previous: str) -> RefusalError | None:
+    """Why this version may not change the stack, which `previous` has changed; None if it may."""
     if version_numbers(previous) <= version_numbers(VERSION):
         return None
     return RefusalError(

@@ -10,6 +10,7 @@ from string import Formatter
 from typing import NamedTuple
 from urllib.parse import unquote
 
+from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.state.fixes import (
     AFTER_THAT_RUN,
     AGAIN,
@@ -29,7 +30,7 @@ class Sentence(NamedTuple):
     advice: str = ""
 
 
-_AGAIN = "then run the command again"
+_AGAIN = "then run {typed} again"
 _SPACE = "{needed:MiB} in {path}, but only {free:MiB} are free"
 _NO_COPY = "etcd did not start with a copy of the data of {member}"
 _OTHER_SOURCE = "Use another member or a backup"
@@ -40,7 +41,7 @@ _ATTACH = (
 SENTENCES = {
     # Locks
     "host_locked": Sentence("another run changes this host", f"Wait until that run ends, {_AGAIN}"),
-    "lock_lost": Sentence("this run has lost its lock to {run}", "Run the command again"),
+    "lock_lost": Sentence("this run has lost its lock to {run}", "Run {typed} again"),
     "directory_locked": Sentence(
         "another run writes to {path}", "Wait until it ends, then try again"
     ),
@@ -145,15 +146,13 @@ SENTENCES = {
     "no_space_for_upload": Sentence(f"a restore needs {_SPACE}", f"Free up space, {_AGAIN}"),
     "upload_damaged": Sentence(
         "{path} did not arrive on this host as it was sent: its checksum is wrong",
-        "Run the command again",
+        "Run {typed} again",
     ),
     "other_restore": Sentence(
         "another restore has begun on this host",
         "Run the command of that restore again: it continues",
     ),
-    "other_snapshot": Sentence(
-        "{path} is not the snapshot of this restore", "Run the command again"
-    ),
+    "other_snapshot": Sentence("{path} is not the snapshot of this restore", "Run {typed} again"),
     "no_space_for_restore": Sentence(
         f"the restored data need {_SPACE}",
         f"Free up space, for example delete archived data ({{path}}/left-*), {_AGAIN}",
@@ -221,13 +220,17 @@ class Fault:
                 fix = (way(AGAIN),)
         return fix
 
+    @property
+    def problem(self) -> str:
+        """What is wrong."""
+        return self._with_values(SENTENCES[self.kind].problem)
+
     def __str__(self) -> str:
         """The problem, then the advice."""
-        problem = self._with_values(SENTENCES[self.kind].problem)
-        return f"{problem}. {self.advice}" if self.advice else problem
+        return f"{self.problem}. {self.advice}" if self.advice else self.problem
 
     def _with_values(self, text: str) -> str:
-        return _ValueFormatter().format(text, **self.values)
+        return _ValueFormatter().format(text, typed=typed_command(), **self.values)
 
 
 def reported_fault(stderr: str) -> Fault | None:

@@ -9,7 +9,7 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
 
-from etcd_cluster.operations.invocation import command_line, with_cluster_option
+from etcd_cluster.operations.invocation import command_line, typed_command, with_cluster_option
 from etcd_cluster.operations.sentences import join_sentences
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 
@@ -32,7 +32,7 @@ class Again(Record):
 
     def __str__(self) -> str:
         """The action in words."""
-        text = "run the command again"
+        text = f"run {typed_command()} again"
         removed = [option for option in self.remove if option not in self.add]
         if removed:
             text += f" without {' '.join(removed)}"

@@ -32,7 +32,7 @@ from etcd_cluster.operations.state.observed import (
     Observation,
     ObservedHost,
 )
-from etcd_cluster.operations.state.unreachable import host_problem, unreachable_fix
+from etcd_cluster.operations.state.unreachable import unreachable_fix
 
 
 class HealthIssue(Record):
@@ -105,7 +105,7 @@ def unreachable_issue(seen: Observation, desired: Desired, target: DesiredMember
     host = next((host for host in seen.unreachable if host.name == target.name), None)
     if host is None:
         return HealthIssue(member=target.name, words="the host was not checked")
-    problem = "no access to the host" if host.refused else host_problem(host.reason)
+    problem = "no access to the host" if host.refused else host.problem
     return HealthIssue(
         member=target.name,
         words=f"{problem}: {host.reason}",

@@ -20,7 +20,6 @@ from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 
 NOT_YET_VALID = "certificate is not yet valid"  # text of openssl
-OTHER_HOST_KEY = "the host has another SSH host key than expected"  # the beginning of the reason
 
 
 def _is_none(value: object) -> bool:
@@ -261,11 +260,14 @@ class Unreachable(Record):
     refused: bool = False  # the host answers, but refuses the login
     # A quick look has ended before the limits of this host. With more time, it may answer.
     slow: bool = Field(default=False, exclude_if=not_)
+    has_run_script: bool = Field(default=False, exclude=True)  # it has failed, or its output is bad
+    # The host answers with another key than the pinned one: it may be reinstalled.
+    has_other_host_key: bool = Field(default=False, exclude=True)
 
     @property
-    def has_other_host_key(self) -> bool:
-        """Whether the host answers with another key than the pinned one: it may be reinstalled."""
-        return self.reason.startswith(OTHER_HOST_KEY)
+    def problem(self) -> str:
+        """What is wrong with the host."""
+        return "the host cannot be checked" if self.has_run_script else "the host is unreachable"
 
 
 class BrokenLink(Record):
@@ -323,9 +325,20 @@ class Observation(Record):
         """The unreachable hosts and their reasons, in one line."""
         return "; ".join(f"{name}: {reason}" for name, reason in self.why_unreachable.items())
 
+    @property
+    def unreachable_problem(self) -> str:
+        """What is wrong with these hosts."""
+        has_run_script = any(host.has_run_script for host in self.unreachable)
+        return "these hosts cannot be checked" if has_run_script else "these hosts are unreachable"
+
+    def unreachable_host(self, name: str) -> Unreachable:
+        """Why the host of this member was not read."""
+        unchecked = Unreachable(name=name, reason="not checked")
+        return next((host for host in self.unreachable if host.name == name), unchecked)
+
     def has_other_host_key(self, name: str) -> bool:
         """Whether the host of this member is unreachable because it has another SSH host key."""
-        return any(host.name == name and host.has_other_host_key for host in self.unreachable)
+        return self.unreachable_host(name).has_other_host_key
 
     @cached_property
     def statuses(self) -> dict[str, EndpointStatus]:

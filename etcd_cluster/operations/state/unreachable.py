@@ -1,6 +1,5 @@
 """What to do about hosts that do not answer. Pure."""
 
-import re
 from collections.abc import Collection
 
 from etcd_cluster.etcd.copies import copy_with
@@ -21,8 +20,6 @@ from etcd_cluster.operations.state.fixes import (
 )
 from etcd_cluster.operations.state.observed import Observation
 
-# Reasons of hosts on which a script has run.
-HAS_ANSWERED = re.compile(r"the (script|output of) '|(its files|on this host) cannot be read")
 # For a cluster whose keys are arguments in a program.
 RECORD_LOGIN = way(
     UP_WITHOUT_PREVIEW,
@@ -30,20 +27,6 @@ RECORD_LOGIN = way(
     when="the program has a newer login than the last run had",
     note="Without quorum, Pulumi records the login and then refuses to go on.",
 )
-
-
-def host_problem(reason: str) -> str:
-    """What is wrong with a host that was not read for this reason."""
-    return (
-        "the host cannot be checked" if HAS_ANSWERED.search(reason) else "the host is unreachable"
-    )
-
-
-def hosts_problem(reasons: str) -> str:
-    """The same for several hosts."""
-    return (
-        f"these hosts {'cannot be checked' if HAS_ANSWERED.search(reasons) else 'are unreachable'}"
-    )
 
 
 def unreachable_fix(

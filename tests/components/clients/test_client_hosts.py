@@ -6,12 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.components.clients.hosts import expiries_behind
-from etcd_cluster.components.pki.copies import in_use_after_run
+from etcd_cluster.components.pki.copies import expiries_behind, in_use_after_run
 from etcd_cluster.components.pki.rotation import must_check_again
 from etcd_cluster.config.parse import parse
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack.export import LOCAL_COMMAND
+from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
 from etcd_cluster.operations.state.authorities import Rotation
 from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, memory, own_program, virtual
 from tests.program import run

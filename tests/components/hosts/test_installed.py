@@ -7,10 +7,9 @@ import pulumi
 import pytest
 
 from etcd_cluster.components.hosts import installed
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.parse import parse
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack.export import LOCAL_COMMAND
+from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
 from etcd_cluster.operations.state.inventory import Inventory
 from etcd_cluster.remote.host import SshTarget
 from etcd_cluster.remote.shell_input import shell_input
@@ -139,6 +138,6 @@ def test_lost_stores_are_found_in_the_first_line_of_the_script() -> None:
 def test_a_command_of_the_user_is_not_read_as_an_installation(foreign: str) -> None:
     inputs = {foreign: "echo no JSON", "c-m1-install": json.dumps({"shell_input": STDIN})}
     resources = {f"urn::{name}": {"type": LOCAL_COMMAND, "outputs": {"stdin": text}} for name, text in inputs.items()}
-    memory = Memory(cluster="c", is_stack_cluster=True, last={}, resources=resources)
+    memory = stacks.memory(resources=resources)
     spec = parse({"name": "c", "release": stacks.RELEASE, "members": stacks.existing("m1")})
     assert installed.installations(spec, {"m1": HOST}, memory)["m1"].recorded_input == STDIN

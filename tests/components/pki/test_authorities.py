@@ -7,11 +7,11 @@ import pulumi
 import pytest
 from cryptography import x509
 
+from etcd_cluster.components.cluster.phase import RolloutResult, phase_after_run
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import bundle
 from etcd_cluster.components.pki.pki import expiry_warning
-from etcd_cluster.components.pki.recorded import KEY
-from etcd_cluster.components.pki.rotation import RolloutResult, phase_after_run
+from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.operations.state.authorities import Rotation
 from tests.components.stacks import RELEASE, existing
 from tests.forged import forged, stranger

@@ -2,7 +2,8 @@
 
 import pytest
 
-from etcd_cluster.components.pki import both, recorded
+from etcd_cluster.components.pki import both
+from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
 from tests.components.stacks import memory
 from tests.forged import stranger
@@ -13,7 +14,7 @@ REVOKING = Rotation(generation=2, phase="trust", revoked=True)
 
 
 def signatures() -> list[both.CrossSignature]:
-    signed = {"type": recorded.CERTIFICATE, "outputs": {"certPem": stranger("events etcd client g1").certificate}}
+    signed = {"type": recorded_keys.CERTIFICATE, "outputs": {"certPem": stranger("events etcd client g1").certificate}}
     state = memory(resources={"urn::c-client-authority-g1-apiserver-for-events": signed})
     return both.recorded_signatures(state, "apiserver", "events")
 

@@ -8,9 +8,10 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from etcd_cluster.components.pki import kept_keys, recorded
+from etcd_cluster.components.engine import stack_state
+from etcd_cluster.components.pki import kept_keys
 from etcd_cluster.components.pki.authority import authority_name
-from etcd_cluster.components.stack import stack_state
+from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.authorities import Rotation
 from tests.components.stacks import memory
@@ -32,12 +33,12 @@ class State:
     def add_key(self, name: str, created: str, *, signed_by: int | None = 2) -> None:
         key = ec.generate_private_key(ec.SECP256R1())
         public = key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
-        self.resources[f"{LEAF}key::{name}"] = {"type": recorded.KEY, "outputs": {"publicKeyPem": public}}
+        self.resources[f"{LEAF}key::{name}"] = {"type": recorded_keys.KEY, "outputs": {"publicKeyPem": public}}
         self.exported.append({"urn": f"{LEAF}key::{name}", "created": created})
         if signed_by:
             certificate = stranger(authority_name("c", "client", signed_by)).sign(key, ["192.0.2.1"], timedelta(days=1))
             outputs = {"certPem": certificate.public_bytes(Encoding.PEM).decode()}
-            self.resources[f"{LEAF}certificate::{name}"] = {"type": recorded.CERTIFICATE, "outputs": outputs}
+            self.resources[f"{LEAF}certificate::{name}"] = {"type": recorded_keys.CERTIFICATE, "outputs": outputs}
 
 
 @pytest.fixture
@@ -71,7 +72,7 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
     ],
 )
 def test_the_warning_stays_until_members_refuse_that_generation(state: State, rotation: Rotation, fix: str) -> None:
-    state.resources["urn::c-pki"] = {"type": recorded.PKI, "outputs": {kept_keys.OUTPUT: {"2": ["client-admin"]}}}
+    state.resources["urn::c-pki"] = {"type": recorded_keys.PKI, "outputs": {kept_keys.OUTPUT: {"2": ["client-admin"]}}}
     assert kept_keys.warn_of_kept_keys(memory(resources=state.resources), rotation) == (
         {"2": ["client-admin"]} if fix else {}
     )

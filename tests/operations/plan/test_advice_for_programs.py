@@ -8,7 +8,6 @@ from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.late import parse_arguments
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.restore.participants import refuse_unreachable_hosts
-from etcd_cluster.operations.ssh.auth import OTHER_HOST_KEY
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.client_copies import expiry_warnings
 from etcd_cluster.operations.state.fixes import Again, Fix
@@ -24,7 +23,7 @@ def fix_of_restore(m3: Unreachable) -> Fix:
 
 
 def test_a_restore_leaves_a_reinstalled_host_out_because_it_cannot_learn_its_key() -> None:
-    first, _ = fix_of_restore(Unreachable(name="m3", reason=OTHER_HOST_KEY))
+    first, _ = fix_of_restore(Unreachable(name="m3", reason="another key", has_other_host_key=True))
     assert (first.when, first.actions) == ("you have reinstalled m3", (Again(add=("--lost", "m3")),))
 
 

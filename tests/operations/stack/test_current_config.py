@@ -99,7 +99,7 @@ def test_a_member_does_not_leave_if_it_cannot_join_again_with_the_new_release(mo
     place.held = set()
     spec = parse_spec(printed(release=RELEASE | {"version": "3.7.3"}), "c")
     assert spec
-    monkeypatch.setattr("etcd_cluster.operations.stack.export.export_stack", lambda _: {})
+    monkeypatch.setattr("etcd_cluster.operations.stack.export.export_stack", lambda *_, **__: {})
     monkeypatch.setattr("etcd_cluster.operations.stack.roster.read_current_spec", lambda _: spec)
     roster, notes = read_member_roster(place.wanted, "m2")
     with pytest.raises(RefusalError, match=r"m2 cannot join with etcd 3\.7\.3, because the other members run 3\.6"):
@@ -113,7 +113,7 @@ def test_the_last_backup_uses_the_logins_of_the_configuration_and_the_members_of
     monkeypatch.setattr(current_config, "read_spec", lambda *_: parse_spec(printed(), "c"))
     # A run that was interrupted may have recorded members that never ran.
     newest = Desired(cluster="c", stack="s", members=(recorded(), recorded("m3", 3)))
-    monkeypatch.setattr(export, "export_stack", lambda _: exported(newest))
+    monkeypatch.setattr(export, "export_stack", lambda *_, **__: exported(newest))
     now = last_backup.COMMAND.action.refresh(None, Desired(cluster="c", stack="s", members=(recorded(),)))
     assert [(target.name, target.host.user) for target in now.members] == [("m2", "root")]
 
@@ -127,7 +127,7 @@ def test_the_written_key_of_a_reinstalled_host_is_used_before_a_run_has_recorded
     members["m2"]["host_key"] = host_key(7)
     members["m3"] |= {"host_key": host_key(8), "address": "192.0.2.99"}
     monkeypatch.setattr(current_config, "read_spec", lambda *_: parse_spec(printed(members=members), "c"))
-    monkeypatch.setattr(export, "export_stack", lambda _: {})
+    monkeypatch.setattr(export, "export_stack", lambda *_, **__: {})
     desired = Desired(cluster="c", stack="s", members=tuple(recorded(f"m{place}", place) for place in (1, 2, 3)))
     now = read_roster(desired, name)
     assert [one.host.host_key for one in now.members] == [*map(host_key, keys)]

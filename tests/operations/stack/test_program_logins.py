@@ -7,7 +7,7 @@ from pydantic import SecretStr
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack import current_config, export
-from etcd_cluster.operations.stack.clusters import COMPONENT
+from etcd_cluster.operations.stack.recorded import COMPONENT, EXISTING_HOST
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.stack.exports import only
@@ -21,7 +21,7 @@ def vacate(state: Desired, name: str, modified: str, **login: object) -> dict[st
     member = copy_with(member, host=copy_with(member.host, **login))
     stdin = copy_with(state, members=(member,)).model_dump_json()
     return {
-        "urn": f"{URN}{COMPONENT}${export.EXISTING_HOST}{state.cluster}-{name}-vacate",
+        "urn": f"{URN}{COMPONENT}${EXISTING_HOST}{state.cluster}-{name}-vacate",
         "parent": f"{URN}{COMPONENT}::{state.cluster}",
         "modified": modified,
         "inputs": {"stdin": stdin.replace('"private_key":null', f'"private_key":"{state.cluster} {modified}"')},

@@ -4,9 +4,11 @@ import json
 from typing import Any
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack.clusters import COMMAND, COMPONENT, STASH, Resource
+from etcd_cluster.operations.stack.recorded import COMMAND, COMPONENT, STASH
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.targets import desired
+
+Resource = dict[str, Any]  # as `pulumi stack export` prints it
 
 URN = "urn:pulumi:s::p::"
 STACK = f"{URN}pulumi:pulumi:Stack::p-s"

@@ -14,8 +14,8 @@ from functools import cache, partial
 
 import pulumi
 
-from etcd_cluster.components.cluster import probe
-from etcd_cluster.components.pki.rotation import RolloutResult, phase_after_run
+from etcd_cluster.components import probe
+from etcd_cluster.components.cluster.phase import RolloutResult, phase_after_run
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.departures import check_departures
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
@@ -28,11 +28,11 @@ from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.rotation.phases import last_valid_phase, next_phase
 from etcd_cluster.operations.stack.clusters import find_cluster
-from etcd_cluster.operations.stack.export import newest_desired, parse_desired, stack_resources
+from etcd_cluster.operations.stack.export import newest_desired, parse_desired
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
+from etcd_cluster.operations.stack.recorded import RolloutOutput, exported_resources
 from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.client_hosts.hosts import DELIVERED
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.inventory import Inventory
@@ -75,7 +75,7 @@ class Up:
             self.phase = {"renewal": self.renewal.model_dump(mode="json") | {"quiet": 1}}
         else:
             self.phase = {}
-        delivered = json.loads(self.stack.rollout.stdout).get(DELIVERED, {}) if self.stack.rollout else {}
+        delivered = RolloutOutput.parse(self.stack.rollout.stdout).client_hosts if self.stack.rollout else {}
         self.desired = Desired.model_validate(self.wanted | self.phase | {"delivered": delivered})
         self.known = copy_with(self.desired, known_cluster=self.stack.cluster_id)
         self.leaving: frozenset[str] = frozenset()
@@ -138,7 +138,7 @@ class Up:
                 probe.print_preview(seen, self.stack.cluster_id, joining, installing)
         except pulumi.RunError:
             raise previews[-1] from None
-        if newest_desired(find_cluster(stack_resources(self.stack.exported()), "c")) is None:
+        if newest_desired(find_cluster(exported_resources(self.stack.exported()), "c")) is None:
             self.warning = self._advice(seen.observation)
 
     def _advice(self, seen: Observation) -> Fix:

@@ -72,7 +72,9 @@ class Connections:
         machine = self._run.world.machines[name]
         if machine.power != "on":
             return UnreachableError(name, "no route to host")
-        return None if self._keys[name] == host_key(name, machine.key) else UnreachableError(name, OTHER_HOST_KEY)
+        if self._keys[name] != host_key(name, machine.key):
+            return UnreachableError(name, OTHER_HOST_KEY, has_other_host_key=True)
+        return None
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:  # noqa: ARG002
         if error := self.obstacle(name):

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.plan.steps import WaitHealthy
 from etcd_cluster.operations.stack.clusters import find_cluster
-from etcd_cluster.operations.stack.export import newest_desired, stack_resources
+from etcd_cluster.operations.stack.export import newest_desired
+from etcd_cluster.operations.stack.recorded import exported_resources
 from etcd_cluster.operations.state.accounts import OPEN_WATCHES
 from etcd_cluster.operations.state.fixes import UP, way
 from tests.operations.walk.client_hosts import working
@@ -102,7 +103,7 @@ def success_means_the_configured_rights(before: World, after: World, outcome: "O
         return
     if "--abort" in outcome.line or any(one.restore.undo == "impossible" for one in before.machines.values()):
         return  # the data are those of an earlier run
-    desired = newest_desired(find_cluster(stack_resources(after.stack.exported()), "c"))
+    desired = newest_desired(find_cluster(exported_resources(after.stack.exported()), "c"))
     if desired.authentication is None:
         return
     users = after.machines[after.serving[0]].data.users

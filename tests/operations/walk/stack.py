@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any, NamedTuple
 
-from etcd_cluster.operations.stack.export import COMMAND
+from etcd_cluster.operations.stack.recorded import COMMAND
 from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.client_hosts.texts import authority_digests

@@ -8,6 +8,7 @@ from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.apply.rollout.upgrade import check_before_upgrade
 from etcd_cluster.operations.apply.scripts import switch_script
 from etcd_cluster.operations.errors import NotHealthyError
+from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.rollout.upgrade import is_minor_upgrade, rollback_obstacle
@@ -153,6 +154,6 @@ def _describe_second_switch(name: str, release: str | None) -> str:
     return (
         f"did not start, maybe because etcd {minor} cannot read its data any more. "
         f"So {name} has the new release again. "
-        "Repair the first problem above, then run the command again with the same release. "
+        f"Repair the first problem above, then run {typed_command()} again with the same release. "
         "The health check after the rollback reported"
     )

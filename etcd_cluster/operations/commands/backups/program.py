@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from etcd_cluster.operations.errors import OperationError, UnreachableError
+from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.host_lock import HEARTBEAT_TIMEOUT
 from etcd_cluster.operations.ssh.interface import Hosts, Session
@@ -84,7 +85,7 @@ async def _read_new_lines(session: Session, name: str, program: str) -> list[str
     except UnreachableError as error:
         reason = (
             f"{error.reason}. The host stops '{program}' within {HEARTBEAT_TIMEOUT} s. "
-            "Run the command again"
+            f"Run {typed_command()} again"
         )
         raise UnreachableError(name, reason) from None
 

@@ -1,7 +1,6 @@
 """`converge`: changes the cluster until it matches the desired state."""
 
 import asyncio
-import json
 from argparse import SUPPRESS, ArgumentParser
 from dataclasses import dataclass
 
@@ -23,7 +22,8 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.lock import lock_name
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster
-from etcd_cluster.operations.stack.previous_output import previous_value
+from etcd_cluster.operations.stack.previous_output import previous_rollout
+from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -48,17 +48,17 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     forget_no_cluster(lock_name(desired))
     if options.bootstrap:
         seen = await follow_plan(plan_until_recorded, without_client_hosts(desired), hosts)
-        return Answer(json.dumps({"cluster_id": seen.cluster_ids[0]}))
+        return Answer(RolloutOutput(cluster_id=seen.cluster_ids[0]).as_json())
     if options.stack:
         await _check_unchanged(options.stack, desired, hosts)
     await warn_of_rejections(desired, hosts)
     # To a script, a typed `converge` reports an unreachable host with its exit code.
     planner = plan if options.stack and not options.allow_interruption else plan_reachable
-    is_new = not (options.stack or desired.adopt or previous_value("cluster_id"))
+    is_new = not (options.stack or desired.adopt or previous_rollout().cluster_id)
     result = await converge(options.with_consent(desired), hosts, warn, planner, is_new=is_new)
-    if options.stack:  # only `pulumi up` can go on to the next phase of a rotation
-        return Answer(result)
-    return Answer(await with_previous_clients(result, desired, hosts))
+    if not options.stack:  # only `pulumi up` can go on to the next phase of a rotation
+        result = await with_previous_clients(result, desired, hosts)
+    return Answer(result.as_json())
 
 
 async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
@@ -76,7 +76,7 @@ def with_departed(desired: Desired) -> Desired:
 
     Reads the stack only if a member may have left since the last run.
     """
-    previous_names = previous_value("members")
+    previous_names = previous_rollout().members
     has_all = previous_names is not None and set(previous_names).issubset(desired.names)
     if has_all or not desired.known_cluster:
         return desired

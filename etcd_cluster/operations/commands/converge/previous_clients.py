@@ -6,9 +6,9 @@ this member is not the desired one, and brings it back. So the next run repairs 
 """
 
 import asyncio
-import json
 from collections.abc import AsyncIterator
 from contextlib import suppress
+from dataclasses import replace
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.interrupt import Interrupts
@@ -45,6 +45,7 @@ from etcd_cluster.operations.plan.steps import MoveLeader
 from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.state.client_hosts.hosts import client_targets
 from etcd_cluster.operations.state.desired import Desired, FileSet
 from etcd_cluster.operations.state.observed import Observation
@@ -60,17 +61,17 @@ JOURNAL = 10.0  # until the journal must have a line
 EVERY = 60.0  # between two progress lines
 
 
-async def with_previous_clients(result: str, desired: Desired, hosts: Hosts) -> str:
+async def with_previous_clients(
+    result: RolloutOutput, desired: Desired, hosts: Hosts
+) -> RolloutOutput:
     """The result of `converge`; in the phase `check` with the lists `refused` and `accepted`."""
-    outcome = json.loads(result)
     rotation = desired.renewal
-    if rotation is None or rotation.phase != "check" or outcome["waiting"] or "left_out" in outcome:
+    if rotation is None or rotation.phase != "check" or result.waiting or result.left_out:
         return result
     seen = await observe_with_clients(desired, hosts)
     if waiting := hosts_without_files(seen, desired):
         warn(postponed_text(desired.cluster, map(str, waiting)))
-        outcome.update(refused=[f"{one.name}: {one.words}" for one in waiting], accepted=[])
-        return json.dumps(outcome, sort_keys=True)
+        return replace(result, refused=[f"{one.name}: {one.words}" for one in waiting], accepted=[])
     trials = await _try_members(seen, desired, rotation.quiet, hosts)
     refused = obstacles(trials, rotation.generation)
     accepted = sorted(accepted_clients(trials))
@@ -81,8 +82,7 @@ async def with_previous_clients(result: str, desired: Desired, hosts: Hosts) -> 
         warn(failure_text(desired.cluster, rotation.generation, refused, clients_folder(desired)))
     else:
         inform(success_text(rotation.generation, accepted))
-    outcome.update(refused=refused, accepted=[*accepted, *client_targets(desired)])
-    return json.dumps(outcome, sort_keys=True)
+    return replace(result, refused=refused, accepted=[*accepted, *client_targets(desired)])
 
 
 async def _try_members(

@@ -16,7 +16,6 @@ from etcd_cluster.operations.stack.roster import read_member_roster
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_notes import MemberNotes
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import host_problem
 
 
 @dataclass(frozen=True)
@@ -53,5 +52,5 @@ async def read_healthy_urls(seen: Observation, desired: Desired, hosts: Hosts) -
 
 def not_stopped_text(name: str, seen: Observation) -> str:
     """The progress line for a member whose host is unreachable."""
-    reason = seen.why_unreachable[name]
-    return f"{name}: etcd was not stopped, because {host_problem(reason)} ({reason})"
+    host = seen.unreachable_host(name)
+    return f"{name}: etcd was not stopped, because {host.problem} ({host.reason})"

@@ -12,10 +12,10 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
 from etcd_cluster.operations.errors import UnreachableError
+from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.ssh.auth import OTHER_HOST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.roster import read_roster
@@ -47,9 +47,9 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
     except UnreachableError as error:
         if error.exists:
             fix = _login_fix(name, desired) if error.refused else ""
-            reason = f"{error.reason}. {fix}Then run the command again"
+            reason = f"{error.reason}. {fix}Then run {typed_command()} again"
             raise UnreachableError(name, reason, refused=error.refused, exists=True) from None
-        if error.reason == OTHER_HOST_KEY:
+        if error.has_other_host_key:
             warn(_other_machine_warning(name))
         else:
             warn(_left_behind_warning(error, desired))

@@ -20,7 +20,7 @@ def whole_history(source: str, cluster: str, recorded: History) -> History:
     """
     if is_outputs_file(source) or not doubtful_keys(recorded):
         return recorded
-    resources = export.stack_resources(export.export_stack(source, secrets=False))
+    resources = export.read_resources(source, secrets=False)
     own = find_cluster(resources, cluster) if cluster else choose_cluster(source, resources, "")
     return completed_history(recorded, own.resources, datetime.now(UTC))
 

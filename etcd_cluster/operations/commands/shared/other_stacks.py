@@ -13,6 +13,7 @@ from etcd_cluster.operations.environments.history import OUTPUT
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import clusters, export
 from etcd_cluster.operations.stack.clusters import RecordedCluster
+from etcd_cluster.operations.stack.recorded import LastRun, Resources
 from etcd_cluster.operations.stack.text_file import read_text_file
 
 NAMED_OUTPUT = f"{OUTPUT}_"  # a program with several clusters exports it with each name behind it
@@ -29,14 +30,11 @@ def read_counterpart(source: str, own: RecordedCluster) -> RecordedCluster:
     """The cluster in this stack or file that corresponds to one of another stack."""
     if is_outputs_file(source):
         return clusters.counterpart(source, _clusters_in_file(source), own)
-    return counterpart_in_export(source, export.export_stack(source, secrets=False), own)
+    return counterpart_among(source, export.read_resources(source, secrets=False), own)
 
 
-def counterpart_in_export(
-    source: str, exported: dict[str, Any], own: RecordedCluster
-) -> RecordedCluster:
-    """The same, in the output of `pulumi stack export`."""
-    resources = export.stack_resources(exported)
+def counterpart_among(source: str, resources: Resources, own: RecordedCluster) -> RecordedCluster:
+    """The same, among the resources of that stack."""
     candidates = clusters.recorded_clusters(resources) or {"": clusters.no_cluster(resources)}
     return clusters.counterpart(source, candidates, own)
 
@@ -48,10 +46,10 @@ def _clusters_in_file(name: str) -> dict[str, RecordedCluster]:
     for key, history in outputs.items():
         if key.startswith(NAMED_OUTPUT):
             cluster = key.removeprefix(NAMED_OUTPUT)
-            memory = {OUTPUT: history}
+            memory = LastRun(healthy_since=history)
             found[cluster] = RecordedCluster(name=cluster, memory=memory, is_stack_cluster=False)
     if OUTPUT in outputs or not found:
-        found[""] = RecordedCluster(name="", memory=outputs)
+        found[""] = RecordedCluster(name="", memory=LastRun.parse(outputs))
     return found
 
 

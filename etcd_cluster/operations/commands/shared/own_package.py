@@ -13,7 +13,7 @@ from pathlib import Path
 
 import etcd_cluster
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.invocation import PROGRAM
+from etcd_cluster.operations.invocation import PROGRAM, typed_command
 from etcd_cluster.version import VERSION
 
 PACKAGE_FOLDER = Path(etcd_cluster.__file__).parent
@@ -91,5 +91,5 @@ def _installed_distribution() -> metadata.Distribution:
             return found
     raise OperationError(
         f"{PROGRAM} {VERSION} runs from a checkout, but is not installed. "
-        "Run 'make venv' in the checkout, then run the command again."
+        f"Run 'make venv' in the checkout, then run {typed_command()} again."
     )

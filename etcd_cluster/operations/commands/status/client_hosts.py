@@ -25,7 +25,6 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import HAS_ANSWERED
 
 
 class ClientHostStatus(Record):
@@ -42,6 +41,7 @@ class ClientHostStatus(Record):
     api_server: str = ""  # "ready", or what it is instead; empty for other clients
     problem: str = ""  # why `pulumi up` cannot make it current
     fix: Fix = ()
+    is_unreadable: bool = Field(default=False, exclude=True)
 
     @property
     def name(self) -> str:
@@ -50,7 +50,7 @@ class ClientHostStatus(Record):
 
     def __str__(self) -> str:
         """In one line, without the problem."""
-        parts = ["not checked" if HAS_ANSWERED.search(self.problem) else "unreachable"]
+        parts = ["not checked" if self.is_unreadable else "unreachable"]
         if self.files_current is not None:
             outdated = ", ".join(self.outdated_files) or "not checked"
             parts = ["files current" if self.files_current else f"files OUTDATED ({outdated})"]
@@ -121,6 +121,7 @@ def _host_status(
         expires=last.expires if last else None,
         problem=problem.words if problem else "",
         fix=problem.fix if problem else (),
+        is_unreadable=host.is_unreadable,
     )
     if host.unreachable:
         return status

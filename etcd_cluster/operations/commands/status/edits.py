@@ -1,11 +1,10 @@
 """Compares the file of the stack with what its last run has recorded."""
 
-import json
 from dataclasses import replace
 
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.environments import history
-from etcd_cluster.operations.environments.edits import APPLIED, unlike_record
+from etcd_cluster.operations.environments.edits import unlike_record
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.default_profile import default_profile
@@ -27,8 +26,7 @@ def read_edits(stack: str, desired: Desired) -> tuple[str, ...]:
         return ()
     memory = cluster.memory
     spec = replace(spec, profile=spec.profile or default_profile(memory))
-    record = json.loads(memory[APPLIED]["plaintext"]) if APPLIED in memory else ""
-    return edited_keys(spec, record, recorded, memory.get(history.OUTPUT) or {})
+    return edited_keys(spec, memory.applied_configuration, recorded, memory.healthy_since or {})
 
 
 def edited_keys(

@@ -14,7 +14,6 @@ from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.accounts import describe_denial
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.units import duration_text, size_text
-from etcd_cluster.operations.state.unreachable import hosts_problem
 
 COLUMNS = (
     "member",
@@ -181,7 +180,7 @@ def _plan_notes(preview: Preview) -> Iterator[str]:
         yield from plan_lines(preview.steps)
         yield from preview.advice.splitlines()
     else:
-        yield f"no plan, because {hosts_problem(preview.blind)}: {preview.blind}"
+        yield f"no plan, because {preview.blind_problem}: {preview.blind}"
         if preview.advice:
             yield preview.advice
 

@@ -36,7 +36,7 @@ async def with_former_etcd(
         process = await _read_process(host, desired, hosts)
     except (ValueError, AttributeError, yaml.YAMLError) as error:
         reason = f"the settings of the etcd on this host cannot be read: {type(error).__name__}"
-        return Unreachable(name=host.name, reason=reason)
+        return Unreachable(name=host.name, reason=reason, has_run_script=True)
     if process is None:
         return host
     former = await _read_files(host.name, process, desired, hosts)

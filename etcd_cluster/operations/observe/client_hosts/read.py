@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.observe.roster import observe_roster
 from etcd_cluster.operations.ssh.client_script import client_script
@@ -97,7 +98,9 @@ async def observe_client(
     except UnreachableError as error:
         reason = error.reason
     except ScriptError as error:
-        problem = error.reason.removesuffix(", then run the command again")  # the fix has that
+        problem = error.reason.removesuffix(
+            f", then run {typed_command()} again"
+        )  # the fix has that
         reason = f"its files cannot be read: {problem}"
         return ObservedClientHost(name=target.name, unreachable=reason, is_unreadable=True)
     except TimeoutError:

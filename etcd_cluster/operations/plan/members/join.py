@@ -60,9 +60,8 @@ def plan_join(
     if not seen.has_quorum:
         return _plan_without_quorum(seen, desired, name)
     if name not in seen.reached:
-        reason = seen.why_unreachable.get(name, "not checked")
         fix = unreachable_fix(seen, desired, [name])
-        return membership_refusals.unreachable_newcomer(name, reason, fix)
+        return membership_refusals.unreachable_newcomer(seen.unreachable_host(name), fix)
     entry = listed_entry(seen, desired, name)
     if entry and _has_joined(seen[name], entry) and not is_repaired_by_rebuild(seen[name], desired):
         return ()

@@ -30,7 +30,7 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
-from etcd_cluster.operations.state.unreachable import host_problem
+from etcd_cluster.operations.state.observed import Unreachable
 
 # Machines are replaced before the plan starts, so only a run without this change repairs others.
 REPAIR_FIRST = way(
@@ -40,9 +40,9 @@ REPAIR_FIRST = way(
 )
 
 
-def unreachable_newcomer(name: str, reason: str, fix: Fix) -> Refusal:
+def unreachable_newcomer(host: Unreachable, fix: Fix) -> Refusal:
     """The host of a new member is unreachable."""
-    return refusal(f"{name} cannot join: {host_problem(reason)} ({reason}).", *fix)
+    return refusal(f"{host.name} cannot join: {host.problem} ({host.reason}).", *fix)
 
 
 def joining_unseen_cluster(

@@ -2,6 +2,8 @@
 
 from collections.abc import Collection, Iterable, Sequence
 
+from pydantic import Field
+
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.adoption.look import describe_formers, describe_takeovers
 from etcd_cluster.operations.plan.client_hosts.preview import (
@@ -47,6 +49,7 @@ class Preview(Record):
     steps: str = ""  # in their order, or "nothing to change"
     refusal: str = ""
     blind: str = ""  # the unreachable hosts, and then `steps` has only those that go on
+    blind_problem: str = Field(default="these hosts are unreachable", exclude=True)
     # The fix as text, if `refusal` does not have it, and `pulumi up` alone is not enough.
     advice: str = ""
     fix: Fix = ()  # what to do now; none if nothing is left to do
@@ -123,13 +126,20 @@ def _preview_unreachable(
         fix = ways_while_unreachable(seen, desired, unreachable, issues)
     else:
         fix = (bring_back_way(seen, desired, unreachable), *replace_lost_fix(desired, unreachable))
-    reasons = [f"{name}: {seen.why_unreachable.get(name, 'not checked')}" for name in unreachable]
+    reasons = [f"{name}: {seen.unreachable_host(name).reason}" for name in unreachable]
     advice = problem_with_fix(_describe_fixes(issues), fix)
     planned = plan(seen, desired)
     steps = ""
     if not isinstance(planned, Refusal) and can_leave_out(seen, desired):
         steps = describe_steps(planned, len(desired.members))
-    return Preview(state=state, steps=steps, blind="; ".join(reasons), advice=advice, fix=fix)
+    return Preview(
+        state=state,
+        steps=steps,
+        blind="; ".join(reasons),
+        blind_problem=seen.unreachable_problem,
+        advice=advice,
+        fix=fix,
+    )
 
 
 def _plan_with_clients(

@@ -25,7 +25,6 @@ ENDPOINTS = "endpoints"  # the file of a plain client: URLs in one line, with co
 MANIFEST = "kube-apiserver.yaml"
 PUBLIC = (CA, CERTIFICATE, ENDPOINTS)  # only the owner can read all other files
 KUBEADM_PATHS = {CA: kubeadm.CA_FILE, CERTIFICATE: kubeadm.CERT_FILE, KEY: kubeadm.KEY_FILE}
-DELIVERED = "client_hosts"  # the key of `delivered_hosts` in the output of the rollout
 RECORDS = "/var/lib/etcd-cluster"
 
 

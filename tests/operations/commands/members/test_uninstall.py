@@ -187,7 +187,9 @@ def test_the_advice_for_an_unreachable_host_keeps_its_data_and_stops_its_timers(
 
 
 def test_a_reinstalled_host_gets_no_advice_that_would_delete_its_new_member(capsys) -> None:
-    failing(UnreachableError("m1", failure_reason(asyncssh.HostKeyNotVerifiable("not trusted"))))
+    failing(
+        UnreachableError("m1", failure_reason(asyncssh.HostKeyNotVerifiable("not trusted")), has_other_host_key=True)
+    )
     said = capsys.readouterr().err
     assert "has another SSH host key now" in said
     assert not [word for word in ("systemctl", "delete", "/opt/etcd") if word in said]

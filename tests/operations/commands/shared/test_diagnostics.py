@@ -3,6 +3,7 @@
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextvars import copy_context
 from pathlib import Path
 
 import grpc
@@ -12,7 +13,10 @@ from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
 from etcd_cluster.operations.commands.shared import diagnostics, failures
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.invocation import TYPED_COMMAND
 from etcd_cluster.operations.stack.pulumi_run import PulumiRun
+from etcd_cluster.operations.state.faults import Fault
+from etcd_cluster.operations.state.fixes import AGAIN
 
 PROJECT = Path(__file__).parents[4]
 WARN = "from etcd_cluster.operations.commands.shared.diagnostics import warn; warn('delete /opt/etcd on m1')"
@@ -54,7 +58,10 @@ def test_a_warning_of_a_command_that_pulumi_started_is_reported_to_the_engine() 
     ],
 )
 def test_advice_names_the_command_that_the_person_has_typed(run: PulumiRun, command: str) -> None:
-    assert run.with_own_command("It stopped. Run the command again.") == f"It stopped. Run {command} again."
+    context = copy_context()
+    context.run(TYPED_COMMAND.set, lambda: run.typed_command)
+    assert context.run(str, AGAIN) == f"run {command} again"
+    assert context.run(str, Fault("upload_damaged", {"path": "/a"})).endswith(f"Run {command} again")
 
 
 def test_without_pulumi_a_warning_is_only_printed() -> None:

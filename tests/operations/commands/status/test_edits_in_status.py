@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.components.stack.stack_state import SECRET, SIGNATURE
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
@@ -17,6 +16,7 @@ from etcd_cluster.operations.commands.status import watch
 from etcd_cluster.operations.commands.status.edits import edited_keys
 from etcd_cluster.operations.environments.edits import APPLIED, configuration_record
 from etcd_cluster.operations.stack import current_config, export
+from etcd_cluster.operations.stack.recorded import SECRET, SIGNATURE
 from etcd_cluster.operations.state.desired import Desired
 from tests.components.stacks import RELEASE, S3, VIRTUAL, existing
 from tests.config.fixtures import changed

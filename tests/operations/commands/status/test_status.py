@@ -14,6 +14,7 @@ from etcd_cluster.operations.commands.status.table import status_table, wide_tab
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import choose_cluster
+from etcd_cluster.operations.stack.recorded import exported_resources
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
 from tests.golden import agrees_with
@@ -173,7 +174,7 @@ def exported(*resources: tuple[str, str, str], cluster_id: str = "") -> dict[str
 
 
 def newest(state: dict[str, dict]) -> Desired:
-    return export.require_desired("s", choose_cluster("s", export.stack_resources(state), ""))
+    return export.require_desired("s", choose_cluster("s", exported_resources(state), ""))
 
 
 def target(settings: str) -> str:

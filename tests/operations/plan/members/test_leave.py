@@ -10,7 +10,7 @@ from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.plan.members.leave import is_left_to_plan, plan_leave, why_nothing_to_leave
 from etcd_cluster.operations.plan.steps import ArchiveData, Refusal, RemoveMember
 from etcd_cluster.operations.state.member_list import find_entry
-from etcd_cluster.operations.state.observed import OTHER_HOST_KEY, Observation, Unreachable
+from etcd_cluster.operations.state.observed import Observation, Unreachable
 from tests.operations.drawn import confirmed, situation
 from tests.operations.observations import BARE, DOWN, changed, kinds, removed, without
 from tests.operations.runs import run
@@ -180,6 +180,8 @@ def test_without_quorum_the_key_of_a_reinstalled_host_is_no_repair() -> None:
     """The member leaves because its new key is written. To advise that again would be a circle."""
     seen, wanted = confirmed()
     seen = changed(changed(seen, "m2", entries=None), "m3", **DOWN)
-    seen = Observation(hosts=seen.hosts[1:], unreachable=(Unreachable(name="m1", reason=OTHER_HOST_KEY),))
+    seen = Observation(
+        hosts=seen.hosts[1:], unreachable=(Unreachable(name="m1", reason="another key", has_other_host_key=True),)
+    )
     assert is_left_to_plan(seen, wanted, "m1")
     assert [issue.member for issue in plan_leave(seen, wanted, "m1").issues] == ["m3"]

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.components.outputs import recovery_sheet
+from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.config.parse import parse
 from tests.components.stacks import RELEASE, existing, host_key
 from tests.config.fixtures import FakeFiles

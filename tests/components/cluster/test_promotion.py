@@ -11,12 +11,13 @@ from typing import Any
 import pulumi
 import pytest
 
-from etcd_cluster.components.stack import promotion
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.cluster import promotion
 from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.environments.history import timestamp
 from etcd_cluster.operations.environments.values import comparable_values
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack import export
+from tests.components import stacks
 from tests.components.stacks import RELEASE, existing, memory
 from tests.config.fixtures import FakeFiles, base
 from tests.operations.stack import two_clusters
@@ -35,7 +36,7 @@ def without_pulumi(monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(*_: object, **__: object) -> None:
         raise OperationError("pulumi is not on PATH")
 
-    monkeypatch.setattr(promotion, "export_stack", fail)
+    monkeypatch.setattr(export, "export_stack", fail)
 
 
 def last(outputs: dict[str, Any], config: dict[str, Any] = CHANGED) -> Program:
@@ -180,8 +181,8 @@ def test_a_cluster_follows_the_one_of_its_name_and_not_the_outputs_of_that_stack
     )
     monkeypatch.setattr(promotion, "own_name", lambda: "organization/p/production")
     monkeypatch.setattr(promotion, "last_outputs", lambda _: of_stack)
-    events = Memory(cluster="events", is_stack_cluster=False, last={}, resources={})
+    events = stacks.memory(cluster="events", is_stack_cluster=False)
     with pytest.raises(OperationError, match="not on PATH"):
         promotion._source_cluster("staging", events, has_changes=True)
-    monkeypatch.setattr(promotion, "export_stack", lambda _, *, secrets: {} if secrets else staging)
+    monkeypatch.setattr(export, "export_stack", lambda _, *, secrets: {} if secrets else staging)
     assert promotion._source_cluster("staging", events, has_changes=True).memory["healthy_since"] == HISTORY

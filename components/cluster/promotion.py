@@ -12,19 +12,18 @@ import pulumi
 from etcd_cluster.components.cluster.cluster import RunningCluster
 from etcd_cluster.components.component import run_in_thread
 from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown_in_preview
-from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.components.stack.stack_state import (
+from etcd_cluster.components.engine.stack_state import (
     UnreadableStackError,
     last_outputs,
     own_name,
-    resource_name,
 )
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.stack_names import backend_name, is_outputs_file
 from etcd_cluster.operations.commands.shared.histories import whole_history
 from etcd_cluster.operations.commands.shared.other_stacks import (
-    counterpart_in_export,
+    counterpart_among,
     read_counterpart,
 )
 from etcd_cluster.operations.environments import gate
@@ -40,8 +39,9 @@ from etcd_cluster.operations.environments.profiles import effective_history
 from etcd_cluster.operations.environments.values import PROFILE, PROFILE_KEYS, comparable_values
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack.clusters import RecordedCluster
-from etcd_cluster.operations.stack.export import ROLLOUT, export_stack
+from etcd_cluster.operations.stack.export import read_resources
 from etcd_cluster.operations.stack.project import promotion_circle
+from etcd_cluster.operations.stack.recorded import ROLLOUT, LastRun, Resources
 
 # The output with each reason that was written with a change, by time.
 OVERRIDES = "promotion_overrides"
@@ -51,13 +51,13 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -
     """Records since when the cluster runs each value."""
     last = memory.last
     previous = _own_history(memory)
-    overrides: Mapping[str, str] = last.get(OVERRIDES) or {}
+    overrides = last.promotion_overrides
     reason = spec.promotion.reason if spec.promotion else ""
 
     def outputs_after(rollout: list[Any]) -> pulumi.Input[tuple[History, Mapping[str, str]]]:
         _, waiting, left_out, is_applied = rollout
         if waiting or left_out or not is_applied:
-            return last.get(OUTPUT) or {}, overrides
+            return last.healthy_since or {}, overrides
         now = datetime.now(UTC)
         history = with_health_check(previous, comparable_values(spec), now)
         has_changed = effective_history(history) != effective_history(previous)
@@ -75,14 +75,13 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -
         memory.outputs[OVERRIDES] = outputs[1]
 
 
-def _is_unused(reason: str, last: Mapping[str, Any]) -> bool:
+def _is_unused(reason: str, last: LastRun) -> bool:
     """Whether `promotion.override` has a reason that has allowed no change yet."""
-    overrides = last.get(OVERRIDES) or {}
-    return bool(reason) and reason not in overrides.values()
+    return bool(reason) and reason not in last.promotion_overrides.values()
 
 
 def _own_history(memory: Memory) -> History:
-    history: History = memory.last.get(OUTPUT) or {}
+    history = memory.last.healthy_since or {}
     try:
         return whole_history(_backend_name(pulumi.get_stack()), memory.cluster, history)
     except OperationError:
@@ -90,11 +89,10 @@ def _own_history(memory: Memory) -> History:
         return completed_history(history, _own_resources(memory), datetime.now(UTC))
 
 
-def _own_resources(memory: Memory) -> list[Mapping[str, Any]]:
+def _own_resources(memory: Memory) -> Resources:
     """The engine names no parents, but the name of each resource begins with its cluster."""
     prefix = f"{memory.cluster}-"
-    resources = memory.resources.items()
-    return [resource for urn, resource in resources if resource_name(urn).startswith(prefix)]
+    return [resource for resource in memory.resources if resource.name.startswith(prefix)]
 
 
 def check_changes(spec: ClusterSpec, memory: Memory) -> None:
@@ -131,7 +129,7 @@ def check_changes(spec: ClusterSpec, memory: Memory) -> None:
 
 def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> list[gate.Change]:
     """The changes of this run that have to wait; none in a new or a restored cluster."""
-    cluster_id = memory.last.get("cluster_id")  # the own program of a user need not export it
+    cluster_id = memory.last.cluster_id
     history = _own_history(memory)
     if not history:
         if cluster_id:
@@ -158,12 +156,12 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memo
 
     The key may stay in the configuration. After a later `restore` it names a cluster that is gone.
     """
-    last_restored = memory.recorded_input(ROLLOUT).get("restored_cluster")
+    last_restored = memory.recorded_input(ROLLOUT).restored_cluster
     if spec.restored_cluster in {None, last_cluster, last_restored}:
         return False
     if not spec.probe:
         return True
-    from etcd_cluster.components.cluster.probe import cluster_ids  # noqa: PLC0415  slow to import
+    from etcd_cluster.components.probe import cluster_ids  # noqa: PLC0415  slow to import
 
     on_hosts = run_in_thread(cluster_ids(_backend_name(pulumi.get_stack()), spec.name))
     # Without any ID, the cluster may have been restored onto new hosts.
@@ -206,18 +204,18 @@ def _source_cluster(other: str, memory: Memory, *, has_changes: bool) -> Recorde
     if is_outputs_file(other):
         return read_counterpart(other, own)
     stack_cluster = RecordedCluster(name="", memory=_stack_outputs(other))
-    if own.is_stack_cluster and OUTPUT in stack_cluster.memory and not has_changes:
+    if own.is_stack_cluster and stack_cluster.memory.healthy_since is not None and not has_changes:
         return stack_cluster
     try:
-        exported = export_stack(_backend_name(other), secrets=False)
+        resources = read_resources(_backend_name(other), secrets=False)
     except OperationError:
         if own.is_stack_cluster:  # pulumi may not be on PATH
             return stack_cluster
         raise
-    return counterpart_in_export(other, exported, own)
+    return counterpart_among(other, resources, own)
 
 
-def _stack_outputs(other: str) -> Mapping[str, Any]:
+def _stack_outputs(other: str) -> LastRun:
     try:
         return last_outputs(other)
     except UnreadableStackError as error:
@@ -230,7 +228,7 @@ def _stack_outputs(other: str) -> Mapping[str, Any]:
 
 def _health_issues(other: str, cluster: str) -> list[str]:
     """The members of the other stack that are unhealthy now; none if its hosts are unreachable."""
-    from etcd_cluster.components.cluster import probe  # noqa: PLC0415  slow to import
+    from etcd_cluster.components import probe  # noqa: PLC0415  slow to import
 
     issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), cluster))
     if why_unchecked:

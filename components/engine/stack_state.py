@@ -17,11 +17,15 @@ from pulumi.runtime.settings import get_monitor
 from pulumi.runtime.sync_await import _sync_await
 
 from etcd_cluster.config.stack_names import backend_name
+from etcd_cluster.operations.stack.recorded import (
+    SECRET,
+    SIGNATURE,
+    LastRun,
+    Resources,
+    engine_resources,
+)
 
-# In Pulumi's protocol.
-SIGNATURE = "4dabf18193072939515e22adb298388d"
-SECRET = "1b47061264138c4ac30d75fd1eb44270"  # noqa: S105  the signature of a secret
-UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"
+UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"  # in Pulumi's protocol
 
 
 class UnreadableStackError(pulumi.RunError):
@@ -38,19 +42,15 @@ def own_name() -> str:
     return f"{pulumi.get_organization()}/{pulumi.get_project()}/{pulumi.get_stack()}"
 
 
-def last_outputs(stack: str) -> Mapping[str, Any]:
-    """The outputs of the last run of a stack; empty if there was none."""
-    return _read_outputs("readStackOutputs", "name", stack)
+def last_outputs(stack: str) -> LastRun:
+    """The memory in the outputs of a stack; empty if no run has ended."""
+    return LastRun.parse(_read_outputs("readStackOutputs", "name", stack))
 
 
-def recorded_resources() -> Mapping[str, Any]:
-    """The `type` and the `outputs` of each resource in the state of this stack, by URN."""
-    return _read_outputs("readStackResourceOutputs", "stackName", pulumi.get_stack())
-
-
-def resource_name(urn: str) -> str:
-    """The logical name in a URN."""
-    return urn.rpartition("::")[2]
+def recorded_resources() -> Resources:
+    """The resources in the state of this stack, with their types and outputs."""
+    by_urn = _read_outputs("readStackResourceOutputs", "stackName", pulumi.get_stack())
+    return engine_resources(by_urn)
 
 
 def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]:

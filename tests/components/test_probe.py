@@ -5,10 +5,9 @@ import asyncio
 import pulumi
 import pytest
 
-from etcd_cluster.components.cluster import probe
+from etcd_cluster.components import probe
 from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.operation_input import DesiredInput, LimitsInput, MemberInput
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.observe import roster
@@ -16,6 +15,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.state.backups.reports import BackupAttempt, HostBackups
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 from etcd_cluster.operations.state.observed import Observation, Unreachable
+from tests.components import stacks
 from tests.operations.drawn import confirmed
 from tests.operations.observations import DOWN, changed, unreachable, with_settings
 from tests.operations.targets import desired
@@ -77,9 +77,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     monkeypatch.setattr(roster, "observe", observed)
 
     async def up(*, rolled_out: bool) -> str:
-        check = ClusterCheck(
-            as_input(wanted), {}, Memory(cluster="c", is_stack_cluster=True, last={}, resources={}), probe=True
-        )
+        check = ClusterCheck(as_input(wanted), {}, stacks.memory(), probe=True)
         looked = await check.result()
         assert looked
         assert not differs(looked.observation, wanted)

@@ -8,9 +8,9 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components import private_files
+from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.backup import previous_repository, repository
-from etcd_cluster.components.stack.stack_state import own_name
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.etcd import paths

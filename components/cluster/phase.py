@@ -1,0 +1,62 @@
+"""Records the last completed phase of a rotation of the authorities."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import pulumi
+
+from etcd_cluster.components.cluster.cluster import RunningCluster
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
+
+OUTPUT = "authorities"
+
+
+@dataclass(frozen=True, kw_only=True)
+class RolloutResult:
+    """The resolved attributes of `RunningCluster` that decide whether a phase is complete."""
+
+    applied: bool = True
+    waiting: Sequence[str] = ()
+    left_out: Sequence[str] = ()
+    refused: Sequence[str] | None = None
+    accepted: Sequence[str] | None = None
+
+
+def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Rotation:
+    """The last completed phase after this run; RunError if the run must not end."""
+    if rollout.left_out and now.phase == "done" and last.phase != "done":
+        # At the end of the run, Pulumi would delete the previous authorities.
+        raise pulumi.RunError(
+            f"the rotation of the authorities cannot end without {', '.join(rollout.left_out)}. "
+            "Run 'pulumi up' again when every host answers, or is replaced"
+        )
+    if not rollout.applied or rollout.waiting or rollout.left_out:
+        return last  # the rollout was left out, or has not reached all members
+    if now.phase == "check" and rollout.refused is None:
+        return last  # the rollout has not looked for clients
+    refused = tuple(rollout.refused or ())
+    accepted = None if rollout.accepted is None else tuple(rollout.accepted)
+    return copy_with(now, refused=refused, accepted=accepted)
+
+
+def record_phase(memory: Memory, phases: RotationPhases, cluster: RunningCluster) -> None:
+    """Records the last completed phase, unless the cluster has never rotated its authorities."""
+    before, now = phases.completed, phases.now
+    if now == before == Rotation():
+        return
+
+    def output_after(values: dict[str, Any]) -> dict[str, Any]:
+        phase = phase_after_run(before, now, RolloutResult(**values))
+        return phase.model_dump(mode="json")
+
+    rollout = pulumi.Output.all(
+        applied=cluster.applied,
+        waiting=cluster.waiting,
+        left_out=cluster.left_out,
+        refused=cluster.refused,
+        accepted=cluster.accepted,
+    )
+    memory.outputs[OUTPUT] = rollout.apply(output_after)

@@ -1,0 +1,83 @@
+"""The one rule for the login to a configured host: its hops, their keys, and its password. Pure.
+
+Commands use these values as they are. The program takes each one from the Outputs at its place.
+"""
+
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from pydantic import SecretStr
+
+if TYPE_CHECKING:  # slow to import
+    from etcd_cluster.config.client_hosts import ClientHostConfig
+    from etcd_cluster.config.hosts import SshMember
+    from etcd_cluster.config.logins import Jump, JumpHop, Ssh
+    from etcd_cluster.config.schema_walk import Place
+
+
+@dataclass(frozen=True, kw_only=True)
+class Hop:
+    """The login to a host or to a jump host. The fields are those of `SshAccess`."""
+
+    address: str
+    port: int
+    user: str
+    host_key: str
+    private_key: SecretStr | None
+    jump: "Hop | None"
+    key_name: str | None
+    identity_file: str | None
+    agent: str | None
+    proxy_command: str | None
+    has_own_proxy: bool = False
+    sudo_password: SecretStr | None = None
+    password_name: str | None = None
+
+    @property
+    def key_place(self) -> "Place":
+        """Where the configuration has `private_key`."""
+        return ("ssh", "private_keys", self.key_name) if self.key_name else ("ssh", "private_key")
+
+    @property
+    def password_place(self) -> "Place":
+        """Where the configuration has `sudo_password`."""
+        if self.password_name:
+            return ("ssh", "sudo_passwords", self.password_name)
+        return ("ssh", "sudo_password")
+
+
+def host_route(ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", address: str) -> Hop:
+    """The login to the host with this name."""
+    route = ssh.route_of(host)
+    return replace(
+        _hop(ssh, host, address, jump_route(ssh, route.jump)),
+        proxy_command=route.proxy_command,
+        has_own_proxy=bool(host.proxy_command),
+        sudo_password=ssh.password_of(name, host.user),
+        password_name=name if name in ssh.sudo_passwords else None,
+    )
+
+
+def jump_route(ssh: "Ssh", jump: "Jump | None") -> Hop | None:
+    """The login to this jump host, through those before it."""
+    route = None
+    for hop in jump.hops if jump else ():
+        route = _hop(ssh, hop, str(hop.address), route)
+    return route
+
+
+def _hop(
+    ssh: "Ssh", hop: "SshMember | ClientHostConfig | JumpHop", address: str, jump: Hop | None
+) -> Hop:
+    return Hop(
+        address=address,
+        port=hop.port,
+        user=hop.user,
+        host_key=str(hop.host_key),
+        private_key=ssh.key_of(hop.key),
+        jump=jump,
+        key_name=hop.key,
+        identity_file=hop.identity_file or ssh.identity_file,
+        agent=ssh.agent,
+        proxy_command=hop.proxy_command,
+    )

@@ -1,0 +1,239 @@
+"""What a stack has recorded, as typed records. Pure.
+
+It has two sources. `pulumi stack export` has inputs, parents and times, but is slow. The engine
+gives a program only types and outputs. A record lacks what an earlier release did not write, and
+ignores what a later one has added.
+"""
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import asdict, dataclass, field, fields, replace
+from typing import TYPE_CHECKING, Any, Self, TypeVar
+
+from etcd_cluster.config.profile import Profile
+from etcd_cluster.operations.state.desired import Delivered
+
+if TYPE_CHECKING:
+    from _typeshed import DataclassInstance
+
+# Types of resources
+COMPONENT = "etcd-cluster:index:Cluster"  # the type of `Cluster`
+LOCAL_COMMAND = "command:local:Command"
+STASH = "pulumi:index:Stash"
+# Parts of URNs. They include the parent, because users may have resources of the same type.
+ROOT = "::pulumi:pulumi:Stack::"
+COMMAND = "etcd:cluster:Cluster$command:local:Command::"
+EXISTING_HOST = "etcd:hosts:Existing$command:local:Command::"
+CLIENT_CERTIFICATE = "etcd:pki:Pki$etcd:pki:Leaf$tls:index/locallySignedCert:LocallySignedCert::"
+# The endings of the commands whose input is a desired state
+ROLLOUT = "-rollout"
+MEMBERSHIP = "-membership"
+BOOTSTRAP = "-bootstrap"  # it keeps the input of its only run
+VACATE = "-vacate"  # its input has one member, on an existing host
+# A secret is an object that has this key with this value.
+SIGNATURE = "4dabf18193072939515e22adb298388d"
+SECRET = "1b47061264138c4ac30d75fd1eb44270"  # noqa: S105
+
+Known = TypeVar("Known", bound="DataclassInstance")
+
+
+def _known_fields(record: type[Known], values: Mapping[str, Any]) -> Known:
+    names = {one.name for one in fields(record)}
+    return record(**{name: values[name] for name in names if values.get(name) is not None})
+
+
+def _json_object(text: str) -> Mapping[str, Any]:
+    """A command that has failed or was left out can have recorded any text."""
+    try:
+        return dict(json.loads(text))
+    except (ValueError, TypeError):
+        return {}
+
+
+@dataclass(frozen=True, kw_only=True)
+class RecordedMember:
+    """A member in the input of a command."""
+
+    name: str = ""
+    address: str = ""
+    host_identity: str = ""
+    host: Mapping[str, Any] = field(default_factory=dict)  # an `SshAccess`, with plain secrets
+
+    @property
+    def host_key(self) -> str:
+        """The pinned SSH host key."""
+        return str(self.host["host_key"])
+
+
+@dataclass(frozen=True, kw_only=True)
+class RecordedInput:
+    """The parts of a recorded `Desired` that the program needs in every run.
+
+    The whole one is slow to validate.
+    """
+
+    cluster: str = ""
+    stack: str = ""
+    founder: str = ""  # `Desired.token_prefix`
+    members: Sequence[RecordedMember] = ()
+    stamps: str | None = None
+    authentication: bool = False
+    restored_cluster: str | None = None
+
+    @classmethod
+    def parse(cls, stdin: str) -> Self:
+        """The input with this text, which may be empty."""
+        values = _json_object(stdin)
+        members = [_known_fields(RecordedMember, one) for one in values.get("members", ())]
+        return _known_fields(cls, {**values, "members": members})
+
+
+@dataclass(frozen=True, kw_only=True)
+class RolloutOutput:
+    """What the rollout prints. The bootstrap prints only `cluster_id`."""
+
+    cluster_id: str = ""
+    members: Mapping[str, str] | None = None  # their IDs
+    waiting: Sequence[str] | None = None  # members that wait for `pause_after`
+    left_out: Sequence[str] = ()  # members whose hosts were unreachable
+    # Clients of the previous authority, and clients that connected without it. Both are None if
+    # the rollout did not look for them.
+    refused: Sequence[str] | None = None
+    accepted: Sequence[str] | None = None
+    client_hosts: Mapping[str, Delivered] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, stdout: str) -> Self:
+        """The output with this text, which may be empty."""
+        values = _json_object(stdout)
+        hosts = values.get("client_hosts") or {}
+        delivered = {name: Delivered.model_validate(host) for name, host in hosts.items()}
+        return _known_fields(cls, {**values, "client_hosts": delivered})
+
+    def as_json(self) -> str:
+        """One line, without the keys that have their defaults."""
+        hosts = {name: host.model_dump(mode="json") for name, host in self.client_hosts.items()}
+        values = asdict(replace(self, client_hosts={})) | {
+            "left_out": self.left_out or None,
+            "client_hosts": hosts or None,
+        }
+        printed = {key: value for key, value in values.items() if value is not None}
+        return json.dumps(printed, sort_keys=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class LastRun:
+    """The memory of a cluster: the outputs of its last run that has ended, by their names."""
+
+    name: str = ""
+    cluster_id: str = ""  # before 0.3.0, the own program of a user need not have exported it
+    ca_certificate: str = ""
+    from_arguments: bool = False  # a program describes this stack cluster
+    applied_configuration: str = ""  # a secret
+    etcd_cluster_version: str = ""
+    etcd_cluster_profile: Profile | None = None
+    healthy_since: Mapping[str, Mapping[str, str]] | None = None  # a `History`
+    promotion_overrides: Mapping[str, str] = field(default_factory=dict)  # the reasons, by time
+    authorities: Mapping[str, Any] = field(default_factory=dict)  # a `Rotation`
+    # When the certificates of each client expire, by the generation of their authority.
+    client_copies: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    certificates: Mapping[str, str] = field(default_factory=dict)  # only before 0.3.0
+
+    @classmethod
+    def parse(cls, outputs: Mapping[str, Any]) -> Self:
+        """The memory in the outputs of a component, or of a stack."""
+        return _known_fields(cls, outputs)
+
+
+@dataclass(frozen=True, kw_only=True)
+class RecordedResource:
+    """One resource. A secret is its plain value, or is missing without the passphrase."""
+
+    urn: str = ""  # empty: the stack does not have the resource
+    type: str = ""
+    outputs: Mapping[str, Any] = field(default_factory=dict)  # by the names of its provider
+    # Only an export has the other fields.
+    inputs: Mapping[str, Any] = field(default_factory=dict)
+    id: str = ""
+    parent: str = ""
+    created: str = ""  # as text that sorts by time
+    modified: str = ""
+    delete: bool = False  # it was replaced, and waits for its deletion
+
+    @property
+    def name(self) -> str:
+        """The logical name."""
+        return self.urn.rpartition("::")[2]
+
+    @property
+    def stdin(self) -> str:
+        """The input with which this command last ran; empty if it never did."""
+        return str(self.inputs.get("stdin") or self.outputs.get("stdin") or "")
+
+    @property
+    def stdout(self) -> str:
+        """What this command has last printed."""
+        return str(self.outputs.get("stdout") or "")
+
+    @property
+    def stashed(self) -> str:
+        """The text that this Stash keeps."""
+        return str(self.outputs.get("output") or "")
+
+    @property
+    def is_vacate(self) -> bool:
+        """Whether its deletion uninstalls etcd from an existing host."""
+        return EXISTING_HOST in self.urn and self.urn.endswith(VACATE)
+
+    def is_command(self, *endings: str) -> bool:
+        """Whether it is one of these commands of a running cluster."""
+        return COMMAND in self.urn and self.urn.endswith(endings)
+
+
+Resources = Sequence[RecordedResource]  # each parent before its children
+
+
+def exported_resources(exported: Mapping[str, Any]) -> Resources:
+    """The resources in the output of `pulumi stack export`."""
+    resources = exported.get("deployment", {}).get("resources") or []
+    return [_known_fields(RecordedResource, _without_secrecy(one)) for one in resources]
+
+
+def engine_resources(by_urn: Mapping[str, Mapping[str, Any]]) -> Resources:
+    """The resources in the answer of the engine."""
+    return [_known_fields(RecordedResource, {**one, "urn": urn}) for urn, one in by_urn.items()]
+
+
+def _without_secrecy(value: object) -> Any:  # noqa: ANN401  what JSON can have
+    if isinstance(value, list):
+        return [_without_secrecy(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    if value.get(SIGNATURE) == SECRET:
+        return json.loads(value.get("plaintext", "null"))
+    return {key: _without_secrecy(item) for key, item in value.items()}
+
+
+def of_type(resources: Iterable[RecordedResource], kind: str) -> Resources:
+    """All resources of this type."""
+    return [resource for resource in resources if resource.type == kind]
+
+
+def find_resource(resources: Resources, kind: str, name: str) -> RecordedResource:
+    """The resource with this type and name; an empty one if there is none."""
+    found = (resource for resource in of_type(resources, kind) if resource.name == name)
+    return next(found, RecordedResource())
+
+
+def stack_outputs(resources: Resources) -> Mapping[str, Any]:
+    """The outputs of the stack itself."""
+    return next((resource.outputs for resource in resources if ROOT in resource.urn), {})
+
+
+def rollout_output(resources: Resources, cluster: str) -> RolloutOutput:
+    """What the last rollout of this cluster has printed, or else its bootstrap."""
+    commands = (
+        find_resource(resources, LOCAL_COMMAND, cluster + end) for end in (ROLLOUT, BOOTSTRAP)
+    )
+    outputs = (RolloutOutput.parse(command.stdout) for command in commands)
+    return next((output for output in outputs if output != RolloutOutput()), RolloutOutput())

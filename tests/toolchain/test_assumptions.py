@@ -1,0 +1,115 @@
+"""What we assume of Pulumi without a promise. With a new Pulumi, these tests fail before a user's run does.
+
+The assumptions are in components/engine/, operations/stack/pulumi_run.py and config/load.py. Those of
+components/plugin/server.py are tested in tests/engine/test_plugin.py, and those of saved plans in test_official.py.
+"""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.oldest import oldest_environment
+from tests.toolchain.stack import CHECKOUT, Stack
+
+PROGRAM = """
+    import sys
+    import pulumi
+    from pulumi_command import local
+    from etcd_cluster.components.engine import sdk, stack_state
+    from etcd_cluster.components.engine.tracebacks import short_stack_traces
+    from etcd_cluster.config.load import _read_stack_config
+
+    with short_stack_traces():
+        options = pulumi.ResourceOptions(protect=True)
+        parent = pulumi.ComponentResource("a:b:Parent", "parent", opts=options)  # this line is recorded
+    child = pulumi.ComponentResource("a:b:Child", "child", opts=pulumi.ResourceOptions(parent=parent))
+    free = pulumi.Stash("free", input=pulumi.Output.secret("hidden"))
+    local.Command("reports", create=f"{sys.executable} command.py", logging=local.Logging.NONE)
+
+    try:
+        stack_state.last_outputs("other")
+    except stack_state.UnreadableStackError as error:
+        pulumi.export("is_missing", error.is_missing)
+    pulumi.export("cluster_id", "c1")
+    pulumi.export("last_id", stack_state.last_outputs(pulumi.get_stack()).cluster_id)
+    pulumi.export("stashed", [one.stashed for one in stack_state.recorded_resources() if one.name == "free"])
+    pulumi.export("inside", [sdk.is_inside_apply(), free.urn.apply(lambda _: sdk.is_inside_apply())])
+    pulumi.export("protected", [sdk.is_protected(child), sdk.is_protected(free)])
+    pulumi.export("config", list(_read_stack_config()))
+"""
+COMMAND = """
+from etcd_cluster.operations.stack.pulumi_run import current_run, resource_urn
+
+run = current_run()
+run.report(f"typed: {run.typed_command} {'--skip-preview' in run.words} {run.started_at > 0}", "WARNING")
+run.report("own section", "WARNING", resource_urn("organization/test/test", "command:local:Command::reports"))
+run.add_row("etcd:cluster:Step", "restart m1", "begun")
+"""
+
+
+class Runs:
+    """Two runs of the program: the second one reads what the first one has recorded."""
+
+    def __init__(self, stack: Stack) -> None:
+        stack.program(PROGRAM)
+        (stack.directory / "command.py").write_text(COMMAND)
+        stack.run("config", "set", "etcd-cluster:unknown_key", "plain")
+        stack.run("config", "set", "--secret", "etcd-cluster:password", "secret")
+        self.first = stack.up()
+        stack.up()
+        self.outputs = json.loads(stack.run("stack", "output", "--json").text)
+        self.resources = stack.resources()
+
+
+@pytest.fixture(scope="module", params=["newest", "oldest"])
+def runs(request: pytest.FixtureRequest, binaries: Path, tmp_path_factory: pytest.TempPathFactory) -> Runs:
+    stack = Stack(binaries, tmp_path_factory.mktemp("assumptions"))
+    if request.param == "oldest":
+        project = stack.directory / "Pulumi.yaml"
+        project.write_text(project.read_text().replace(f"{CHECKOUT}/.venv", str(oldest_environment(stack.directory))))
+    return Runs(stack)
+
+
+def test_the_engine_returns_the_outputs_of_the_last_run(runs: Runs) -> None:
+    assert runs.outputs["last_id"] == "c1"
+
+
+def test_the_engine_returns_recorded_resources_with_their_secrets(runs: Runs) -> None:
+    assert runs.outputs["stashed"] == ["hidden"]
+
+
+def test_the_engine_reports_a_missing_stack_in_the_known_words(runs: Runs) -> None:
+    assert runs.outputs["is_missing"] is True
+
+
+def test_a_callback_of_apply_is_recognised(runs: Runs) -> None:
+    assert runs.outputs["inside"] == [False, True]
+
+
+def test_a_resource_knows_the_protection_of_its_parent(runs: Runs) -> None:
+    assert runs.outputs["protected"] == [True, False]
+
+
+def test_the_whole_configuration_can_be_listed_with_its_secrets(runs: Runs) -> None:
+    assert runs.outputs["config"] == [{"password": "secret", "unknown_key": "plain"}, ["password"]]
+
+
+def test_a_short_stack_trace_still_has_the_line_that_creates_the_resource(runs: Runs) -> None:
+    positions = [frame.get("sourcePosition", "") for frame in runs.resources["parent"]["stackTrace"]]
+    line = next(number for number, text in enumerate(PROGRAM.splitlines(), 1) if "this line is recorded" in text)
+    assert [position for position in positions if re.search(rf"__main__\.py#{line}\b", position)]
+
+
+def test_a_command_finds_its_run_and_reports_to_the_engine(runs: Runs) -> None:
+    assert "warning: typed: 'pulumi up' True True" in runs.first.partition("Diagnostics:")[2]
+
+
+def test_a_message_for_the_built_urn_is_in_the_section_of_its_resource(runs: Runs) -> None:
+    assert re.search(r"command:local:Command \(reports\):\s+warning: own section", runs.first)
+
+
+def test_an_invented_urn_gets_a_row_and_is_not_recorded(runs: Runs) -> None:
+    assert re.search(r"etcd:cluster:Step restart m1 +begun", runs.first)
+    assert "restart m1" not in runs.resources
