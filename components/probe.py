@@ -3,7 +3,7 @@
 import asyncio
 import math
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import pulumi
 
@@ -12,16 +12,17 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
+from etcd_cluster.operations.observe.findings import with_inspections
+from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.plan.planner import plan, refuse_hosts
 from etcd_cluster.operations.plan.preview.plan_lines import plan_lines
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.plan.preview.summary import (
     NOTHING_TO_CHANGE,
     describe_cluster,
-    warnings,
 )
 from etcd_cluster.operations.plan.steps import Pause, Refusal
-from etcd_cluster.operations.plan.unreachable import left_out_text
+from etcd_cluster.operations.plan.unreachable import can_leave_out, left_out_text
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
@@ -57,19 +58,27 @@ class ProbeResult:
 async def probe_hosts(
     desired: Desired, existing: Collection[str], recreated: Collection[str]
 ) -> ProbeResult | None:
-    """What the hosts of the `existing` members report; None after a warning."""
+    """What the hosts of the `existing` members report; None if they were not checked."""
     members = tuple(member for member in desired.members if member.name in existing)
     not_checked = f"{desired.cluster} was not checked"
     try:
-        seen = await observe_now(copy_with(desired, members=members), host_seconds(desired.limits))
+        seen = await observe_now(
+            copy_with(desired, members=members), host_seconds(desired.limits), inspects=True
+        )
     except OperationError as error:
-        pulumi.log.warn(f"{not_checked}: {error}")
+        _warn_in_preview(f"{not_checked}: {error}")
         return None
     if not (seen.hosts or recreated or _has_slow_host(seen)):  # so nothing can show a cluster
         problem = f"{not_checked}: {seen.unreachable_text}"
-        pulumi.log.warn(problem_with_fix(problem, _connection_fix(seen, desired)))
+        _warn_in_preview(problem_with_fix(problem, _connection_fix(seen, desired)))
         return None
     return ProbeResult(desired=desired, recreated=frozenset(recreated), observation=seen)
+
+
+def _warn_in_preview(text: str) -> None:
+    """`pulumi up` runs the rollout instead, which waits for the hosts, and fails without them."""
+    if pulumi.runtime.is_dry_run():
+        pulumi.log.warn(text)
 
 
 def host_seconds(limits: DesiredLimits) -> float:
@@ -99,8 +108,8 @@ def _connection_fix(seen: Observation, desired: Desired) -> Fix:
 def print_warnings(result: ProbeResult) -> None:
     """Prints what needs attention, but changes no plan."""
     with own_advice(result.desired):
-        for warning in warnings(result.observation, result.desired):
-            pulumi.log.warn(warning)
+        for finding in findings(result.observation, result.desired):
+            pulumi.log.warn(str(finding))
 
 
 async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
@@ -131,7 +140,9 @@ async def _observe_stack(stack: str, cluster: str) -> tuple[Desired, Observation
     return desired, await observe_now(desired)
 
 
-async def observe_now(desired: Desired, seconds: float | None = None) -> Observation:
+async def observe_now(
+    desired: Desired, seconds: float | None = None, *, inspects: bool = False
+) -> Observation:
     """What the hosts report now, each within `seconds`. Does not wait for a host to boot."""
     host_limits = _with_observe_at_most(desired.limits, SECONDS)
     # etcdctl waits for a part of limits.observe. With a high limit, a member without quorum would
@@ -140,7 +151,8 @@ async def observe_now(desired: Desired, seconds: float | None = None) -> Observa
     limited = copy_with(desired, limits=etcdctl_limits)
     async with Connections(all_logins(desired), host_limits, patience=0) as hosts:
         seen = await observe_with_clients(limited, hosts, CLIENT_SECONDS, seconds)
-        return await with_accounts(seen, limited, hosts)
+        seen = await with_accounts(seen, limited, hosts)
+        return await with_inspections(seen, limited, hosts) if inspects else seen
 
 
 def _with_observe_at_most(limits: DesiredLimits, seconds: float) -> DesiredLimits:
@@ -156,7 +168,7 @@ def is_repair_needed(result: ProbeResult) -> bool:
     steps = plan(result.observation, result.desired)
     if not isinstance(steps, Refusal):
         return bool(steps) and not isinstance(steps[0], Pause)
-    if not result.observation.unreachable:
+    if not result.observation.unreachable or not can_leave_out(result.observation, result.desired):
         return True  # the rollout reports the refusal
     if not pulumi.runtime.is_dry_run():
         with own_advice(result.desired):
@@ -183,7 +195,7 @@ def print_preview(
     installation.
     """
     desired = copy_with(result.desired, known_cluster=known_cluster)
-    print_warnings(result)
+    print_warnings(replace(result, desired=desired))
     # Pulumi installs the desired file sets before the plan starts.
     complete_hosts = [copy_with(host, missing=()) for host in result.observation.hosts]
     seen = result.observation.with_hosts(*complete_hosts)

@@ -43,6 +43,7 @@ EVERYBODYS = {
     "progress",
     "sentences",
     "state_home",
+    "virsh",
     "web_trust",
 }  # modules of operations/
 OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that it may import

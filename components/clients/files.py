@@ -12,13 +12,16 @@ from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.private_files import WriteGate
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.stack import client_directories, recovery_files
-from etcd_cluster.operations.stack.client_directories import ClientFiles, files_stay_note
+from etcd_cluster.operations.stack.client_directories import (
+    REMOVAL,
+    ClientFiles,
+    files_stay_note,
+    own_places,
+)
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.recorded import ROLLOUT
 from etcd_cluster.operations.state.client_hosts.texts import CA, KEY, PASSWORD, authority_digests
 from etcd_cluster.version import VERSION
-
-REMOVAL = "-client-files"
 
 
 def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
@@ -38,7 +41,7 @@ def files_of_all_runs(
     stdin = memory.command(REMOVAL).stdin
     nothing = ClientFiles(cluster=folders.cluster, stacks=(), authorities=())
     recorded = ClientFiles.model_validate_json(stdin) if stdin else nothing
-    _warn_of_removed_hosts(recorded.places, places)
+    _warn_of_removed_hosts(own_places(recorded.places, memory.rollout.client_hosts), places)
     # Releases before 0.3.0 have recorded the name of the stack only for their other commands.
     last_name = memory.recorded_input(ROLLOUT).stack or folders.stack
     stacks = {folders.stack, last_name.rpartition("/")[2], *recorded.stacks}

@@ -193,7 +193,7 @@ class RunningCluster(Component):
         )
         # A resource that is left out of a run has the inputs of an earlier run.
         is_applied = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
-        self.applied = pulumi.Output.unsecret(is_applied)
+        self.applied = pulumi.Output.unsecret(is_applied.apply(partial(_warn_unless_applied, name)))
         rollout.stdout.apply(lambda _: self._check.warn_unless_rolled_out())
         output = _stdout(rollout, "the rollout").apply(RolloutOutput.parse)
         self.cluster_id = output.apply(lambda result: result.cluster_id)
@@ -312,6 +312,15 @@ def _stdout(resource: command.local.Command, title: str) -> pulumi.Output[str]:
         return stdout
 
     return resource.stdout.apply(require_output)
+
+
+def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
+    if not is_applied and not pulumi.runtime.is_dry_run():
+        pulumi.log.warn(
+            f"the members of {cluster} do not have the configuration yet, because this run has "
+            "left out the rollout. Run 'pulumi up' without --target and --exclude"
+        )
+    return is_applied
 
 
 def _warn_of_pause(cluster: str, waiting: list[str]) -> list[str]:

@@ -57,7 +57,7 @@ class ClusterCheck:
         self.has_rolled_out = False
 
     async def result(self) -> "ProbeResult | None":
-        """What the hosts report; None if no host exists yet, or after a warning."""
+        """What the hosts report; None if no host exists yet, or none was checked."""
         if self._result is None:
             self._result = asyncio.ensure_future(self._probe_existing_hosts())
         return await self._result
@@ -139,8 +139,8 @@ class ClusterCheck:
         if self.has_changed_membership and not pulumi.runtime.is_dry_run():
             return False  # the rollout runs anyway, and checks the hosts itself
         result = await self.result()
-        if result is None:
-            return False
+        if result is None:  # then only the rollout can show that the cluster serves
+            return not pulumi.runtime.is_dry_run()
         from etcd_cluster.components.probe import is_repair_needed  # noqa: PLC0415
 
         is_back = self._has_left_out and not result.observation.unreachable

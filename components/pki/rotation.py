@@ -94,7 +94,7 @@ def _require_company_files(folder: str | None, before: Rotation, now: Rotation) 
 def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_guests: bool) -> None:
     quiet = format_duration(timedelta(seconds=spec.limits.quiet))
     if description := describe_phase(before, now, quiet, by_hand=bool(spec.clients_by_hand)):
-        pulumi.log.info(description)
+        pulumi.log.info(f"{spec.name}: {description}")
     if spec.certificates.authority.revoke_former and now.phase == "done":
         pulumi.log.warn(REMOVE_REVOKE_FORMER)
     if now.phase != "sign" and not now.revoked:
@@ -151,7 +151,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
 
         reason = connected.reason_to_check_again(last.accepted, memory)
     if reason:
-        pulumi.log.info(f"this run repeats the phase 'check', because {reason}")
+        pulumi.log.info(f"{spec.name}: this run repeats the phase 'check', because {reason}")
     return bool(reason)
 
 

@@ -59,6 +59,10 @@ class InvalidInputError(OperationError):
     exit_code = 2
 
 
+class DeniedError(OperationError):
+    """Authentication is on, and etcd denies a request of the tools on a host."""
+
+
 class UnreachableError(OperationError):
     """A host is unreachable, or its connection broke."""
 
@@ -115,11 +119,12 @@ class ScriptError(OperationError):
         failed = f"{name}: {script} failed on the host (exit code {code})"
         super().__init__(f"{failed}: {stderr or 'no error output'}")
         self.name = name
+        self.script = script
         self.code = code
         self.stderr = stderr
         self.fault = fault
         if fault and (fix := fault.fix(name)):  # the text keeps the advice of the sentence
-            self.problem = f"{failed}: {fault.problem}"
+            self.problem = self.problem.replace(f". {fault.advice}", "")
             self.fix = fix
 
     @property

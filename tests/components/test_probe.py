@@ -1,6 +1,7 @@
 """The check of the running cluster from within the program."""
 
 import asyncio
+from unittest.mock import patch
 
 import pulumi
 import pytest
@@ -22,7 +23,8 @@ from tests.operations.targets import desired
 
 
 def look() -> probe.ProbeResult | None:
-    return asyncio.run(probe.probe_hosts(desired(3), existing={"m1", "m2", "m3"}, recreated=()))
+    with patch("pulumi.runtime.is_dry_run", return_value=True):
+        return asyncio.run(probe.probe_hosts(desired(3), existing={"m1", "m2", "m3"}, recreated=()))
 
 
 def as_input(wanted: Desired) -> DesiredInput:
@@ -75,6 +77,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
         return changed(seen, "m2", backups=HostBackups(every=60, backup=failed))
 
     monkeypatch.setattr(roster, "observe", observed)
+    monkeypatch.setattr(probe, "with_inspections", lambda seen, *_: asyncio.sleep(0, seen))
 
     async def up(*, rolled_out: bool) -> str:
         check = ClusterCheck(as_input(wanted), {}, stacks.memory(), probe=True)

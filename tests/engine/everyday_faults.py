@@ -67,6 +67,7 @@ def disk_full(hosts: Hosts, world: World) -> None:
     """Machines share one disk, so m3 gets a small one in memory. No later fault boots m3 with its data."""
     small_disk = f"mount -t tmpfs -o size=200m,mode=700,uid=$(id -u etcd),gid=$(id -g etcd) tmpfs {DATA}"
     _run(hosts, "m3", f"systemctl stop etcd; mv {DATA}/member /root; {small_disk}; mv /root/member {DATA}")
+    _run(hosts, "m3", f"echo tmpfs {DATA} tmpfs noauto >>/etc/fstab")
     # On a real disk, the unused end of the database takes no space. In memory, it does as soon as etcd maps it.
     _run(hosts, "m3", f"systemctl start etcd; fallocate --punch-hole -o 512K -l 32M {DATA}/member/snap/db")
     _run(hosts, "m3", f"! head -c 200M /dev/zero >{DATA}/{BALLAST}")

@@ -1,5 +1,6 @@
 """Real firewalld on m1 and real ufw on m2. The client on m4 knows the members by DNS names."""
 
+import json
 import re
 import shutil
 from collections.abc import Iterator
@@ -147,6 +148,21 @@ def follow_the_advice(machines: Machines, stack: Stack) -> None:
     assert len(working_names(machines)) == 2
 
 
+def troubles(stack: Stack) -> list[tuple[str, str]]:
+    done = stack.attempt_operation("status", "--json")
+    assert done.returncode == 4
+    return [(one["kind"], *one["members"]) for one in json.loads(done.stdout)["findings"]]
+
+
+def name_a_closed_port_and_a_rule_that_no_boot_keeps(machines: Machines, stack: Stack) -> None:
+    machines.run("m1", "firewall-cmd --permanent --remove-port=2379/tcp && firewall-cmd --reload")
+    assert ("client_port", "m1") in troubles(stack)
+    machines.run("m1", "firewall-cmd --add-port=2379/tcp")
+    assert troubles(stack) == [("passing_rule", "m1")]
+    machines.run("m1", "firewall-cmd --runtime-to-permanent")
+    stack.operation("status")
+
+
 @pytest.mark.soak
 def test_a_client_reaches_members_by_name_through_firewalld_and_ufw(machines: Machines, stack: Stack) -> None:
     turn_firewalls_on(machines)
@@ -163,3 +179,4 @@ def test_a_client_reaches_members_by_name_through_firewalld_and_ufw(machines: Ma
     machines.run("m1", "! firewall-cmd --list-all-zones | grep 2379 && firewall-cmd --reload")
     assert rules(machines) == own_rules
     follow_the_advice(machines, stack)
+    name_a_closed_port_and_a_rule_that_no_boot_keeps(machines, stack)

@@ -21,14 +21,14 @@ from tests.operations.symptoms import MISMATCH, crashed
 
 
 def test_status_has_a_cause_once_although_it_is_also_the_reason_of_the_refusal() -> None:
-    assert status_table(build_status(crashed(MISMATCH), {}, confirmed()[1])).count("are damaged") == 1
+    assert status_table(build_status(crashed(MISMATCH), confirmed()[1])).count("are damaged") == 1
 
 
 def test_status_has_one_line_for_members_without_quorum() -> None:
     seen, wanted = confirmed()
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, entries=None)
-    assert status_table(build_status(seen, {}, wanted)).count("etcd reports no leader") == 1
+    assert status_table(build_status(seen, wanted)).count("etcd reports no leader") == 1
 
 
 def test_a_wait_prints_no_line_twice_although_the_unit_changes_its_state(capsys: pytest.CaptureFixture[str]) -> None:

@@ -50,6 +50,8 @@ class World(Minors):
             dead = [to for to, other in self.machines.items() if (name, to) in self.cut_routes or not other.running]
             addresses = {etcd(to).address for to in dead}
             return "\n".join(goal for goal in script.values["TARGETS"].split() if goal.split("/")[0] in addresses)
+        if script.name == "inspect":
+            return ""
         if script.name in {"observe", "health", "received"}:
             self.live(name)
             return {"observe": self._seen, "health": self._healths, "received": str}[script.name](name)

@@ -20,7 +20,7 @@ CALL = re.compile(r"\bfault \d+ (\w+)(.*)")
 
 
 def value_names(kind: str) -> frozenset[str]:
-    return frozenset(name for _, name, _, _ in Formatter().parse("".join(SENTENCES[kind])) if name)
+    return frozenset(name for _, name, _, _ in Formatter().parse("".join(SENTENCES[kind])) if name) - {"typed"}
 
 
 def example(kind: str) -> Fault:

@@ -123,6 +123,13 @@ def etcd_stopped(site: Site, random: Random) -> str:
     return f"etcd is stopped on {name}"
 
 
+@event(2)
+def etcd_disabled(site: Site, random: Random) -> str:
+    name = _one_of(_running(site), random)
+    site.hosts.run(name, "systemctl disable etcd")
+    return f"etcd is disabled on {name}"
+
+
 @event(3)
 def data_deleted(site: Site, random: Random) -> str:
     name = _victim(site, random)

@@ -53,11 +53,9 @@ class Outcome:
 
     @property
     def claims_health(self) -> bool:
-        if self.command == UP:
-            return self.code == 0 and not NOT_CHECKED.search(self.text)
-        return (
-            self.code == 0 and self.command[0] in {"status", "converge", "restore"} and self.json.get("healthy", True)
-        )
+        """Whether a client must be able to write now, whatever the command has warned of."""
+        is_claim = self.command == UP or self.command[0] in {"status", "converge", "restore"}
+        return self.code == 0 and is_claim and (self.command == UP or self.json.get("healthy", True))
 
 
 class Site:
@@ -131,7 +129,7 @@ class Site:
     def _remember(self, done: Outcome) -> None:
         if done.command == UP:
             self.known_members |= deepcopy(self.members)
-            self.is_applied = done.claims_health
+            self.is_applied = done.claims_health and not NOT_CHECKED.search(done.text)
             self.applied = deepcopy(self.config) if self.is_applied else self.applied
         if done.command[0] == "restore":
             self.restores += done.text

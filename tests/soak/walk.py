@@ -16,7 +16,7 @@ from tests.soak.events import BACKUP, CLIENTS, EVENTS, VERSIONS, ImpossibleError
 from tests.soak.findings import FindingError
 from tests.soak.history import Drawn, rounds
 from tests.soak.hosts import Hosts
-from tests.soak.site import UP, Site
+from tests.soak.site import PATIENCE, UP, Site
 
 LOGS = PROJECT / ".lab/soak"
 LENGTH = 6  # events, at least
@@ -58,6 +58,18 @@ def check_rights(site: Site) -> None:
     url = f"https://{next(iter(site.members.values()))['address']}:2379"
     if (found := access.rights_of(site.local[0] / "calico", url)) != wanted:
         raise FindingError(f"law 2: status has succeeded, but calico has the rights {found}, not {wanted}")
+
+
+def check_power_loss(site: Site) -> None:
+    """FindingError unless all members come back by themselves. `status` has just ended with 0."""
+    site.say("all hosts lose their power, and boot", "")
+    for switch in (site.hosts.switch_off, site.hosts.switch_on):
+        for name in sorted(site.members):
+            switch(name)
+    write = f"timeout {PATIENCE} sh -c 'until etcdctl endpoint health; do sleep 1; done'"
+    if down := [name for name in sorted(site.members) if site.hosts.run(name, write).returncode]:
+        raise FindingError(f"law 2: status has succeeded, but these members are down after a power loss: {down}")
+    site.disturbed()
 
 
 class Walk:
@@ -107,6 +119,7 @@ class Walk:
             if lost := site.client.lost(site.restores):
                 raise FindingError(f"acknowledged writes are lost, and no restore said so: {lost}")
             check_rights(site)
+            check_power_loss(site)
             site.restores = ""
             self.say(f"healthy, with {', '.join(sorted(site.members))}")
 

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import pulumi
 
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
-from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError, virsh
+from etcd_cluster.operations.virsh import HypervisorError, virsh
 
 
 def description_of(domain_xml: str) -> str:

@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 import pulumi
 import pulumi_libvirt as libvirt
 
-from etcd_cluster.components.hosts.libvirt.virsh import virsh
+from etcd_cluster.operations.virsh import virsh
 
 XSLT = """\
 <xsl:stylesheet version="1.0" xmlns:xsl="http://www.w3.org/1999/XSL/Transform">

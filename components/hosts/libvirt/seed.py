@@ -9,8 +9,8 @@ from pathlib import Path
 import pulumi
 import pulumi_libvirt as libvirt
 
-from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
+from etcd_cluster.operations.virsh import HypervisorError
 
 FOLDER = Path(".cache/seeds")  # relative, as state outlives a checkout
 SAFE_REFRESH = (

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import pulumi
 import pulumi_libvirt as libvirt
 
-from etcd_cluster.components.hosts.libvirt.virsh import virsh
+from etcd_cluster.operations.virsh import virsh
 
 MODE = "600"
 XSLT = f"""\

@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.errors import (
     ChangedError,
+    DeniedError,
     OperationError,
     ScriptError,
     UnreachableError,
@@ -66,8 +67,8 @@ def explain_denial(error: OperationError, step: Step, desired: Desired) -> Opera
         f"and the tools certificate on the host of {error.name} gets 'permission denied'."
     )
     if desired.authentication is None:
-        return OperationError(problem, *UNLOCK)
-    return OperationError(problem, way(UP, note="It installs a certificate for root."))
+        return DeniedError(problem, *UNLOCK)
+    return DeniedError(problem, way(UP, note="It installs a certificate for root."))
 
 
 async def _send(

@@ -23,18 +23,20 @@ from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.plan.accounts.order import watch_reminders
 from etcd_cluster.operations.plan.accounts.reads import begins_unrelated, next_steps
 from etcd_cluster.operations.plan.accounts.steps import AccountStep
 from etcd_cluster.operations.plan.client_hosts.kubeadm_config import config_map_reminders
+from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.plan.links import needs_links, unless_links_block
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
     pause_message,
-    warnings,
 )
 from etcd_cluster.operations.plan.repetition import why_in_vain
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
@@ -97,8 +99,10 @@ async def converge(
         *([left_out_warning(seen, desired)] if seen.unreachable else ()),
     )
     linked = await with_links(seen, desired, hosts)
-    for warning in (*warnings(linked, desired), *not_ready, *reminders):
-        warn(warning)
+    # The command has named the rejected clients before the first restart.
+    inspected = await with_inspections(linked, desired, hosts, rejected=False)
+    for warning in (*findings(inspected, desired), *not_ready, *reminders):
+        warn(str(warning))
     pauses = [step for step in planner(seen, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
     print_progress(_final_message(seen, desired, paused))
@@ -135,21 +139,31 @@ def _final_message(seen: Observation, desired: Desired, paused: tuple[str, ...])
 async def _with_fix_of_next_run(
     error: NotHealthyError, desired: Desired, hosts: Hosts
 ) -> NotHealthyError:
-    """If no member has a fix, the cause may be in the whole cluster.
+    """The cause may be in the whole cluster, and no repair of a member may bring its quorum back.
 
-    Then the next run is refused, and its refusal has the fix. With damaged data, it would only try
-    the new file set again.
+    If no member has a fix, the next run can be refused, and its refusal has the fix. With damaged
+    data, it would only try the new file set again.
     """
-    if not error.issues or any(issue.fix for issue in error.issues):
+    if not error.issues:
         return error
     seen = await with_links(await observe(desired, hosts), desired, hosts)
-    next_plan = plan(seen, desired)
-    obstacle = next_plan if isinstance(next_plan, Refusal) else refuse_damaged(seen, desired)
-    if obstacle is None:
-        return error
-    refusal = obstacle.error()
-    problem = f"{error.problem.rstrip()}\n{refusal.problem}"
-    return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
+    if not any(issue.fix for issue in error.issues):
+        seen = await with_inspections(seen, desired, hosts, rejected=False)
+        next_plan = plan(seen, desired)
+        if (
+            obstacle := next_plan
+            if isinstance(next_plan, Refusal)
+            else refuse_damaged(seen, desired)
+        ):
+            refusal = obstacle.error()
+            problem = f"{error.problem.rstrip()}\n{refusal.problem}"
+            return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
+    restore = restore_ways(seen, desired) if seen.identities else ()
+    return (
+        NotHealthyError(error.problem, *error.fix, *restore, issues=error.issues)
+        if restore
+        else error
+    )
 
 
 async def follow_plan(

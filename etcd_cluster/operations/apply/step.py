@@ -32,11 +32,13 @@ from etcd_cluster.operations.plan.steps import (
     CancelDowngrade,
     DisarmAlarms,
     Downgrade,
+    EnableUnits,
     FinishVersionChange,
     MoveLeader,
     PromoteLearner,
     RecordMembers,
     RenewCertificates,
+    RepairOwner,
     Roll,
     Start,
     StartLearner,
@@ -49,7 +51,7 @@ from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, way
-from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.packets import describe_losses, lower_mtu_action
 from etcd_cluster.operations.state.rebuilds import rebuild_mark
 
@@ -126,7 +128,7 @@ async def _raise_if_packets_are_lost(
         raise NotHealthyError(problem, way(lower_mtu_action(losses), AGAIN)) from None
 
 
-async def _apply_converge_step(  # noqa: C901
+async def _apply_converge_step(  # noqa: C901, PLR0912
     step: Step, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
     match step:
@@ -136,6 +138,10 @@ async def _apply_converge_step(  # noqa: C901
             firewall = firewall_variables(desired_firewall(seen, desired))
             update = Script("update_firewall", firewall)
             await run_on_hosts(hosts, step.members, lambda _: update)
+        case EnableUnits():
+            await run_on_hosts(hosts, step.members, lambda name: _enable_script(seen[name]))
+        case RepairOwner():
+            await run_on_hosts(hosts, step.members, lambda _: Script("repair_owner"))
         case SwitchFileSet() | RenewCertificates():
             return await _switch_members(step, seen, desired, hosts)
         case Start():
@@ -156,6 +162,10 @@ async def _apply_converge_step(  # noqa: C901
         case _:
             await apply_membership_step(step, seen, desired, hosts)
     return None
+
+
+def _enable_script(host: ObservedHost) -> Script:
+    return Script("enable_units", {"UNITS": " ".join(host.disabled)})
 
 
 async def _bootstrap(step: Bootstrap, seen: Observation, desired: Desired, hosts: Hosts) -> None:

@@ -1,9 +1,11 @@
 """`pre-destroy`: the first step of `pulumi destroy` that deletes something.
 
 Pulumi deletes the authorities long before it uninstalls etcd. If this machine cannot run the
-commands for that, this one fails while the stack is still complete.
+commands for that, or cannot reach a hypervisor, this one fails while the stack is still
+complete.
 """
 
+import asyncio
 import sys
 from argparse import ArgumentParser
 from dataclasses import dataclass
@@ -20,14 +22,19 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.diagnostics import warn
-from etcd_cluster.operations.errors import InvalidInputError, OperationError
-from etcd_cluster.operations.stack import version
+from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.stack import export, version
 from etcd_cluster.operations.stack.client_directories import (
+    REMOVAL,
     ClientFiles,
     files_stay_note,
+    own_places,
     remove_own_clients,
 )
+from etcd_cluster.operations.stack.clusters import RecordedCluster, recorded_clusters
 from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type, rollout_output
+from etcd_cluster.operations.virsh import connection_cause, connection_errors
 
 # `vacate` imports them only when it needs them.
 LATE_IMPORTS = ("ssh.library", "stack.current_config")
@@ -56,6 +63,9 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
         raise refusal
     _import_later_commands()
     files = _read_input()
+    cluster = _read_cluster(options.name, files)
+    if cluster:
+        asyncio.run(_require_hypervisors(cluster))
     try:
         for stack in files.stacks:
             remove_own_clients(Folders(stack, files.cluster), files.authorities)
@@ -64,9 +74,42 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
             f"{error.filename} cannot be deleted on this machine: {error.strerror}. "
             f"Repair this, {AGAIN}"
         ) from None
-    if files.places:
-        warn(files_stay_note(files.places, "their cluster is destroyed now"))
+    delivered = rollout_output(cluster.resources, cluster.name).client_hosts if cluster else None
+    if places := own_places(files.places, delivered):
+        warn(files_stay_note(places, "their cluster is destroyed now", is_certain=bool(cluster)))
     return NO_RESULT
+
+
+def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
+    """None if the stack cannot be read, or if another stack has its recorded name by now."""
+    try:
+        clusters = recorded_clusters(export.read_resources(stack))
+    except OperationError:
+        return None
+    for cluster in clusters.values():
+        inputs = [
+            one.stdin for one in cluster.resources if one.name.endswith(REMOVAL) and one.stdin
+        ]
+        if files in map(ClientFiles.model_validate_json, inputs):
+            return cluster
+    return None
+
+
+async def _require_hypervisors(cluster: RecordedCluster) -> None:
+    """Those that still have volumes: after a `pulumi refresh`, a lost one has none."""
+    with_volumes = {one.parent for one in cluster.resources if one.type.startswith("libvirt:")}
+    hypervisors = [one for one in of_type(cluster.resources, HYPERVISOR) if one.urn in with_volumes]
+    uris = {one.name: str(one.outputs["uri"]) for one in hypervisors if "uri" in one.outputs}
+    errors = await asyncio.gather(*map(connection_errors, uris.values()))
+    lines = [
+        f"the hypervisor {name.removeprefix(f'{cluster.name}-')} {cause}."
+        for (name, uri), printed in zip(uris.items(), errors, strict=True)
+        if printed and (cause := connection_cause(uri, printed))
+    ]
+    if lines:
+        raise RefusalError(
+            "\n".join([*lines, "Nothing was deleted. Then run 'pulumi destroy' again."])
+        )
 
 
 def _import_later_commands() -> None:

@@ -14,7 +14,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import is_down
-from etcd_cluster.operations.state.member_list import listed_entry
+from etcd_cluster.operations.state.member_list import listed_entry, running_members
 from etcd_cluster.operations.state.observed import BrokenLink, Observation
 
 Route = tuple[str, str]  # from the first member to the second
@@ -38,6 +38,39 @@ async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Obser
         for source, target in sorted(failed)
     )
     return copy_with(seen, broken_links=links)
+
+
+async def closed_client_ports(
+    seen: Observation, desired: Desired, hosts: Hosts
+) -> tuple[BrokenLink, ...]:
+    """The members that answer on their own host, and not on another one.
+
+    One host tries each. The preflight asks for these routes, unless its check `reach` is skipped.
+    """
+    if "reach" in desired.preflight.skip or any(host.has_begun_restore for host in seen.hosts):
+        return ()
+    members = Observation(hosts=tuple(running_members(seen)))
+    routes = _expected_routes(members, desired)
+    sources = {target: source for source, target in sorted(routes, key=_after_target)}
+    first = {(source, target) for target, source in sources.items()}
+    failed = await _failed_routes(first, desired, hosts, handshake=True, plane="client")
+    if failed:  # a member may have stopped since the observation
+        now = await observe(desired, hosts, desired.limits.observe)
+        doubtful = {target for _, target in failed}
+        failed = {
+            route for route in routes & _expected_routes(now, desired) if route[1] in doubtful
+        }
+        failed = await _failed_routes(failed, desired, hosts, handshake=False, plane="client")
+    return tuple(
+        BrokenLink(source=source, target=target, port=desired.client_port)
+        for source, target in sorted(failed)
+    )
+
+
+def _after_target(route: Route) -> tuple[bool, str]:
+    """Sorts the member before the target last, so that each host tries one port."""
+    source, target = route
+    return source < target, source
 
 
 async def do_all_links_work(seen: Observation, desired: Desired, hosts: Hosts) -> bool:
@@ -79,16 +112,24 @@ def _expected_routes(seen: Observation, desired: Desired) -> set[Route]:
 
 
 async def _failed_routes(
-    routes: Collection[Route], desired: Desired, hosts: Hosts, *, handshake: bool
+    routes: Collection[Route],
+    desired: Desired,
+    hosts: Hosts,
+    *,
+    handshake: bool,
+    plane: str = "peer",
 ) -> set[Route]:
+    port = desired.peer_port if plane == "peer" else desired.client_port
+
     async def failed_from(name: str) -> list[Route]:
         by_endpoint = {
-            f"{desired.target(target).address}/{desired.peer_port}": (source, target)
+            f"{desired.target(target).address}/{port}": (source, target)
             for source, target in sorted(routes)
             if source == name
         }
         values = {
             "TARGETS": " ".join(by_endpoint),
+            "PLANE": plane,
             "HANDSHAKE": "yes" if handshake else "",
             "SECONDS_EACH": str(request_seconds(desired)),
         }

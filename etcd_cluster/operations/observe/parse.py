@@ -66,7 +66,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
     return ObservedHost(
         name=member.name,
         unit=_parse_unit(values["unit"]),
-        journal="\n".join(map(_shorten_journal_line, values["journal"].splitlines())),
+        journal="\n".join(map(shorten_journal_line, values["journal"].splitlines())),
         installed=not values["installed"],
         current=current,
         release=release,
@@ -82,6 +82,9 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         reset_directory=values["reset_directory"],
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),
+        wrong_owner_of=values["wrong_owner"],
+        runs_as_other=values["runs_as"] not in {"", "etcd"},
+        disabled=tuple(values["disabled"].split()),
         files=files_digest(values["files"]),
         peers=members_in(values["peers"]),
         status=parse_status(values["status"]),
@@ -141,7 +144,7 @@ def _parse_links(links: str) -> tuple[str | None, str | None]:
     return file_set or None, release or None
 
 
-def _shorten_journal_line(line: str) -> str:
+def shorten_journal_line(line: str) -> str:
     """Of a JSON line of etcd, only the level, the message and the error remain."""
     try:
         entry = json.loads(line)

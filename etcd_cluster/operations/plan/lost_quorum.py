@@ -13,7 +13,7 @@ from etcd_cluster.operations.plan.questions import (
 )
 from etcd_cluster.operations.plan.refusals import RECOVERY_PAGE, comma_list
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.state.causes import damage_cause
+from etcd_cluster.operations.state.causes import damage_cause, was_removed
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     UP,
@@ -170,7 +170,7 @@ def newest_member(seen: Observation) -> str:
     for name in sorted(members_with_data(seen)):
         host = seen[name]
         if not host.unmounted and not damage_cause(host, seen):
-            applied[name] = host.status.applied if host.status else 0
+            applied[name] = (not was_removed(host), host.status.applied if host.status else 0)
     return max(applied, key=lambda name: applied[name], default="")
 
 

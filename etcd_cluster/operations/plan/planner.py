@@ -26,6 +26,7 @@ from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members.departures import refuse_replaced_data
 from etcd_cluster.operations.plan.members.leave import is_left_to_plan, plan_leave
 from etcd_cluster.operations.plan.members.membership import plan_joins
+from etcd_cluster.operations.plan.next_boot import with_boot_steps
 from etcd_cluster.operations.plan.ownership import (
     refuse_other_stack,
     refuse_unusable_data,
@@ -34,6 +35,7 @@ from etcd_cluster.operations.plan.ownership import (
 from etcd_cluster.operations.plan.questions import is_checked, members_with_data
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.operations.plan.rollout.rollout import plan_rollout
+from etcd_cluster.operations.plan.slow_disks import unless_disk_blocks
 from etcd_cluster.operations.plan.steps import Plan, RecordNewMember, Refusal
 from etcd_cluster.operations.plan.unreachable import refuse_unreachable
 from etcd_cluster.operations.state.adoption.stages import members_to_take_over
@@ -53,8 +55,9 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
 def plan_reachable(seen: Observation, desired: Desired) -> Plan | Refusal:
     """The same, but it has no steps and no refusal if only unreachable hosts are left."""
     planned = unless_links_block(_plan_cluster(seen, desired), seen)
-    planned = with_client_steps(planned, seen, desired)
-    return with_passwords_on_hosts(with_account_steps(planned, seen, desired), seen, desired)
+    planned = with_client_steps(unless_disk_blocks(planned, seen, desired), seen, desired)
+    planned = with_passwords_on_hosts(with_account_steps(planned, seen, desired), seen, desired)
+    return with_boot_steps(planned, seen)
 
 
 def plan_until_recorded(seen: Observation, desired: Desired) -> Plan | Refusal:

@@ -352,7 +352,21 @@ def renamed_members(pairs: Iterable[str]) -> Refusal:
     """The same peer URL under another name."""
     return refusal(
         f"members have other names in the configuration than in the cluster: {comma_list(pairs)}.",
-        way(PREVIOUS_MEMBERS, UP),
+        way(
+            PREVIOUS_MEMBERS,
+            UP,
+            note="To rename a member, remove it from the configuration and run 'pulumi up', "
+            "then add its host with the new name and run 'pulumi up' again. "
+            "In between, an even number of members needs even_size in the list `allow`.",
+        ),
+    )
+
+
+def copy_of_member(name: str, original: str) -> Refusal:
+    """The host has the identity of a member that is configured on another host."""
+    return refusal(
+        f"the host of {name} is a copy of the disk of {original}, with its data and identity.",
+        way(*set_aside([name], DATA, IDENTITY, INITIAL), AGAIN, note=JOINS_EMPTY),
     )
 
 

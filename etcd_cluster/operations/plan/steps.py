@@ -38,6 +38,19 @@ class UpdateFirewall(Step):
     template = "update the firewall on {names}"
 
 
+class EnableUnits(Step):
+    """Makes the units of this program start at the next boot. Restarts nothing."""
+
+    template = "enable {step.units} on {names}"
+    units: str
+
+
+class RepairOwner(Step):
+    """Gives the files of running members to the user etcd. Restarts nothing."""
+
+    template = "give the user etcd its files on {names}"
+
+
 class Bootstrap(Step):
     """Writes the firewall, the initial-* settings of a new cluster and the first file set.
 

@@ -68,6 +68,7 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from host_checks.check_free_space(target, facts, desired)
     yield from host_checks.check_memory(facts, desired.preflight.quota)
     yield from host_checks.check_data_directory(target, facts)
+    yield from host_checks.check_copy(target, facts, desired)
     yield from host_checks.check_latency(facts)
     yield from host_checks.check_leftovers(facts)
 

@@ -59,6 +59,7 @@ class Facts(Strict):
     masked: bool  # etcd.service is masked
     data: str  # the files in the data directory
     marks: tuple[str, ...]  # identity.json and initial.yml, if they exist
+    member: str = ""  # the name in its etcd.yml
     mounted: bool
     free: int  # bytes, for the data directory
     filesystem: str
@@ -157,6 +158,7 @@ def parse_facts(printed: str) -> Facts:
         masked=bool(lines["masked"]),
         data="".join(lines["data"][:1]),
         marks=tuple(lines["mark"]),
+        member="".join(lines["member"][:1]),
         mounted=bool(lines["mounted"]),
         free=int(free),
         filesystem=filesystem,

@@ -3,6 +3,7 @@
 import math
 from collections.abc import Iterator, Mapping
 
+from etcd_cluster.etcd import paths
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.facts import Facts
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
@@ -168,6 +169,24 @@ def check_data_directory(target: DesiredMember, facts: Facts) -> Iterator[Findin
         f"the data directory is on {facts.mount}, a {facts.filesystem} file system",
         f"move the data directory to a local disk: {reason}. Read {manual_page('disk')}",
     )
+
+
+def check_copy(target: DesiredMember, facts: Facts, desired: Desired) -> Iterator[Finding]:
+    """The host must not have the files of another member, as the copy of its disk does."""
+    original = facts.member
+    if (
+        original == target.name
+        or original not in desired.names
+        or "identity.json" not in facts.marks
+    ):
+        return
+    if desired.target(original).address not in facts.addresses and not facts.is_running:
+        yield error(
+            "data",
+            f"this host has the data and the keys of {original}: it is a copy of that host's disk",
+            "use an empty host. Or run 'systemctl disable --now etcd' on this one, and move "
+            f"{paths.DATA}/member, {paths.IDENTITY} and {paths.INITIAL} away",
+        )
 
 
 def check_latency(facts: Facts) -> Iterator[Finding]:

@@ -35,6 +35,7 @@ BEGUN = "etcd-cluster: begun\n"
 ENDED = f"etcd-cluster: ended {os.urandom(8).hex()}\n"
 IDLE_SECONDS = 60  # for which the shell of a repeated script waits for the next request
 CHANGED = 65  # exit code: the host has changed after the step was planned
+LOCKED = 75  # exit code: another run changes the host
 
 
 @dataclass(frozen=True)

@@ -16,6 +16,7 @@ from etcd_cluster.operations.state.client_hosts.texts import (
 )
 from etcd_cluster.operations.state.desired import Record
 
+REMOVAL = "-client-files"  # ends the name of the command whose input is `ClientFiles`
 FILES = (CA, CERTIFICATE, KEY)
 ARCHIVE = "clients"  # in `.recovery`, with a date: keys that were in the way of another stack
 
@@ -33,12 +34,20 @@ class ClientFiles(Record):
     places: tuple[str, ...] = Field(default=(), exclude_if=lambda places: not places)
 
 
-def files_stay_note(places: Iterable[str], reason: str) -> str:
+def own_places(places: Iterable[str], delivered: Collection[str] | None) -> list[str]:
+    """Those on the `delivered` hosts, if these are known. Another cluster can use the others."""
+    return [one for one in places if delivered is None or one.partition(": ")[0] in delivered]
+
+
+def files_stay_note(places: Iterable[str], reason: str, *, is_certain: bool = True) -> str:
     """The note on the hosts of clients that this program leaves."""
+    condition = (
+        "If a host" if is_certain else "If they are not those of another cluster, and a host"
+    )
     lines = "".join(f"\n  {place}" for place in places)
     return (
         f"the files of these clients stay on their hosts, and no client is stopped:{lines}\n"
-        f"But {reason}. If a host does not need them any more, delete them there"
+        f"But {reason}. {condition} does not need them any more, delete them there"
     )
 
 

@@ -4,20 +4,18 @@ import json
 import os
 import time
 
-from etcd_cluster.operations.stack.recorded import RolloutOutput
-
 PREVIOUS = "PULUMI_COMMAND_STDOUT"  # pulumi-command sets it for an update
 
 
-def previous_rollout() -> RolloutOutput:
-    """The previous output of the rollout; an empty one before its first run."""
-    return RolloutOutput.parse(os.environ.get(PREVIOUS, ""))
+def previous_output() -> str:
+    """The whole line; empty before the first run."""
+    return os.environ.get(PREVIOUS, "")
 
 
 def previous_text(key: str) -> str:
     """The value of this key in the previous output; empty if there is none."""
     try:
-        return str(json.loads(os.environ.get(PREVIOUS, ""))[key] or "")
+        return str(json.loads(previous_output())[key] or "")
     except (ValueError, KeyError, TypeError):
         return ""
 

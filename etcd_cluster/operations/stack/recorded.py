@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 COMPONENT = "etcd-cluster:index:Cluster"  # the type of `Cluster`
 LOCAL_COMMAND = "command:local:Command"
 STASH = "pulumi:index:Stash"
+HYPERVISOR = "etcd:hosts:Hypervisor"
 # Parts of URNs. They include the parent, because users may have resources of the same type.
 ROOT = "::pulumi:pulumi:Stack::"
 COMMAND = "etcd:cluster:Cluster$command:local:Command::"

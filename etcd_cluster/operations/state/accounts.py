@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping
 from pydantic import Field
 
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired, DesiredUser, Record
 from etcd_cluster.operations.state.fixes import UP, ByHand, SetKey, way
 
@@ -183,16 +182,12 @@ def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
     return accounts.without_rights(desired.clients) + limited_tools
 
 
-def describe_denial(names: Iterable[str], *, has_plan: bool = False) -> str:
-    """What is wrong with a cluster that locks these certificates out, and what to do.
-
-    `has_plan`: the configuration has the key `authentication`, so the plan has the fix.
-    """
-    problem = (
+def denial_text(names: Iterable[str]) -> str:
+    """What is wrong with a cluster that locks these certificates out."""
+    return (
         "authentication is on in etcd, "
         f"and these certificates get 'permission denied': {', '.join(sorted(names))}"
     )
-    return problem_with_fix(problem, () if has_plan else UNLOCK)
 
 
 def describe_limits(accounts: Accounts, desired: Desired) -> list[str]:

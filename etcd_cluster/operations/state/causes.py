@@ -4,6 +4,8 @@ A cause is named only if a fact or an error shows it.
 """
 
 import re
+import shlex
+from collections.abc import Sequence
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.desired import Record
@@ -13,13 +15,16 @@ from etcd_cluster.operations.state.fixes import (
     ByHand,
     Fix,
     FreeSpace,
+    MoveAway,
     OnHost,
     Wait,
+    Way,
     mount_fix,
     rebuild_action,
     way,
 )
-from etcd_cluster.operations.state.inventory import INSTALL_AGAIN, describe_missing
+from etcd_cluster.operations.state.inspection import Inspection
+from etcd_cluster.operations.state.inventory import INSTALL_AGAIN, MISSING_USER, describe_missing
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.units import size_text
 
@@ -38,11 +43,12 @@ START = re.compile("^Starting etcd.*$", re.MULTILINE)  # systemd prints it befor
 FATAL = re.compile(
     "^(?:fatal|panic|fatal error): .*|^etcd.service: Failed at step .*", re.MULTILINE
 )
+ERROR = re.compile("^(?:error|fatal|panic): .*", re.MULTILINE)
 EXIT = re.compile("^etcd.service: (?:Main|Control) process exited, .*", re.MULTILINE)
 EMPTY_LOG = "member/wal is empty"  # from guard.sh, which runs as the user etcd
 DATA = f"{paths.ROOT}/data"
 KERNEL_LOG = "'journalctl --dmesg' on the host shows the errors of the disk."
-WRONG_OWNER = "etcd cannot start, because the user etcd is missing or does not own its files"
+UNITS = "/etc/systemd/"
 RESTART_FROZEN = "systemctl kill --signal=KILL etcd; systemctl restart --no-block etcd"
 
 
@@ -64,8 +70,9 @@ def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
         mount_cause(host)
         or damage_cause(host, seen)
         or _mask_cause(host)
-        or failure_cause(host)
+        or failure_cause(host, seen.inspections.get(host.name))
         or _lost_files_cause(host)
+        or _changed_files_cause(host, seen.inspections.get(host.name))
     )
 
 
@@ -113,30 +120,85 @@ def _mask_cause(host: ObservedHost) -> Cause | None:
     return Cause(words="etcd.service is masked", fix=fix)
 
 
-def failure_cause(host: ObservedHost) -> Cause | None:
+def failure_cause(host: ObservedHost, inspection: Inspection | None = None) -> Cause | None:
     """The cause if the last attempt of etcd failed because of its host.
 
     After the fix, etcd can start.
     """
     if host.status or not host.unit.has_failed:
         return None
-    error = last_error(host)
-    return (
-        _owner_cause(host, error)
-        or _memory_cause(host, error)
-        or _disk_cause(host, error)
-        or _network_cause(host, error)
-    )
-
-
-def _owner_cause(host: ObservedHost, error: str) -> Cause | None:
-    if host.has_wrong_owner and host.data:  # without data, no run starts this member
-        return _cause_with_fix(WRONG_OWNER)
-    is_log_unreadable = host.data and not host.unmounted and EMPTY_LOG in _last_attempt(host)
-    if is_log_unreadable or re.search(f"{DATA}/.*: permission denied", error):
-        chown = OnHost(members=(host.name,), command=f"chown -R etcd: {DATA}/member")
-        return _cause_with_fix("etcd cannot open its data", chown)
+    if cause := _owner_cause(host, inspection.unreadable if inspection else ()):
+        return cause
+    # The line with which etcd ends often has only the symptom, and an earlier one the cause.
+    for error in [last_error(host), *reversed(ERROR.findall(_last_attempt(host)))]:
+        for read in (_access_cause, _memory_cause, _disk_cause, _network_cause, _lock_cause):
+            if cause := read(host, error):
+                return cause
     return None
+
+
+def _owner_cause(host: ObservedHost, unreadable: Sequence[str]) -> Cause | None:
+    """What the host shows, whatever the journal has."""
+    if not host.data:  # then no run starts this member
+        return None
+    if host.has_wrong_owner:
+        place = host.wrong_owner_of or "its files"
+        fault = "is missing" if MISSING_USER in host.missing else f"does not own {place}"
+        note = "This gives the files to that user with chown, and keeps the data."
+        return _cause_with_fix(f"etcd cannot start, because the user etcd {fault}", note=note)
+    if not unreadable and not host.unmounted and EMPTY_LOG in _last_attempt(host):
+        unreadable = [f"{DATA}/member"]
+    return _unreadable_cause(host, unreadable) if unreadable else None
+
+
+def _access_cause(host: ObservedHost, error: str) -> Cause | None:
+    denied = re.search(rf"({paths.ROOT}/[^\s:)]+)\)?: [Pp]ermission denied", error)
+    return _unreadable_cause(host, [denied[1]]) if denied else None
+
+
+def _unreadable_cause(host: ObservedHost, files: Sequence[str]) -> Cause:
+    words = f"etcd cannot start, because the user etcd cannot open {describe_missing(files)}"
+    return Cause(words=words, fix=(open_files_way(host.name, files),))
+
+
+def open_files_way(name: str, files: Sequence[str]) -> Way:
+    """The way that gives the user etcd its access to these files back."""
+    commands = []
+    for file in files:
+        place = shlex.quote(file)
+        if file.startswith(DATA):
+            commands.append(f"chown -R etcd: {DATA}/member && chmod -R u+rwX {DATA}/member")
+        elif file.startswith(str(paths.SSL)):
+            commands.append(f"chown etcd: {place} && chmod u+r {place}")
+        else:
+            commands.append(f"chmod {'a+r' if file.endswith('.yml') else 'a+rx'} {place}")
+    return way(OnHost(members=(name,), command=" && ".join(dict.fromkeys(commands))), UP)
+
+
+def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
+    if "file already locked" in error:
+        words = f"stop the program that 'lslocks' shows with a file of {DATA}"
+        problem = "etcd cannot start, because another program has locked its data"
+        return _cause_with_fix(problem, _by_hand(host, "free_data", words))
+    return None
+
+
+def _changed_files_cause(host: ObservedHost, inspection: Inspection | None) -> Cause | None:
+    if not inspection or not inspection.changed or not host.unit.has_failed:
+        return None
+    files, error = ", ".join(inspection.changed), last_error(host)
+    words = f"etcd cannot start, and these files were changed on its host: {files}"
+    fix = changed_files_fix(host.name, inspection.changed)
+    return Cause(words=f"{words} ({error})" if error else words, fix=fix)
+
+
+def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
+    """`pulumi up` installs missing files again, but keeps changed ones: they may have a reason."""
+    actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
+    if any(path.startswith(UNITS) for path in changed):
+        actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
+    note = "Move the files to another directory."
+    return (way(*actions, UP, when="you do not need these changes", note=note),)
 
 
 def _memory_cause(host: ObservedHost, error: str) -> Cause | None:
@@ -195,11 +257,7 @@ def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
         return (way(UP),) if seen.has_quorum and host.identity else ()
     if host.unit.has_failed and host.current == host.last_good:
         instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
-        read_journal = way(_by_hand(host, "read_journal", instruction), UP)
-        if not seen.has_quorum:
-            return (read_journal,)
-        condition = "only the data of this member are the cause"
-        return (read_journal, way(rebuild_action(host.name), UP, when=condition))
+        return (way(_by_hand(host, "read_journal", instruction), UP),)
     if host.identity and not host.unit.is_started:
         return (way(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),)
     return ()
@@ -212,6 +270,11 @@ def last_error(host: ObservedHost) -> str:
     attempt = _last_attempt(host)
     lines: list[str] = FATAL.findall(attempt) or EXIT.findall(attempt)
     return lines[-1] if lines else ""
+
+
+def was_removed(host: ObservedHost) -> bool:
+    """Whether etcd ends because the cluster has gone on without this member."""
+    return "permanently removed from the cluster" in _last_attempt(host)
 
 
 def has_lost_first_data(host: ObservedHost) -> bool:

@@ -230,7 +230,7 @@ class Fault:
         return f"{self.problem}. {self.advice}" if self.advice else self.problem
 
     def _with_values(self, text: str) -> str:
-        return _ValueFormatter().format(text, typed=typed_command(), **self.values)
+        return _ValueFormatter().format(text, **{**self.values, "typed": typed_command()})
 
 
 def reported_fault(stderr: str) -> Fault | None:

@@ -4,10 +4,10 @@ Raft uses only the links of the leader. So all members are healthy while a link 
 followers is broken, until one of the two becomes the leader.
 """
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 
-from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.causes import Cause
+from etcd_cluster.operations.state.finding import ClusterFinding
 from etcd_cluster.operations.state.fixes import ByHand, way
 from etcd_cluster.operations.state.observed import BrokenLink, Observation, ObservedHost
 
@@ -72,12 +72,37 @@ def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
     )
 
 
-def link_warnings(seen: Observation) -> tuple[str, ...]:
-    """One warning for all broken links, with the fix."""
+def link_findings(seen: Observation) -> Iterator[ClusterFinding]:
+    """One for all broken links."""
     if not seen.broken_links:
-        return ()
-    problem = (
+        return
+    repair = repair_links_action(seen.broken_links)
+    words = (
         f"{describe_links(seen.broken_links)}. "
         "A member without a link to the leader cannot serve clients."
     )
-    return (problem_with_fix(problem, (way(repair_links_action(seen.broken_links)),)),)
+    yield ClusterFinding(
+        kind="broken_link", members=repair.members, words=words, fix=(way(repair),)
+    )
+
+
+def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
+    """One for each member whose client port is closed for other hosts, whose links work."""
+    closed = [
+        one for one in seen.closed_ports if one.source not in unlinked_members(seen, one.target)
+    ]
+    for name in sorted({link.target for link in closed}):
+        sources = ", ".join(link.source for link in closed if link.target == name)
+        port = closed[0].port
+        words = (
+            f"{name}: etcd answers on its own host, but {sources} cannot connect to its port "
+            f"{port}. Probably clients cannot either"
+        )
+        repair = ByHand(
+            task="open_client_port",
+            words=f"open TCP port {port} in the firewall of {name}, for clients and members",
+            members=(name,),
+        )
+        note = "With `open_firewall: true`, 'pulumi up' does that in firewalld and ufw."
+        fix = (way(repair, note=note),)
+        yield ClusterFinding(kind="client_port", members=(name,), words=words, fix=fix)

@@ -146,3 +146,21 @@ def without_unreachable(seen: Observation, desired: Desired) -> Desired:
     if not seen.unreachable:
         return desired
     return without_members(seen, desired, frozenset(seen.why_unreachable))
+
+
+def running_members(seen: Observation) -> list[ObservedHost]:
+    """The hosts of recorded members that answer, and that no restore or removal has taken out."""
+    listed = {entry.id for entry in seen.member_list}
+    return [
+        host
+        for host in seen.hosts
+        if host.status and host.identity and host.data and host.current
+        if not host.has_begun_restore and not host.former
+        if host.status.member_id in listed or not seen.has_quorum
+    ]
+
+
+def unconfigured_entries(seen: Observation, desired: Desired) -> list[Entry]:
+    """The members that etcd has, and the configuration does not."""
+    urls = leaving_urls(seen, desired)
+    return [entry for entry in seen.member_list if entry.peer_url in urls]

@@ -1,5 +1,6 @@
 """The observed state of a cluster: frozen, printable as JSON. It includes unreachable hosts."""
 
+from collections.abc import Collection, Mapping
 from functools import cached_property
 from operator import not_
 from statistics import median_low
@@ -17,6 +18,7 @@ from etcd_cluster.operations.state.backups.reports import (
 )
 from etcd_cluster.operations.state.client_hosts.hosts import ObservedClientHost
 from etcd_cluster.operations.state.desired import Record
+from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 
 NOT_YET_VALID = "certificate is not yet valid"  # text of openssl
@@ -151,7 +153,10 @@ class ObservedHost(Record):
     rebuild: str = Field(default="", exclude_if=not_)  # the mark of state/rebuilds.py
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
     reset_directory: str = ""  # it has the data, and `kubeadm reset` empties it
-    has_wrong_owner: bool = False  # the user etcd does not own the directory of its data or keys
+    has_wrong_owner: bool = False  # the user etcd does not own a part of its data, or its keys
+    wrong_owner_of: str = Field(default="", exclude=True)  # the first such path
+    runs_as_other: bool = Field(default=False, exclude=True)  # the user etcd has another ID by now
+    disabled: tuple[str, ...] = Field(default=(), exclude_if=not_)  # our units that no boot starts
 
     # Digest of the files in etcd/firewall.py. Empty if one is missing or the rules are not loaded.
     files: str
@@ -271,7 +276,7 @@ class Unreachable(Record):
 
 
 class BrokenLink(Record):
-    """The host of one running member cannot connect to the peer port of another one."""
+    """The host of one running member cannot connect to a port of another one."""
 
     source: str
     target: str
@@ -293,6 +298,10 @@ class Observation(Record):
     links_worked_at: float | None = Field(default=None, exclude=True)  # by `Hosts.clock`
     # The hosts of `Desired.departed`. No health check reads them either.
     departed: "Observation | None" = Field(default=None, exclude_if=_is_none)
+    # Only for the findings: observe/findings.py reads them.
+    inspections: Mapping[str, Inspection] = Field(default={}, exclude=True)
+    closed_ports: tuple[BrokenLink, ...] = Field(default=(), exclude=True)  # for clients
+    rejected: tuple[str, ...] = Field(default=(), exclude=True)  # clients, with the reason
 
     @computed_field  # type: ignore[prop-decorator]
     @property
@@ -309,6 +318,11 @@ class Observation(Record):
         newer_by_name = {host.name: host for host in newer}
         hosts = tuple(newer_by_name.get(host.name, host) for host in self.hosts)
         return copy_with(self, hosts=hosts)
+
+    def without_inspections(self, names: Collection[str]) -> "Observation":
+        """The same observation, as if these hosts were not inspected."""
+        others = {name: one for name, one in self.inspections.items() if name not in names}
+        return copy_with(self, inspections=others)
 
     @cached_property
     def reached(self) -> dict[str, ObservedHost]:

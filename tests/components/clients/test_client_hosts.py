@@ -10,7 +10,7 @@ from etcd_cluster.components.pki.copies import expiries_behind, in_use_after_run
 from etcd_cluster.components.pki.rotation import must_check_again
 from etcd_cluster.config.parse import parse
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
+from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND, LastRun
 from etcd_cluster.operations.state.authorities import Rotation
 from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, memory, own_program, virtual
 from tests.program import run
@@ -81,5 +81,5 @@ def test_the_alert_has_the_date_of_a_host_that_has_missed_a_renewal(is_behind: b
     recorded = memory(resources={"urn::c-rollout": {"type": LOCAL_COMMAND, "outputs": {"stdout": stdout}}})
     spec = parse(CONFIG)
     renewed = {"apiserver": "2028-01-01T00:00:00Z"}
-    in_use = in_use_after_run(spec, {}, Rotation(), renewed, behind=expiries_behind(spec, recorded))
+    in_use = in_use_after_run(spec, LastRun(), Rotation(), renewed, behind=expiries_behind(spec, recorded))
     assert in_use == {"apiserver": {1: datetime(year, 1, 1, tzinfo=UTC)}}

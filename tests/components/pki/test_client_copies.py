@@ -8,6 +8,7 @@ import pytest
 from etcd_cluster.components.pki import copies
 from etcd_cluster.config.parse import parse
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.stack.recorded import LastRun
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT, expiry_warnings
 from etcd_cluster.operations.state.fixes import UP
@@ -25,7 +26,11 @@ def up(last: dict[str, Any], end: str, phase: Rotation | None = None, **certific
     """The outputs after a run in which all clients have certificates with this end."""
     spec = parse(CONFIG | {"certificates": certificates})
     current = dict.fromkeys(spec.certificates.client_names, end)
-    return {COPIES_OUTPUT: copies.copies_output(copies.in_use_after_run(spec, last, phase or Rotation(), current))}
+    return {
+        COPIES_OUTPUT: copies.copies_output(
+            copies.in_use_after_run(spec, LastRun.parse(last), phase or Rotation(), current)
+        )
+    }
 
 
 def test_every_run_warns_until_the_copies_are_confirmed(capsys: pytest.CaptureFixture[str]) -> None:

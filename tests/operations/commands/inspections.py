@@ -2,7 +2,7 @@
 
 from datetime import UTC, datetime
 
-from etcd_cluster.operations.commands.status.inspection import Inspection
+from etcd_cluster.operations.state.inspection import Inspection
 
 INSPECTED = Inspection(
     since=900.0,

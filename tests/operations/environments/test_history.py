@@ -6,6 +6,7 @@ import pytest
 
 from etcd_cluster.operations.environments.history import KEPT, history_from_outputs, periods, running_values
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack.recorded import LastRun
 from tests.operations.environments.histories import RUNS, START, after, run
 
 
@@ -21,8 +22,8 @@ from tests.operations.environments.histories import RUNS, START, after, run
 )
 def test_outputs_without_a_history_are_named(name: str, outputs: dict[str, Any], reason: str) -> None:
     with pytest.raises(OperationError, match=reason):
-        history_from_outputs(name, outputs)
-    assert history_from_outputs(name, {"healthy_since": run((0, RUNS))})
+        history_from_outputs(name, LastRun.parse(outputs))
+    assert history_from_outputs(name, LastRun(healthy_since=run((0, RUNS))))
 
 
 def test_a_run_without_changes_keeps_the_time() -> None:

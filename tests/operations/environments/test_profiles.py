@@ -1,7 +1,6 @@
 """The gate and `promote` see the values that members really get, also in histories of version 0.2.0."""
 
 from datetime import timedelta
-from typing import Any
 
 import pytest
 
@@ -13,6 +12,7 @@ from etcd_cluster.operations.environments.history import History, timestamp, wit
 from etcd_cluster.operations.environments.history_gaps import completed_history, doubtful_keys
 from etcd_cluster.operations.environments.profiles import effective_history
 from etcd_cluster.operations.environments.values import comparable_values
+from etcd_cluster.operations.stack.recorded import COMMAND, RecordedResource, Resources
 from tests.config.fixtures import FakeFiles, base
 from tests.operations.environments.histories import after, run
 
@@ -93,13 +93,15 @@ def test_the_first_run_of_this_program_does_not_restart_the_time_of_a_profile() 
     assert not waiting(run((0, ETCD)), KUBERNETES, staging, hours=26)
 
 
-def state(seconds: int, *, installed: int = 3, waiting: str = "[]") -> list[dict[str, Any]]:
+def state(seconds: int, *, installed: int = 3, waiting: str = "[]") -> Resources:
     """The resources of a stack whose last rollout ended at hour 4, and whose member has this interval."""
     config = f"snapshot-count: 10000\nwatch-progress-notify-interval: {seconds}000000000\n"
     install = {"create": f"bash -s -- '==> etcd.yml 0644\n{config}'"}
     return [
-        {"urn": "::c-m1-install", "modified": timestamp(after(installed)), "outputs": install},
-        {"urn": "::c-rollout", "modified": timestamp(after(4)), "outputs": {"stdout": f'{{"waiting": {waiting}}}'}},
+        RecordedResource(urn="::c-m1-install", modified=timestamp(after(installed)), outputs=install),
+        RecordedResource(
+            urn=f"{COMMAND}c-rollout", modified=timestamp(after(4)), outputs={"stdout": f'{{"waiting": {waiting}}}'}
+        ),
     ]
 
 
@@ -121,7 +123,7 @@ def test_a_value_that_the_released_program_did_not_record_counts_from_the_last_r
 
 
 @pytest.mark.parametrize("resources", [state(600, installed=5), state(600, waiting='["m2"]')], ids=["failed", "paused"])
-def test_a_value_that_was_installed_but_not_rolled_out_has_not_run(resources: list[dict[str, Any]]) -> None:
+def test_a_value_that_was_installed_but_not_rolled_out_has_not_run(resources: Resources) -> None:
     staging = completed_history(run((0, RELEASED)), resources, after(100))
     assert waiting(run((0, KUBERNETES)), SLOW, staging, hours=100)
 

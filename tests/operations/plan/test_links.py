@@ -19,7 +19,7 @@ def cut(seen, *routes):
 
 
 def test_status_names_the_link_with_its_fix_and_fails():
-    status = build_status(cut(HEALTHY, "m2 m3", "m3 m2"), {}, WANTED)
+    status = build_status(cut(HEALTHY, "m2 m3", "m3 m2"), WANTED)
     assert "3 of 3 members healthy, broken link between m2 and m3, leader m1" in status.state
     assert "port 2380 in both directions between m2 and m3" in str(status.preview.fix[0])
     assert status.warnings[0].startswith("m2 and m3 cannot connect to each other.")

@@ -125,7 +125,7 @@ def test_an_expired_certificate_is_reported_if_the_member_has_no_quorum(place: P
             place.upload(f"credentials/c/{file}", text)
     place.settings("s")
     place.bootstrap("one", "s")
-    assert "expired" not in place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout, "the member has never run"
+    assert " expired\n" not in place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout, "the member has never run"
     (place.root / "proved").symlink_to("revisions/one")
     place.upload("initial.yml", render_initial([etcd("m1")], etcd("m1"), state="new", token="t"))
     said = place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout

@@ -124,5 +124,7 @@ def test_a_member_whose_disk_is_not_mounted_is_started_and_never_replaced() -> N
     assert "m3: etcd cannot start, because /opt is not mounted" in str(plan(looks_empty, confirmed()[1]))
 
 
-def test_the_preview_has_a_way_out_of_an_unknown_error() -> None:
-    assert "raise `members.m3.rebuild`" in preview(crashed("fatal: something new"), confirmed()[1]).advice
+def test_an_unknown_error_points_to_the_journal_and_offers_no_rebuild() -> None:
+    advice = preview(crashed("fatal: something new"), confirmed()[1]).advice
+    assert "journalctl -u etcd" in advice
+    assert "rebuild" not in advice

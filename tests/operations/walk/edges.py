@@ -77,6 +77,7 @@ STAND_INS = {
     "etcd_cluster.operations.commands.members.departures:run_preflight": lambda *arguments: run_preflight(
         runs[-1], *arguments
     ),
+    "etcd_cluster.operations.commands.members.vacate:Connections": _connections,
     "etcd_cluster.components.probe:Connections": _connections,
     "etcd_cluster.operations.commands.shared.on_hosts:Connections": _connections,
     "etcd_cluster.operations.commands.restore.command:Connections": _connections,

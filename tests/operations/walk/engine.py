@@ -121,7 +121,7 @@ class Up:
         )
 
     def look(self) -> probe.ProbeResult:
-        seen = asyncio.run(probe.observe_now(self.desired))
+        seen = asyncio.run(probe.observe_now(self.desired, inspects=True))
         return probe.ProbeResult(desired=self.desired, recreated=frozenset(), observation=seen)
 
     def preview(self) -> None:
@@ -292,10 +292,8 @@ class Up:
 
     def _differs(self) -> bool:
         seen = self.look()
-        if not seen.observation.hosts:
-            pulumi.log.warn("c was not checked")
         is_back = "left_out" in self.stack.rollout.stdout and not seen.observation.unreachable
-        return is_back or (bool(seen.observation.hosts) and probe.is_repair_needed(seen))
+        return is_back or not seen.observation.hosts or probe.is_repair_needed(seen)
 
 
 def _side_by_side(chains: list[Iterator[Task]]) -> None:

@@ -13,6 +13,7 @@ from etcd_cluster.operations.stack.recorded import exported_resources
 from etcd_cluster.operations.state.accounts import OPEN_WATCHES
 from etcd_cluster.operations.state.fixes import UP, way
 from tests.operations.walk.client_hosts import working
+from tests.operations.walk.etcd import settle
 from tests.operations.walk.scripts import token_of
 from tests.operations.walk.world import Machine, Restore, World
 
@@ -28,6 +29,8 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
     for law in (
         a_refusal_changes_nothing,
         success_is_what_a_client_sees,
+        up_succeeds_only_if_a_write_does,
+        a_content_status_survives_a_power_loss,
         success_means_the_configured_rights,
         our_hand_never_makes_it_worse,
         no_endless_wait,
@@ -89,6 +92,30 @@ def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") ->
             return
     if failing := [name for name in claimed if name not in after.serving]:
         yield f"law 2: the command has succeeded, but a client cannot write at {', '.join(failing)}"
+
+
+def up_succeeds_only_if_a_write_does(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """Whatever it warns of. The rights of the client are a matter of the next law."""
+    if outcome.line[:2] == ("pulumi", "up") and not outcome.code and not _accepting(after):
+        yield "law 2: 'pulumi up' has succeeded, but the cluster takes no write"
+
+
+def a_content_status_survives_a_power_loss(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    if outcome.line[0] != "status" or outcome.code:
+        return
+    later = after.copy()
+    for machine in later.machines.values():
+        machine.stop()
+        if machine.enabled:
+            machine.start()
+    settle(later)
+    if missing := {*outcome.repairs}.difference(_accepting(later)):
+        yield f"law 2: status has succeeded, but after a power loss these members take no write: {sorted(missing)}"
+
+
+def _accepting(world: World) -> list[str]:
+    joined = [name for name in world.machines if world.has_quorum(name)]
+    return [name for name in joined if not world.cluster_of(name).alarm and not world.machines[name].closed]
 
 
 def _has_warning(outcome: "Outcome") -> bool:

@@ -170,6 +170,9 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _update_firewall(self) -> None:
         self.write_firewall()
 
+    def _enable_units(self) -> None:
+        self.machine.enabled = True
+
     def _repair_owner(self) -> None:
         self.machine.has_user, self.machine.wrong_owner = True, False
 

@@ -129,6 +129,7 @@ class Stack:
         resources = [
             {
                 "urn": f"{COMMAND}c-{name}",
+                "type": "command:local:Command",
                 "modified": f"{one.modified:09}",
                 "inputs": {"stdin": one.stdin},
                 "outputs": {"stdout": one.stdout},

@@ -99,3 +99,21 @@ def test_a_larger_quota_is_offered_with_its_cost_and_ends_the_outage() -> None:
     assert (command(world, *refused.fix[-1].actions[0].arguments).code, world.serving) == (0, ["m1", "m2"])
     up_with_m3(world)
     assert len(world.serving) == 3
+
+
+def test_up_fails_without_quorum_also_if_nothing_has_changed() -> None:
+    world = cluster()
+    for count, name in enumerate(("m3", "m2", "m1")):
+        world.machines[name].power = "off"
+        world.machines[name].stop()
+        settle(world)
+        assert bool(command(world, *UP).code) == (count > 0)
+    assert_leads_out(world)
+
+
+def test_up_enables_members_that_no_boot_would_start() -> None:
+    world = cluster()
+    world.machines["m1"].enabled = world.machines["m2"].enabled = False
+    assert command(world, *STATUS).code == 4
+    assert command(world, *UP).code == 0
+    assert command(world, *STATUS).code == 0

@@ -1,4 +1,4 @@
-"""Histories with several faults at once, in which the advice does not lead out. Each has its cause."""
+"""Histories with several faults at once, in which advice easily leads in a circle. A mark has the cause of one."""
 
 import pytest
 
@@ -50,7 +50,6 @@ def test_the_advice_leads_out_when_hosts_are_reinstalled_before_the_bootstrap_an
     assert_leads_out(world)
 
 
-@circle("without quorum, a member that was removed is started again, and its error has no way to a restore")
 def test_the_advice_leads_out_when_quorum_is_lost_after_a_killed_removal() -> None:
     world = cluster()
     remove_m1(world)
@@ -61,7 +60,6 @@ def test_the_advice_leads_out_when_quorum_is_lost_after_a_killed_removal() -> No
     assert_leads_out(world)
 
 
-@circle("a restore that has begun takes a configured release that is too old for its data")
 def test_the_advice_leads_out_of_a_restore_while_a_downgrade_and_a_bad_setting_are_configured() -> None:
     world = cluster(2)
     world.machines["m1"] = Machine(key=world.machines["m1"].key)
@@ -72,7 +70,6 @@ def test_the_advice_leads_out_of_a_restore_while_a_downgrade_and_a_bad_setting_a
     assert_leads_out(world)
 
 
-@circle("the only configured member is restarted as if it had no peer, and its error has no way to a restore")
 def test_the_advice_leads_out_when_one_of_two_members_is_lost_and_removed_and_the_other_is_down() -> None:
     world = cluster(2)
     reinstall(world, "m1")
@@ -84,7 +81,6 @@ def test_the_advice_leads_out_when_one_of_two_members_is_lost_and_removed_and_th
     assert_leads_out(world)
 
 
-@circle("a removal comes before the rollback, and its refusal points to the journal, not to the configuration")
 def test_the_advice_leads_out_when_a_member_is_removed_after_a_killed_run_with_a_bad_setting() -> None:
     world = cluster(4)
     configure(world, settings="refused")
@@ -93,7 +89,6 @@ def test_the_advice_leads_out_when_a_member_is_removed_after_a_killed_run_with_a
     assert_leads_out(world)
 
 
-@circle("a run without preview forgets a removed member whose host is off, and no other host knows of it")
 def test_the_advice_leads_out_when_the_only_member_with_data_is_off_and_removed() -> None:
     world = cluster()
     reinstall(world, "m2")
@@ -106,7 +101,6 @@ def test_the_advice_leads_out_when_the_only_member_with_data_is_off_and_removed(
     assert_leads_out(world)
 
 
-@circle("a learner that has not started waits for a damaged voter, whose rebuild waits for the learner")
 def test_the_advice_leads_out_when_one_of_three_voters_breaks_after_a_killed_rebuild_of_a_fourth() -> None:
     world = cluster(4)
     world.configuration = world.configuration.with_member(Declared("m2", rebuild=1))

@@ -144,7 +144,6 @@ def test_no_command_breaks_a_law_in_walks_on_vms(seed: int) -> None:
     walk(seed, set(), on_vms(EVENTS), vms=Hardware())
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="the certificate for root is installed after `leave`")
 def test_the_advice_leads_out_of_a_rebuild_while_the_tools_are_locked_out(world: World) -> None:
     enable_by_hand(world, "m1")
     rebuild_m1(world)

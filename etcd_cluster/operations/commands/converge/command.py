@@ -22,7 +22,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.lock import lock_name
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster
-from etcd_cluster.operations.stack.previous_output import previous_rollout
+from etcd_cluster.operations.stack.previous_output import previous_output
 from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
@@ -54,7 +54,9 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     await warn_of_rejections(desired, hosts)
     # To a script, a typed `converge` reports an unreachable host with its exit code.
     planner = plan if options.stack and not options.allow_interruption else plan_reachable
-    is_new = not (options.stack or desired.adopt or previous_rollout().cluster_id)
+    is_new = not (
+        options.stack or desired.adopt or RolloutOutput.parse(previous_output()).cluster_id
+    )
     result = await converge(options.with_consent(desired), hosts, warn, planner, is_new=is_new)
     if not options.stack:  # only `pulumi up` can go on to the next phase of a rotation
         result = await with_previous_clients(result, desired, hosts)
@@ -76,7 +78,7 @@ def with_departed(desired: Desired) -> Desired:
 
     Reads the stack only if a member may have left since the last run.
     """
-    previous_names = previous_rollout().members
+    previous_names = RolloutOutput.parse(previous_output()).members
     has_all = previous_names is not None and set(previous_names).issubset(desired.names)
     if has_all or not desired.known_cluster:
         return desired

@@ -15,7 +15,7 @@ from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.apply.step import apply_step
 from etcd_cluster.operations.commands.shared.diagnostics import inform, warn
-from etcd_cluster.operations.commands.shared.rejections import clients_folder, read_rejections
+from etcd_cluster.operations.commands.shared.rejections import clients_folder
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.observe.clients import (
@@ -24,6 +24,7 @@ from etcd_cluster.operations.observe.clients import (
     read_connections,
 )
 from etcd_cluster.operations.observe.links import with_links
+from etcd_cluster.operations.observe.rejections import read_rejections
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.adoption.phases import adoption_verdict
 from etcd_cluster.operations.plan.client_hosts.order import hosts_without_files

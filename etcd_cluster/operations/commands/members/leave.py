@@ -1,5 +1,6 @@
 """`leave`: removes a member from a running cluster."""
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.members.machine import OnMachine, not_stopped_text
 from etcd_cluster.operations.commands.shared.declaration import (
@@ -9,6 +10,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     MemberOptions,
     Subcommand,
 )
+from etcd_cluster.operations.errors import DeniedError, ScriptError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.client_hosts.order import with_endpoint_steps
 from etcd_cluster.operations.plan.members.leave import (
@@ -19,8 +21,10 @@ from etcd_cluster.operations.plan.planner import plan_early_leave
 from etcd_cluster.operations.plan.steps import Plan, Refusal
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import LOCKED
 from etcd_cluster.operations.state.client_hosts.hosts import with_only_endpoints
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.fixes import UP, Way, set_back_action
 from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Observation
 
@@ -36,10 +40,30 @@ async def leave_cluster(
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
         return with_endpoint_steps(plan_early_leave(seen, desired, name, notes), seen, desired)
 
-    seen = await follow_plan(plan_steps, with_only_endpoints(desired), hosts)
+    try:
+        seen = await follow_plan(plan_steps, with_only_endpoints(desired), hosts)
+    except ScriptError as error:
+        if error.script != "archive_data" or error.code == LOCKED:
+            raise
+        # No etcd can use these data any more. If the host leaves too, `vacate` names what is left.
+        print_progress(
+            f"{name} has left the cluster, but its data were not archived: {error.reason}"
+        )
+        return
+    except DeniedError as error:
+        # Pulumi installs a certificate for root only after this command.
+        fix = [_after_revert(one, desired.target(name)) for one in error.fix]
+        raise DeniedError(error.problem, *fix) from None
     print_progress(why_nothing_to_leave(seen, desired, name))
     if name in seen.why_unreachable:
         print_progress(not_stopped_text(name, seen))
+
+
+def _after_revert(way_out: Way, member: DesiredMember) -> Way:
+    if UP not in way_out.actions:
+        return way_out
+    note = f"Change {member.name} again after that run. {way_out.note}"
+    return copy_with(way_out, actions=(set_back_action(member), *way_out.actions), note=note)
 
 
 async def _leave(

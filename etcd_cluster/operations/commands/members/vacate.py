@@ -1,9 +1,11 @@
 """`vacate`: uninstalls etcd from the host of a member. It works without a running cluster."""
 
+import asyncio
 from contextlib import suppress
 
 import asyncssh
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import (
     CommandGroup,
     MemberOptions,
@@ -11,13 +13,16 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
-from etcd_cluster.operations.errors import UnreachableError
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.invocation import typed_command
+from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.refusals import FOREIGN
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.ssh.script import LOCKED, Script
+from etcd_cluster.operations.stack.logins import read_current_spec, with_configured_host_key
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Action, ByHand, OnHost, way
@@ -37,9 +42,10 @@ CORRECT_LOGIN = (
 
 
 async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Returns when etcd is uninstalled, or when the host is unreachable.
+    """Returns when etcd is uninstalled, or when that is not possible.
 
     An unreachable host may be gone for good, so it causes a warning that lists the remaining files.
+    So does a host that cannot be changed, for example because its disk is read-only.
     A host that answers but rejects the login or the connection still exists: that is an error.
     """
     try:
@@ -49,10 +55,29 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
             fix = _login_fix(name, desired) if error.refused else ""
             reason = f"{error.reason}. {fix}Then run {typed_command()} again"
             raise UnreachableError(name, reason, refused=error.refused, exists=True) from None
-        if error.has_other_host_key:
-            warn(_other_machine_warning(name))
+        if not error.has_other_host_key:
+            warn(_left_behind_warning(error, desired, when="the host comes back"))
+        elif await _has_only_new_key(name, desired):
+            print_progress(f"{name}: the machine has a new SSH host key, and keeps its member")
         else:
-            warn(_left_behind_warning(error, desired))
+            warn(_other_machine_warning(name))
+    except ScriptError as error:
+        if error.code == LOCKED:
+            raise
+        warn(_left_behind_warning(error, desired, when="you have repaired the host"))
+
+
+async def _has_only_new_key(name: str, desired: Desired) -> bool:
+    """Whether the host answers with the configured key, and has the member of this cluster."""
+    spec = await asyncio.to_thread(read_current_spec, desired)
+    recorded = desired.target(name)
+    member = with_configured_host_key(recorded, spec) if spec else recorded
+    if member == recorded:
+        return False
+    alone = copy_with(desired, members=(member,))
+    async with Connections(alone.members, desired.limits, patience=0) as hosts:
+        seen = await observe(alone, hosts)
+    return any(one.token.startswith(desired.token_prefix) for one in seen.identities.values())
 
 
 def _login_fix(name: str, desired: Desired) -> str:
@@ -93,17 +118,19 @@ def _other_machine_warning(name: str) -> str:
     )
 
 
-def _left_behind_warning(error: UnreachableError, desired: Desired) -> str:
+def _left_behind_warning(
+    error: UnreachableError | ScriptError, desired: Desired, *, when: str
+) -> str:
     names = (error.name,)
     actions: list[Action] = [OnHost(members=names, command=STOP_UNITS)]
     if desired.on_leave == "keep_data":
         actions.append(ByHand(task="keep_data", words=KEEP, members=names))
     actions.append(ByHand(task="delete_installation", words=DELETE, members=names))
     problem = (
-        f"{error}. etcd was not uninstalled from this host, "
+        f"{error.problem.rstrip('.')}. etcd was not uninstalled from this host, "
         f"and the host still has the keys of {error.name}"
     )
-    return problem_with_fix(problem, [way(*actions, when="the host comes back")])
+    return problem_with_fix(problem, [way(*actions, when=when)])
 
 
 COMMAND = Subcommand(

@@ -24,7 +24,8 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.status.model import (
-    read_status_and_accounts,
+    build_status,
+    observe_for_status,
 )
 from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.errors import OperationError
@@ -54,11 +55,13 @@ class ReportOptions(CommandOptions):
 
 async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) -> str:
     """Versions, configuration, status with the plan, and the last lines of each journal."""
-    (status, accounts), (configuration, private), pulumi_version = await asyncio.gather(
-        read_status_and_accounts(desired, hosts),
+    seen, (configuration, private), pulumi_version = await asyncio.gather(
+        observe_for_status(desired, hosts),
         asyncio.to_thread(_read_configuration, stack),
         asyncio.to_thread(_pulumi_output, "version"),
     )
+    status = build_status(seen, desired)
+    accounts = (seen.authentication and seen.authentication.accounts) or Accounts()
     journals = await asyncio.gather(*(_journal_text(name, lines, hosts) for name in desired.names))
     versions = (
         f"etcd-cluster {VERSION}, Pulumi {pulumi_version}, "

@@ -45,6 +45,7 @@ from etcd_cluster.operations.plan.restore.participants import (
     participants,
     reinstalled_members,
 )
+from etcd_cluster.operations.plan.restore.snapshot import refuse_unreadable_rest
 from etcd_cluster.operations.plan.restore.unfinished import begun_restore, members_still_restoring
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.progress import print_progress
@@ -119,6 +120,8 @@ async def _restore_until_question(
             f"a restore of {desired.cluster} from {begun.source} is not finished. Continuing it"
         )
         restored = await choose_file_sets(options, taking_part, seen, begun.minor, hosts)
+        if too_old := refuse_unreadable_rest(seen, restored, begun.minor):
+            raise too_old.error()
         return await finish_restore(options, taking_part, restored, reinstalled, hosts)
     if not options.yes and is_unattended():
         raise no_terminal_refusal()

@@ -25,10 +25,11 @@ from etcd_cluster.operations.plan.restore.unfinished import (
     ways_to_end_restore,
 )
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.accounts import describe_denial, tools_user
+from etcd_cluster.operations.state.accounts import UNLOCK, denial_text, tools_user
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.client_hosts.hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
@@ -202,7 +203,8 @@ def _client_test_error(error: ScriptError, seen: Observation, desired: Desired) 
         )
     if "permission denied" in error.stderr:
         has_plan = desired.authentication is not None
-        problem += f"The cause: {describe_denial([tools_user(error.name)], has_plan=has_plan)}"
+        cause = f"The cause: {denial_text([tools_user(error.name)])}"
+        problem += problem_with_fix(cause, () if has_plan else UNLOCK)
     status = Command(arguments=("status",), stack=desired.stack)
     return OperationError(problem, way(status, note="It shows what to do."))
 

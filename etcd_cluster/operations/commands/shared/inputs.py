@@ -7,7 +7,8 @@ from etcd_cluster.operations.commands.shared.declaration import Options
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import SUBJECT
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.previous_output import previous_rollout
+from etcd_cluster.operations.stack.previous_output import previous_output
+from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.subject import cluster_to_name
@@ -33,7 +34,7 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
 
 def _parse_stdin(stdin: str) -> Desired:
     desired = export.parse_desired(stdin)
-    previous = previous_rollout()
+    previous = RolloutOutput.parse(previous_output())
     return copy_with(
         desired,
         known_cluster=previous.cluster_id or desired.known_cluster,

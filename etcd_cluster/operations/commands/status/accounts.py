@@ -1,23 +1,14 @@
 """What `status` reports of etcd's authentication."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
-from etcd_cluster.operations.commands.status.inspection import Inspection
-from etcd_cluster.operations.observe.accounts import read_accounts
 from etcd_cluster.operations.plan.accounts.changes import plan_grants, plan_revocations
 from etcd_cluster.operations.plan.accounts.gateway import open_users
-from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.accounts import (
     OPEN_WATCHES,
-    PAGE,
-    ROOT,
-    ObservedAccounts,
-    tools_user,
 )
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.observed import Observation
-
-Inspections = Mapping[str, Inspection]
 
 
 class AuthenticationStatus(Record):
@@ -29,16 +20,6 @@ class AuthenticationStatus(Record):
     excessive: tuple[str, ...] = ()  # those of them with more rights than are configured
     other_users: tuple[str, ...] = ()  # that the configuration never had
     open_users: tuple[str, ...] = ()  # clients of the gateway have their rights without a login
-
-
-async def read_authentication(
-    seen: Observation, inspections: Inspections, desired: Desired, hosts: Hosts
-) -> ObservedAccounts | None:
-    """The accounts; None if authentication is neither configured nor on."""
-    is_on = any(inspection.has_authentication for inspection in inspections.values())
-    if desired.authentication is None and not is_on:
-        return None
-    return await read_accounts(seen, desired, hosts)
 
 
 def authentication_status(seen: Observation, desired: Desired) -> AuthenticationStatus | None:
@@ -68,15 +49,6 @@ def authentication_status(seen: Observation, desired: Desired) -> Authentication
     )
 
 
-def denied_users(seen: Observation, inspections: Inspections, desired: Desired) -> tuple[str, ...]:
-    """The certificates of the stack that cannot do their work."""
-    users = [tools_user(name) for name, inspection in inspections.items() if inspection.denied]
-    observed = seen.authentication
-    if observed and observed.accounts and observed.is_enabled:
-        users += observed.accounts.without_rights(set(desired.clients) - {ROOT})
-    return tuple(sorted(users))
-
-
 def authentication_notes(status: AuthenticationStatus) -> Iterator[str]:
     """The lines below the table."""
     if state := _state_text(status):
@@ -97,11 +69,6 @@ def _state_text(status: AuthenticationStatus) -> str:
             return "authentication is on"
         case True, False:
             return "authentication is on in etcd, but the configuration has it off"
-        case True, None:
-            return (
-                "warning: authentication is on in etcd, but the configuration has no key "
-                f"`authentication`. So 'pulumi up' changes neither it nor any user ({PAGE})"
-            )
         case False, True:
             return (
                 "authentication is off in etcd, but the configuration has it on: "

@@ -1,19 +1,16 @@
 """The state of the cluster and its members, compared with the configuration."""
 
-import asyncio
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from operator import not_
+from urllib.parse import urlsplit
 
 from pydantic import Field
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.commands.shared.rejections import rejected_clients
 from etcd_cluster.operations.commands.status.accounts import (
     AuthenticationStatus,
     authentication_status,
-    denied_users,
-    read_authentication,
 )
 from etcd_cluster.operations.commands.status.client_hosts import (
     ClientHostStatus,
@@ -21,32 +18,38 @@ from etcd_cluster.operations.commands.status.client_hosts import (
     client_host_statuses,
     kubeadm_config_statuses,
 )
-from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
-from etcd_cluster.operations.plan.accounts.gateway import gateway_fix
-from etcd_cluster.operations.plan.accounts.order import account_warnings
+from etcd_cluster.operations.observe.findings import with_inspections
+from etcd_cluster.operations.plan.findings.access import denied_users
+from etcd_cluster.operations.plan.findings.findings import findings, is_trouble
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.plan.preview.summary import (
+    GONE,
     NOTHING_TO_CHANGE,
     health_summary,
     only_voters,
 )
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state import space
-from etcd_cluster.operations.state.accounts import UNLOCK, Accounts
 from etcd_cluster.operations.state.alarms import reported_alarms
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.backups.reports import BackupSummary
 from etcd_cluster.operations.state.client_copies import ExpiryWarning, expiry_warnings
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
-from etcd_cluster.operations.state.fixes import UP, Action, Fix, MoveAway, OnHost, Repair, way
+from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.fixes import UP, Fix, Repair, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_outdated
-from etcd_cluster.operations.state.links import link_warnings
-from etcd_cluster.operations.state.member_list import has_lost_data, listed_entry, without_members
-from etcd_cluster.operations.state.observed import BrokenLink, Observation, ObservedHost
+from etcd_cluster.operations.state.inspection import Inspection
+from etcd_cluster.operations.state.member_list import (
+    has_lost_data,
+    listed_entry,
+    unconfigured_entries,
+    without_members,
+)
+from etcd_cluster.operations.state.observed import BrokenLink, Entry, Observation, ObservedHost
 
-UNITS = "/etc/systemd/"
 HEALTHY = "healthy"
+# Findings that the JSON had before `warnings`.
+WITH_OWN_KEY = {"backups", "changed_files", "client_host", "denied", "expiring", "rejected_client"}
 RUNS_WITHOUT_DATA = "etcd still runs, but its data are missing on the disk"
 
 
@@ -57,7 +60,7 @@ class MemberStatus(Record):
     host: str
     unit: str = ""
     health: str  # HEALTHY, or the health issue
-    fix: Fix = ()  # of the health issue, or of the changed files
+    fix: Fix = ()  # of the health issue, or of its first finding
     leader: bool = False
     learner: bool = False
     version: str = ""
@@ -68,7 +71,7 @@ class MemberStatus(Record):
     alarms: tuple[str, ...] = ()
     revision: str = ""  # the file set that the next start uses
     running: str = ""  # the file set that the process was started from
-    wanted: str  # the configured file set
+    wanted: str  # the configured file set; empty if the member is not configured
     outdated: bool | None = None  # whether one of these two file sets is not the configured one
     uptime: float | None = None  # seconds
     certificates: Mapping[str, datetime] = Field(default={})
@@ -95,6 +98,7 @@ class ClusterStatus(Record):
     # Keys whose edits wait for `pulumi up`. All other fields compare the hosts with the last run.
     edits: tuple[str, ...] = Field(default=(), exclude_if=not_)
     members: tuple[MemberStatus, ...]
+    findings: tuple[ClusterFinding, ...] = ()
     broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
     # When the certificate of each client expires.
     clients: Mapping[str, datetime] = Field(default={})
@@ -109,7 +113,7 @@ class ClusterStatus(Record):
     authentication: AuthenticationStatus | None = Field(
         default=None, exclude_if=lambda value: value is None
     )
-    warnings: tuple[str, ...] = ()  # about broken links, rights, and the size of the database
+    warnings: tuple[str, ...] = ()  # the findings that no other key has, as texts
     renewal: Rotation | None = Field(default=None, exclude_if=lambda value: value is None)
     backups: BackupSummary | None = Field(default=None, exclude_if=lambda value: value is None)
 
@@ -120,71 +124,44 @@ class ClusterStatus(Record):
 
     @property
     def as_desired(self) -> bool:
-        """Whether every member is as desired, no step is planned, and no client is locked out."""
-        if self.denied or self.broken_links or self.preview.steps != NOTHING_TO_CHANGE:
-            return False
-        if self.authentication and self.authentication.open_users:
-            return False
-        if any(part.problem for part in self.client_parts):
+        """Whether every member is as desired, no step is planned, and no finding is a trouble."""
+        if self.preview.steps != NOTHING_TO_CHANGE or any(map(is_trouble, self.findings)):
             return False
         return all(member.is_as_desired for member in self.members)
 
 
 async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
     """Observes all hosts and returns the status."""
-    status, _ = await read_status_and_accounts(desired, hosts)
-    return status
+    return build_status(await observe_for_status(desired, hosts), desired)
 
 
-async def read_status_and_accounts(
-    desired: Desired, hosts: Hosts
-) -> tuple[ClusterStatus, Accounts]:
-    """The status, and the accounts that it can name. A second read of them could fail."""
-    seen, inspections, rejected = await asyncio.gather(
-        observe_with_clients(desired, hosts),
-        inspect_hosts(desired, hosts),
-        rejected_clients(desired, hosts),
-    )
-    authentication = await read_authentication(seen, inspections, desired, hosts)
-    seen = copy_with(seen, authentication=authentication)
-    status = copy_with(build_status(seen, inspections, desired), rejected=rejected)
-    accounts = authentication.accounts if authentication else None
-    return status, accounts or Accounts()
+async def observe_for_status(desired: Desired, hosts: Hosts) -> Observation:
+    """All that the status is made of."""
+    seen = await observe_with_clients(desired, hosts)
+    return await with_inspections(seen, desired, hosts, whole=True)
 
 
-def build_status(
-    seen: Observation, inspections: dict[str, Inspection], desired: Desired
-) -> ClusterStatus:
-    """The status that follows from these observations."""
+def build_status(seen: Observation, desired: Desired) -> ClusterStatus:
+    """The status that follows from this observation."""
     issues = _issues_by_member(seen, desired)
-    members = tuple(
-        _member_status(
-            target, seen, inspections.get(target.name, Inspection()), issues.get(target.name)
-        )
-        for target in desired.members
-    )
-    denied = denied_users(seen, inspections, desired)
-    is_locked_out = bool(denied) and desired.authentication is None
-    client_hosts = client_host_statuses(seen, desired)
-    planned = _with_findings(preview(seen, desired), members, is_locked_out=is_locked_out)
-    fix = planned.fix or gateway_fix(seen.authentication, desired)  # the warning has its text
+    found = findings(seen, desired)
+    members = [_member_status(one, seen, issues.get(one.name), found) for one in desired.members]
+    members += [_unconfigured_status(entry, seen) for entry in unconfigured_entries(seen, desired)]
     return ClusterStatus(
         cluster=desired.cluster,
         state=_first_line(seen, desired),
-        preview=copy_with(planned, fix=fix),
-        members=members,
+        preview=_with_findings(preview(seen, desired), found),
+        members=tuple(members),
+        findings=found,
         clients=desired.clients,
-        client_hosts=client_hosts,
+        client_hosts=client_host_statuses(seen, desired),
         kubeadm_configs=kubeadm_config_statuses(seen, desired),
-        denied=denied,
+        rejected=seen.rejected,
+        denied=denied_users(seen, desired),
         authentication=authentication_status(seen, desired),
         expiring=expiry_warnings(desired, seen.clock),
         broken_links=seen.broken_links,
-        warnings=(
-            *link_warnings(seen),
-            *account_warnings(seen, desired),
-            *space.space_warnings(seen, desired),
-        ),
+        warnings=tuple(str(finding) for finding in found if finding.kind not in WITH_OWN_KEY),
         renewal=desired.renewal,
         backups=seen.backups,
     )
@@ -212,54 +189,54 @@ def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIs
     return by_member
 
 
-def _with_findings(
-    planned: Preview, members: tuple[MemberStatus, ...], *, is_locked_out: bool
-) -> Preview:
-    """The preview with a fix for what only `status` finds, if the plan has nothing to do."""
-    # `pulumi up` alone would get 'permission denied' too.
-    if is_locked_out and planned.fix in {(), (way(UP),)}:
-        return copy_with(planned, fix=UNLOCK)
-    if planned.fix:
+def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview:
+    """The preview with the fix of the first trouble, if the plan has none."""
+    troubles = [finding for finding in found if is_trouble(finding) and finding.fix]
+    denial = next((finding for finding in troubles if finding.kind == "denied"), None)
+    if denial and planned.fix in {(), (way(UP),)}:  # that run would get 'permission denied' too
+        return copy_with(planned, fix=denial.fix)
+    if planned.fix or not troubles:
         return planned
-    for member in members:
-        # One member at a time: until `pulumi up` has ended, etcd may lack a file.
-        if member.changed and member.fix:
-            repair = way(Repair(members=(member.name,)))
-            advice = f"{member.name}: {member.fix[0]}"
-            return copy_with(planned, fix=(repair,), advice=advice)
-    return planned
-
-
-def _changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
-    """`pulumi up` installs missing files again, but keeps changed ones: they may have a reason."""
-    actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
-    if any(path.startswith(UNITS) for path in changed):
-        actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
-    note = "Move the files to another directory."
-    return (way(*actions, UP, when="you do not need these changes", note=note),)
+    # One member at a time: until `pulumi up` has ended, etcd may lack a file.
+    first = troubles[0]
+    is_of_files = first.kind == "changed_files"
+    return copy_with(
+        planned, fix=(way(Repair(members=first.members)),) if is_of_files else first.fix
+    )
 
 
 def _member_status(
-    target: DesiredMember, seen: Observation, inspection: Inspection, issue: HealthIssue | None
+    target: DesiredMember,
+    seen: Observation,
+    issue: HealthIssue | None,
+    found: Sequence[ClusterFinding],
 ) -> MemberStatus:
-    health = HEALTHY
-    fix: Fix = ()
-    if issue:
-        health, fix = issue.words, issue.fix
-    elif inspection.changed:
-        fix = _changed_files_fix(target.name, inspection.changed)
+    own = [one.fix for one in found if one.members == (target.name,) and is_trouble(one)]
     member = MemberStatus(
         name=target.name,
         host=target.host.address,
-        health=health,
-        fix=fix,
+        health=issue.words if issue else HEALTHY,
+        fix=issue.fix if issue else next(iter(own), ()),
         wanted=target.revision.id,
     )
     host = seen.reached.get(target.name)
     if host is None:
         return member
-    member = _with_host_values(member, host, target, inspection)
+    member = _with_host_values(member, host, target, seen.inspections.get(host.name, Inspection()))
     return _with_etcd_values(member, host, seen)
+
+
+def _unconfigured_status(entry: Entry, seen: Observation) -> MemberStatus:
+    """A member that etcd still has. Only the other members report on it."""
+    leaders = {status.leader for status in seen.statuses.values()}
+    return MemberStatus(
+        name=entry.name or entry.peer_url,
+        host=urlsplit(entry.peer_url).hostname or "",
+        health=GONE if entry.peer_url in seen.failed else HEALTHY,
+        leader=entry.id in leaders,
+        learner=entry.learner,
+        wanted="",
+    )
 
 
 def _with_host_values(

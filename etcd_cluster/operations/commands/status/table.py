@@ -10,8 +10,6 @@ from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus
 from etcd_cluster.operations.plan.preview.plan_lines import plan_lines
 from etcd_cluster.operations.plan.preview.preview import Preview
 from etcd_cluster.operations.plan.preview.summary import NOTHING_TO_CHANGE
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.accounts import describe_denial
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.units import duration_text, size_text
 
@@ -90,7 +88,8 @@ def status_notes(status: ClusterStatus) -> list[str]:
     """The lines below the table: all issues, and the plan."""
     return [
         *_health_notes(status),
-        *_host_notes(status.members),
+        *_lock_notes(status.members),
+        *_finding_notes(status),
         *_client_notes(status),
         *_rotation_notes(status),
         *_backup_notes(status),
@@ -111,30 +110,22 @@ def _health_notes(status: ClusterStatus) -> list[str]:
     return group_by_text(finding for finding in findings if not is_in_refusal(*finding))
 
 
-def _host_notes(members: Sequence[MemberStatus]) -> Iterator[str]:
-    for member in members:
-        for file in member.changed:
-            yield f"{member.name}: this file was changed on the host: {file}"
+def _finding_notes(status: ClusterStatus) -> Iterator[str]:
+    for finding in status.findings:
+        if finding.words not in status.preview.refusal:
+            yield f"warning: {finding}"
+
+
+def _lock_notes(members: Sequence[MemberStatus]) -> Iterator[str]:
     for run in sorted({member.held for member in members} - {""}):
         names = ", ".join(member.name for member in members if member.held == run)
         yield f"{names}: locked by {run}"
 
 
 def _client_notes(status: ClusterStatus) -> Iterator[str]:
-    for client in status.rejected:
-        yield f"this client cannot connect: {client}"
-    authentication = status.authentication
-    if status.denied:
-        has_plan = authentication is not None and authentication.configured is not None
-        yield describe_denial(status.denied, has_plan=has_plan)
-    if authentication:
-        yield from authentication_notes(authentication)
-    for warning in (*status.warnings, *status.expiring):
-        yield f"warning: {warning}"
+    if status.authentication:
+        yield from authentication_notes(status.authentication)
     yield from map(str, status.client_parts)
-    for part in status.client_parts:
-        if part.problem:
-            yield problem_with_fix(f"warning: {part.name}: {part.problem}", part.fix)
     if status.clients:
         copies = "Copies on other hosts"
         if not status.client_hosts:
@@ -159,8 +150,6 @@ def _rotation_notes(status: ClusterStatus) -> Iterator[str]:
 def _backup_notes(status: ClusterStatus) -> Iterator[str]:
     if status.backups:
         yield str(status.backups)
-        for warning in status.backups.warnings:
-            yield f"backups: {warning}"
 
 
 def _plan_and_edit_notes(status: ClusterStatus) -> Iterator[str]:
@@ -187,7 +176,7 @@ def _plan_notes(preview: Preview) -> Iterator[str]:
 
 def _health_cell(member: MemberStatus) -> str:
     if member.is_healthy:
-        return HEALTHY
+        return HEALTHY if member.wanted else "leaves"
     return "learner" if member.learner else "UNHEALTHY"
 
 

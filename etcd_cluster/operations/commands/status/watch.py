@@ -9,20 +9,18 @@ from datetime import datetime
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
-from etcd_cluster.operations.commands.shared.rejections import rejected_clients
-from etcd_cluster.operations.commands.status.accounts import read_authentication
 from etcd_cluster.operations.commands.status.edits import read_edits
-from etcd_cluster.operations.commands.status.inspection import Inspection, inspect_hosts
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import WIDTH, status_table, wide_table
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
+from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
 
 PAUSE = 2  # seconds between two observations
 # Seconds between two checks of files and journals, which are work for the hosts, and of the stack.
@@ -62,10 +60,8 @@ class StatusView:
         self.table = ""
         self._stack = stack
         self._wide = wide
-        self._inspections: dict[str, Inspection] = {}
-        self._rejected: tuple[str, ...] = ()
         self._edits: tuple[str, ...] = ()
-        self._authentication: ObservedAccounts | None = None
+        self._inspected = Observation(hosts=())  # the last observation with inspections
 
     async def refresh_until_other_hosts(self, hosts: Hosts) -> None:
         """Shows new tables, until the stack has another member, or another login to a host."""
@@ -73,28 +69,27 @@ class StatusView:
         logins = _logins(self.desired)
         while _logins(self.desired) == logins:
             if inspect_at <= hosts.clock():
-                self._inspections, self._rejected, self._edits = await asyncio.gather(
-                    inspect_hosts(self.desired, hosts),
-                    rejected_clients(self.desired, hosts),
-                    asyncio.to_thread(read_edits, self._stack, self.desired),
-                )
+                self._edits = await asyncio.to_thread(read_edits, self._stack, self.desired)
                 inspect_at = hosts.clock() + RARELY
-                await self._show_table(hosts, reads_accounts=True)
+                await self._show_table(hosts, inspects=True)
                 await self._read_stack()
             else:
                 await self._show_table(hosts)
                 await hosts.sleep(PAUSE)
 
-    async def _show_table(self, hosts: Hosts, *, reads_accounts: bool = False) -> None:
+    async def _show_table(self, hosts: Hosts, *, inspects: bool = False) -> None:
         seen = await observe_with_clients(self.desired, hosts)
-        if reads_accounts:
-            self._authentication = await read_authentication(
-                seen, self._inspections, self.desired, hosts
-            )
-        seen = copy_with(seen, authentication=self._authentication)
-        status = build_status(seen, self._inspections, self.desired)
+        if inspects:
+            self._inspected = await with_inspections(seen, self.desired, hosts)
+        seen = copy_with(
+            seen,
+            inspections=self._inspected.inspections,
+            closed_ports=self._inspected.closed_ports,
+            rejected=self._inspected.rejected,
+            authentication=self._inspected.authentication,
+        )
+        status = copy_with(build_status(seen, self.desired), edits=self._edits)
         columns, lines = shutil.get_terminal_size()
-        status = copy_with(status, rejected=self._rejected, edits=self._edits)
         self.table = wide_table(status) if self._wide else status_table(status, min(columns, WIDTH))
         _write_now(frame(self.table, columns, lines))
 

@@ -13,9 +13,9 @@ from etcd_cluster.operations.plan.accounts.changes import plan_deletion
 from etcd_cluster.operations.plan.accounts.steps import TakeRights
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.accounts import PAGE, ROOT, ObservedAccounts, own_role
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.finding import ClusterFinding
 from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, SetKey, Way, way
 
 REASON = "clients of the gateway get its rights without a login"
@@ -65,14 +65,16 @@ def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | No
     )
 
 
-def gateway_warnings(observed: ObservedAccounts | None, desired: Desired) -> Iterator[str]:
-    """A warning with its fix, if there are open users."""
+def gateway_findings(
+    observed: ObservedAccounts | None, desired: Desired
+) -> Iterator[ClusterFinding]:
+    """One, if there are open users."""
     if names := open_users(observed, desired):
-        yield problem_with_fix(
+        words = (
             f"every client of the gateway has the rights of {comma_list(names)} without a login, "
-            f"because a server certificate has this common name ({PAGE})",
-            gateway_fix(observed, desired),
+            f"because a server certificate has this common name ({PAGE})"
         )
+        yield ClusterFinding(kind="open_gateway", words=words, fix=gateway_fix(observed, desired))
 
 
 def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:

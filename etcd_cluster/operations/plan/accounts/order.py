@@ -8,7 +8,6 @@ from collections.abc import Iterable, Iterator
 
 from etcd_cluster.operations.plan.accounts import changes as account_changes
 from etcd_cluster.operations.plan.accounts.gateway import (
-    gateway_warnings,
     plan_served_deletions,
     refuse_gateway,
 )
@@ -19,7 +18,7 @@ from etcd_cluster.operations.plan.accounts.steps import (
     EnableAuthentication,
     TakeRights,
 )
-from etcd_cluster.operations.plan.adoption.accounts import password_warnings, refuse_enabling
+from etcd_cluster.operations.plan.adoption.accounts import refuse_enabling
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Bootstrap, Plan, Refusal, Step
 from etcd_cluster.operations.state.accounts import (
@@ -100,12 +99,6 @@ def refuse_unread(observed: ObservedAccounts) -> Refusal:
     if observed.is_denied:
         return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)
     return refusal(problem, way(Wait(until="etcd answers again"), AGAIN))
-
-
-def account_warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The ways in which a client can get more than its rights."""
-    observed = seen.authentication
-    return (*gateway_warnings(observed, desired), *password_warnings(observed, desired))
 
 
 def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:

@@ -26,6 +26,7 @@ from etcd_cluster.operations.plan.steps import (
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import (
+    find_entry,
     has_lost_data,
     has_started_to_join,
     is_entry_of,
@@ -34,6 +35,7 @@ from etcd_cluster.operations.state.member_list import (
     matches_entry,
     other_peer_urls,
     with_other_members,
+    without_members,
 )
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
 from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
@@ -108,9 +110,12 @@ def refuse_moved(seen: Observation, desired: Desired) -> Refusal | None:
 
     If it were treated as a new member, it would lose data that the cluster needs.
     """
-    if listed_urls := other_peer_urls(seen, desired):
-        return refusals.moved_members(listed_urls)
-    return None
+    listed_urls = other_peer_urls(seen, desired)
+    for name, url in listed_urls.items():
+        original = find_entry(seen.member_list, url)
+        if original and original.name != name and original.name in desired.names:
+            return refusals.copy_of_member(name, original.name)
+    return refusals.moved_members(listed_urls) if listed_urls else None
 
 
 def refuse_renamed(seen: Observation, desired: Desired) -> Refusal | None:
@@ -156,6 +161,9 @@ def refuse_weak_join(
     other. etcd has the same rule. The `returning` members count as healthy.
     """
     others = with_other_members(seen, desired, name)
+    if listed_entry(seen, desired, name) in voting_entries(seen.member_list):
+        # This voter leaves first. A learner can wait for that, and has no vote to lose.
+        others = without_members(seen, others, _learners(seen, desired))
     issues = [issue for issue in health_issues(seen, others) if issue.member not in returning]
     voter_urls = {entry.peer_url for entry in voting_entries(seen.member_list)}
     healthy = len(others.members) - len(issues) + unconfigured_votes(seen, desired)
@@ -163,6 +171,11 @@ def refuse_weak_join(
     if not issues or healthy >= quorum_of(new_size):
         return None
     return refuse_alarms(seen, desired) or membership_refusals.joining_a_weak_cluster(name, issues)
+
+
+def _learners(seen: Observation, desired: Desired) -> frozenset[str]:
+    urls = {entry.peer_url for entry in seen.member_list if entry.learner}
+    return frozenset(member.name for member in desired.voters if member.peer_url in urls)
 
 
 def _removal_steps(seen: Observation, desired: Desired) -> Plan:

@@ -2,23 +2,24 @@
 
 from collections.abc import Sequence
 
-from etcd_cluster.operations.plan.accounts.order import account_warnings
-from etcd_cluster.operations.plan.adoption.kubeadm import reset_warnings
 from etcd_cluster.operations.plan.adoption.steps import TakeOver
-from etcd_cluster.operations.plan.client_hosts.warnings import client_warnings
-from etcd_cluster.operations.plan.questions import names_of, quorum_of
+from etcd_cluster.operations.plan.questions import names_of, quorum_of, voting_entries
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Roll, Step
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, Fix, RemoveKey, RevertKeys, way
 from etcd_cluster.operations.state.health import health_issues
-from etcd_cluster.operations.state.links import broken_pairs, link_warnings
-from etcd_cluster.operations.state.member_list import with_joined_members, without_members
+from etcd_cluster.operations.state.links import broken_pairs
+from etcd_cluster.operations.state.member_list import (
+    unconfigured_entries,
+    with_joined_members,
+    without_members,
+)
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.space import space_warnings
 
 NOTHING_TO_CHANGE = "nothing to change"
+GONE = "etcd does not answer, and the member is not in the configuration"
 
 
 def describe_cluster(seen: Observation, desired: Desired) -> str:
@@ -41,7 +42,7 @@ def health_summary(seen: Observation, desired: Desired) -> str:
         if desired.known_cluster:
             return "no host has data of the cluster"
         return "no cluster yet"
-    size = len(_voters(seen, desired))
+    size = len(_voters(seen, desired)) + len(voting_entries(unconfigured_entries(seen, desired)))
     healthy = size - len(_voter_problems(seen, desired))
     learners = _listed_members(seen, desired, learner=True)
     noun = "voters" if learners else "members"
@@ -84,17 +85,9 @@ def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
     lost = _voters(seen, desired).difference(names_of(joined.members))
     problems = [f"{name}: the data are missing" for name in sorted(lost)]
     problems += [issue.headline for issue in health_issues(seen, joined)]
+    others = voting_entries(unconfigured_entries(seen, desired))
+    problems += [f"{one.name}: {GONE}" for one in others if one.peer_url in seen.failed]
     return problems
-
-
-def warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """What needs attention, also if nothing is changed or refused."""
-    texts = [*link_warnings(seen), *account_warnings(seen, desired), *reset_warnings(seen)]
-    backups = seen.backups
-    if backups and backups.warnings:
-        heading = f"the backups of {desired.cluster} need attention:"
-        texts.append("\n".join([heading, *backups.warnings]))
-    return (*texts, *space_warnings(seen, desired), *map(str, client_warnings(seen, desired)))
 
 
 def describe_steps(steps: tuple[Step | str, ...], size: int) -> str:

@@ -4,6 +4,9 @@ from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.file_sets import can_read
 from etcd_cluster.operations.plan.restore.installation import upload_way
+from etcd_cluster.operations.plan.restore.planner import plan_restore
+from etcd_cluster.operations.plan.restore.steps import CheckRestored
+from etcd_cluster.operations.plan.restore.unfinished import ways_to_end_restore
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import Accounts, locked_out_users
 from etcd_cluster.operations.state.desired import Desired
@@ -16,6 +19,7 @@ from etcd_cluster.operations.state.fixes import (
     RevertKeys,
     way,
 )
+from etcd_cluster.operations.state.observed import Observation
 
 
 def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool) -> Refusal | None:
@@ -37,6 +41,17 @@ def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool
             when="the release has to stay",
         ),
     )
+
+
+def refuse_unreadable_rest(seen: Observation, restored: Desired, minor: str) -> Refusal | None:
+    """The same for a restore that has begun: the configuration can have changed since then."""
+    planned = plan_restore(seen, restored)
+    starts_members = not isinstance(planned, Refusal) and CheckRestored in map(type, planned)
+    too_old = refuse_later_data(minor, restored, has_quorum=False)
+    if not too_old or not starts_members:
+        return None
+    _, *abort = ways_to_end_restore(seen, restored)
+    return refusal(too_old.problem, too_old.fix[0], *abort)
 
 
 def refuse_distant_minors(desired: Desired) -> Refusal | None:

@@ -97,7 +97,7 @@ def _plan_changes(seen: Observation, desired: Desired, rule: JoinRule) -> Plan |
     membership = plan_membership(seen, desired, rule)
     if isinstance(membership, Refusal):
         alarm = refuse_alarms(seen, desired) if seen.member_list else None
-        return start_down or alarm or membership
+        return start_down or alarm or _plan_rollbacks(seen, desired) or membership
     if membership:
         return membership
 
@@ -191,9 +191,7 @@ def _plan_file_sets(seen: Observation, desired: Desired) -> Plan:
     unrecorded = [
         name for name in reached if has_unrecorded_file_set(seen[name], desired.target(name))
     ]
-    # An interrupted run left these members unhealthy on a new file set.
-    # Only the step Roll can roll them back.
-    interrupted = {name for name in unrecorded if name in unhealthy and seen[name].last_good}
+    interrupted = _interrupted_members(seen, desired, unhealthy)
     # The user may have removed the cause since the last attempt. Only a start shows this.
     failing = {name for name in reached if failure_cause(seen[name])} - paused
     rolled = switching | interrupted | failing
@@ -219,6 +217,22 @@ def _plan_file_sets(seen: Observation, desired: Desired) -> Plan:
     elif switching:
         steps += downgrade.steps_after_restarts(seen, desired)
     return tuple(steps)
+
+
+def _interrupted_members(seen: Observation, desired: Desired, among: Collection[str]) -> set[str]:
+    """Those that an interrupted run has left on a new file set. Only Roll can roll them back."""
+    targets = [target for target in reached_members(seen, desired) if target.name in among]
+    hosts = [seen[one.name] for one in targets if has_unrecorded_file_set(seen[one.name], one)]
+    return {host.name for host in hosts if host.last_good}
+
+
+def _plan_rollbacks(seen: Observation, desired: Desired) -> Plan:
+    """A change of members waits for healthy ones. So this repair does not wait for that change."""
+    failing = [
+        host.name for host in seen.hosts if host.unit.has_failed and not damage_cause(host, seen)
+    ]
+    members = _interrupted_members(seen, desired, failing) if seen.has_quorum else set()
+    return _roll_steps(seen, desired, [name for name in members if seen[name].data], members)
 
 
 def _is_recorded(host: ObservedHost) -> bool:

@@ -7,7 +7,7 @@ import pulumi
 import pytest
 
 from etcd_cluster.components.hosts.libvirt import cloud_init, seed
-from etcd_cluster.components.hosts.libvirt.virsh import HypervisorError
+from etcd_cluster.operations.virsh import HypervisorError
 from tests.components.stacks import PREVIOUS, VIRTUAL, virtual
 from tests.program import Program, run
 from tests.released import FOURTH, checkout

@@ -137,7 +137,7 @@ def test_status_and_plan_have_no_user_role_or_prefix(report, monkeypatch: pytest
     )
     observed = ObservedAccounts(through="m1", accounts=accounts, is_enabled=True)
     commands = "etcd_cluster.operations.commands"
-    monkeypatch.setattr(f"{commands}.status.accounts.read_accounts", lambda *_: asyncio.sleep(0, observed))
+    monkeypatch.setattr("etcd_cluster.operations.observe.findings.read_accounts", lambda *_: asyncio.sleep(0, observed))
     monkeypatch.setattr(f"{commands}.status.model.observe_with_clients", lambda *_: asyncio.sleep(0, confirmed()[0]))
     text = report({"clients": None}, authentication=True, users=(DesiredUser(name="shop", write=("/acme/",)),))
     assert not [word for word in ("shop", "acme", "carol", "auditors", "payroll") if word in text]

@@ -9,6 +9,7 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared import rejections
+from etcd_cluster.operations.observe.rejections import rejected_clients
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.rejections import OWN_TEST
 from tests.operations.directory import Place
@@ -66,7 +67,7 @@ def reported(output: str) -> set[str]:
     """The clients that `status` names if the script prints this."""
     before = world(1)
     place = Rejecting(wanted=before.wanted, machines=before.machines, output=output)
-    return set(asyncio.run(rejections.rejected_clients(place.wanted, place)))
+    return set(asyncio.run(rejected_clients(place.wanted.names, place.wanted, place)))
 
 
 @dataclass

@@ -4,9 +4,9 @@ import base64
 import json
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.commands.status.inspection import parse_inspection
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table, wide_table
+from etcd_cluster.operations.observe.inspection import parse_inspection
 from etcd_cluster.operations.state.authorities import Rotation
 from tests.forged import of_company, stranger
 from tests.operations.drawn import confirmed
@@ -19,7 +19,9 @@ def test_status_shows_the_phase_and_when_each_authority_expires() -> None:
     assert list(inspected.certificates) == ["peer-ca", "peer-ca-company", "server"]
     wanted = copy_with(wanted, renewal=Rotation(generation=2, phase="sign"))
     [line] = [
-        one for one in wide_table(build_status(seen, {"m1": inspected}, wanted)).splitlines() if "authorities" in one
+        one
+        for one in wide_table(build_status(copy_with(seen, inspections={"m1": inspected}), wanted)).splitlines()
+        if "authorities" in one
     ]
     day = (inspected.certificates["peer-ca"]).date().isoformat()
     phase = "the certificate authorities are renewed: generation 2, phase 'sign'"
@@ -27,6 +29,6 @@ def test_status_shows_the_phase_and_when_each_authority_expires() -> None:
 
 
 def test_status_is_the_same_as_before_without_a_renewal() -> None:
-    status = build_status(confirmed()[0], {}, confirmed()[1])
+    status = build_status(confirmed()[0], confirmed()[1])
     assert "authorities" not in status_table(status)
     assert "renewal" not in json.loads(status.model_dump_json(by_alias=True))

@@ -51,12 +51,13 @@ def test_status_shows_the_newest_backup_and_every_warning() -> None:
     seen, wanted = confirmed()
     seen = changed(seen, "m1", backups=HostBackups.model_validate(STATE))
     seen = copy_with(seen, hosts=tuple(copy_with(one, clock=39600) for one in seen.hosts))
-    status = build_status(seen, {}, wanted)
-    notes = wide_table(status).splitlines()[-4:-1]
+    status = build_status(seen, wanted)
+    notes = wide_table(status).splitlines()[-5:-1]
     assert notes == [
+        "warning: the backups of c need attention:",
+        "the newest backup is 11 h old, but one is due every 1h. The command 'backup' makes one now",
+        "m1: the last backup failed 1 h ago: no space left in the store",
         "newest backup: 11 h ago, 41 MiB, by m3; newest drill: none yet",
-        "backups: the newest backup is 11 h old, but one is due every 1h. The command 'backup' makes one now",
-        "backups: m1: the last backup failed 1 h ago: no space left in the store",
     ]
     assert status.as_desired, "old backups do not make a member unhealthy"
     assert json.loads(status.model_dump_json())["backups"]["newest"]["member"] == "m3"
@@ -64,4 +65,4 @@ def test_status_shows_the_newest_backup_and_every_warning() -> None:
 
 def test_the_output_for_a_cluster_without_backups_is_as_before() -> None:
     seen, wanted = confirmed()
-    assert "backups" not in build_status(seen, {}, wanted).model_dump_json() + seen.model_dump_json()
+    assert "backups" not in build_status(seen, wanted).model_dump_json() + seen.model_dump_json()

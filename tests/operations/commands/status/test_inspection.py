@@ -2,8 +2,8 @@
 
 import base64
 
-from etcd_cluster.operations.commands.status import inspection
-from etcd_cluster.operations.commands.status.inspection import Inspection
+from etcd_cluster.operations.observe import inspection
+from etcd_cluster.operations.state.inspection import Inspection
 from tests.operations.directory import GERMAN_SHA256SUM, Place
 
 
@@ -23,4 +23,7 @@ def test_a_changed_file_is_found_on_a_host_whose_programs_speak_another_language
     place.upload("releases/1/.sums", f"{'0' * 64}  etcd\n")
     (place.bin / "sha256sum").write_text(GERMAN_SHA256SUM)
     (place.bin / "sha256sum").chmod(0o755)
-    assert f"{place.root}/releases/1/etcd" in inspection.parse_inspection(place.run("inspect").stdout).changed
+    assert (
+        f"{place.root}/releases/1/etcd"
+        in inspection.parse_inspection(place.run("inspect", WHOLE="yes", PORTS="1").stdout).changed
+    )

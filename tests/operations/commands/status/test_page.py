@@ -11,6 +11,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.model import ClusterStatus, build_status
 from etcd_cluster.operations.commands.status.page import BAD, GOOD, status_page, write_page
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.state.finding import ClusterFinding
 from tests.operations.commands.inspections import INSPECTED
 from tests.operations.drawn import confirmed
 
@@ -19,7 +20,9 @@ NOW = datetime(2026, 12, 24, 12, tzinfo=UTC)
 
 def current(**changes: object) -> ClusterStatus:
     seen, wanted = confirmed()
-    return copy_with(build_status(seen, dict.fromkeys(("m1", "m2", "m3"), INSPECTED), wanted), **changes)
+    return copy_with(
+        build_status(copy_with(seen, inspections=dict.fromkeys(("m1", "m2", "m3"), INSPECTED)), wanted), **changes
+    )
 
 
 class Words(HTMLParser):
@@ -59,9 +62,9 @@ def test_the_page_says_if_something_is_wrong() -> None:
 
 def test_text_from_a_host_cannot_become_html() -> None:
     text = "192.0.2.9: <script>alert(1)</script>"
-    html = status_page(current(rejected=(text,)), NOW)
+    html = status_page(current(findings=(ClusterFinding(kind="rejected_client", words=text),)), NOW)
     assert "<script" not in html
-    assert f"this client cannot connect: {text}" in Words(html).words
+    assert f"warning: {text}" in Words(html).words
 
 
 def test_the_page_refers_to_no_other_file() -> None:

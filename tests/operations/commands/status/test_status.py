@@ -8,14 +8,14 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.wrapping import wrap_text
-from etcd_cluster.operations.commands.status.inspection import Inspection
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table, wide_table
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import choose_cluster
-from etcd_cluster.operations.stack.recorded import exported_resources
+from etcd_cluster.operations.stack.recorded import SECRET, SIGNATURE, exported_resources
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
 from tests.golden import agrees_with
 from tests.operations.commands.inspections import INSPECTED
@@ -29,7 +29,7 @@ HERE = Path(__file__).parent
 
 def test_a_healthy_cluster_that_matches_the_configuration_is_as_desired() -> None:
     seen, wanted = confirmed()
-    status = build_status(seen, dict.fromkeys(("m1", "m2", "m3"), INSPECTED), wanted)
+    status = build_status(copy_with(seen, inspections=dict.fromkeys(("m1", "m2", "m3"), INSPECTED)), wanted)
     assert status.as_desired
     assert [one.name for one in status.members if one.leader] == ["m1"]
 
@@ -47,7 +47,7 @@ def test_any_difference_from_the_configuration_is_not_as_desired(what: str) -> N
             inspections["m2"] = copy_with(INSPECTED, changed=("/opt/etcd/cfg/etcd.yml",))
         case _:
             seen = copy_with(without(seen, "m2"), unreachable=(Unreachable(name="m2", reason="no route"),))
-    assert not build_status(seen, inspections, wanted).as_desired
+    assert not build_status(copy_with(seen, inspections=inspections), wanted).as_desired
 
 
 def with_a_fourth_member(seen: Observation, *, learner: bool) -> Observation:
@@ -67,7 +67,7 @@ def with_a_fourth_member(seen: Observation, *, learner: bool) -> Observation:
 
 def test_voters_are_healthy_while_another_member_is_a_learner() -> None:
     seen = with_a_fourth_member(confirmed()[0], learner=True)
-    status = build_status(seen, {}, desired(4))
+    status = build_status(seen, desired(4))
     assert status.state == "3 of 3 voters healthy, learner m4, leader m1, etcd 3.6.16"
     assert [one.health for one in status.members] == [*["healthy"] * 3, "the member is a learner, not a voter"]
     assert [line.split()[2] for line in status_table(status).splitlines() if line.startswith(" m4")] == ["learner"]
@@ -77,11 +77,11 @@ def test_voters_are_healthy_while_another_member_is_a_learner() -> None:
 def test_voters_are_healthy_before_another_member_joins_and_before_one_leaves() -> None:
     seen, three = confirmed()
     bare = copy_with(seen["m3"], **{"name": "m4", **BARE})
-    before = build_status(Observation(hosts=(*seen.hosts, bare)), {}, desired(4))
+    before = build_status(Observation(hosts=(*seen.hosts, bare)), desired(4))
     assert before.state.startswith("3 of 3 members healthy")
     assert [one.health == "healthy" for one in before.members] == [True, True, True, False]
     grown = with_a_fourth_member(seen, learner=False)
-    after = build_status(Observation(hosts=grown.hosts[:3]), {}, three)
+    after = build_status(Observation(hosts=grown.hosts[:3]), three)
     assert {one.health for one in after.members} == {"healthy"}
     assert after.preview.steps.endswith("remove m4 (it is not in the configuration)")
     assert not after.as_desired
@@ -94,8 +94,8 @@ def test_the_table_has_a_row_for_each_member_and_issues_below() -> None:
     seen = copy_with(without(seen, "m3"), unreachable=(Unreachable(name="m3", reason="no route to host"),))
     drift = copy_with(INSPECTED, changed=("/etc/systemd/system/etcd.service",))
     wanted = copy_with(wanted, clients={"admin": datetime(2027, 5, 1, tzinfo=UTC)})
-    status = build_status(seen, {"m1": drift, "m2": Inspection()}, wanted)
-    status = copy_with(status, rejected=("192.0.2.9: certificate has expired",))
+    seen = copy_with(seen, rejected=("192.0.2.9: certificate has expired",))
+    status = build_status(copy_with(seen, inspections={"m1": drift, "m2": Inspection()}), wanted)
     for file, told in {"status.txt": status_table(status), "status-wide.txt": wide_table(status)}.items():
         drawn = "".join(f"{line.rstrip()}\n" for line in told.splitlines())
         assert agrees_with(HERE / "golden" / file, drawn)
@@ -104,7 +104,9 @@ def test_the_table_has_a_row_for_each_member_and_issues_below() -> None:
 @pytest.mark.parametrize("length", [2, 20, 40, 63, 88])
 def test_the_table_fits_100_columns_with_long_names_and_problems(length: int) -> None:
     seen, wanted = confirmed()
-    status = build_status(changed(seen, "m2", **DOWN), dict.fromkeys(wanted.names, INSPECTED), wanted)
+    status = build_status(
+        copy_with(changed(seen, "m2", **DOWN), inspections=dict.fromkeys(wanted.names, INSPECTED)), wanted
+    )
     long = {"host": "2001:db8:1234:5678:9abc:def0:1234:5678", "health": "it has a long problem; " * 12}
     members = tuple(copy_with(one, **{"name": one.name.ljust(length, "x"), **long}) for one in status.members)
     told = status_table(copy_with(status, members=members, cluster="c" * 63))
@@ -114,7 +116,7 @@ def test_the_table_fits_100_columns_with_long_names_and_problems(length: int) ->
 
 
 def test_outdated_members_are_named_although_the_table_has_no_file_set() -> None:
-    told = status_table(build_status(confirmed()[0], {}, desired(3, file_set(settings="other"))))
+    told = status_table(build_status(confirmed()[0], desired(3, file_set(settings="other"))))
     assert "\nm1, m2, m3: the release, settings or certificates are outdated\nplan: restart m2\n      then " in told
 
 
@@ -128,27 +130,25 @@ def test_a_command_is_never_broken_into_lines(command: str) -> None:
 def test_changed_files_have_a_way_out_for_one_member_at_a_time() -> None:
     seen, wanted = confirmed()
     drift = copy_with(INSPECTED, changed=("/etc/systemd/system/etcd.service.d/mine.conf",))
-    status = build_status(seen, {"m1": INSPECTED, "m2": drift, "m3": drift}, wanted)
+    status = build_status(copy_with(seen, inspections={"m1": INSPECTED, "m2": drift, "m3": drift}), wanted)
     assert [str(one) for one in status.preview.fix] == ["Repair m2."]
     assert [action.action for action in status.members[1].fix[0].actions] == ["move_away", "on_host", "pulumi"]
-    assert "m2: If you do not need these changes, move /etc/systemd/system/etcd.service.d/mine.conf" in status_table(
-        status
-    )
+    assert [finding.members for finding in status.findings] == [("m2",), ("m3",)]
 
 
 def test_a_missing_leader_is_no_alarm() -> None:
     seen, wanted = confirmed()
     seen = with_status(seen, "m1", errors=("etcdserver: no leader", "memberID:1 alarm:NOSPACE "))
-    told = status_table(build_status(seen, {}, wanted))
+    told = status_table(build_status(seen, wanted))
     assert "m1: etcd reports etcdserver: no leader; memberID:1 alarm:NOSPACE" in told
-    assert build_status(seen, {}, wanted).members[0].alarms == ("memberID:1 alarm:NOSPACE",)
+    assert build_status(seen, wanted).members[0].alarms == ("memberID:1 alarm:NOSPACE",)
 
 
 def test_a_finding_of_several_members_is_printed_once() -> None:
     seen, wanted = confirmed()
     for name in ("m1", "m2", "m3"):
         seen = with_status(seen, name, errors=("memberID:1 alarm:NOSPACE ",))
-    lines = [line for line in status_table(build_status(seen, {}, wanted)).splitlines() if "NOSPACE" in line]
+    lines = [line for line in status_table(build_status(seen, wanted)).splitlines() if "NOSPACE" in line]
     assert [line.count("NOSPACE") for line in lines] == [1]
     assert "m1, m2, m3: " in lines[0]
 
@@ -162,9 +162,7 @@ def exported(*resources: tuple[str, str, str], cluster_id: str = "") -> dict[str
                     "type": "command:local:Command",
                     "urn": f"urn:pulumi:s::etcd-cluster::etcd:cluster:Cluster$command:local:Command::{name}",
                     "modified": modified,
-                    "inputs": {
-                        "stdin": {"4dabf18193072939515e22adb298388d": "1", "plaintext": json.dumps(target(settings))}
-                    },
+                    "inputs": {"stdin": {SIGNATURE: SECRET, "plaintext": json.dumps(target(settings))}},
                     "outputs": {"stdout": json.dumps({"cluster_id": cluster_id})},
                 }
                 for name, modified, settings in resources
@@ -235,14 +233,14 @@ def test_the_error_for_a_stack_without_a_cluster_has_a_fix() -> None:
 @pytest.mark.parametrize("size", [1, 3])
 def test_a_member_that_runs_without_its_data_is_unhealthy_in_the_first_line_and_in_the_table(size: int) -> None:
     seen, wanted = confirmed(size)
-    status = build_status(changed(seen, "m1", data=False), {}, wanted)
+    status = build_status(changed(seen, "m1", data=False), wanted)
     assert status.state.startswith(f"{size - 1} of {size} members healthy")
     assert [member.name for member in status.members if not member.is_healthy] == ["m1"]
 
 
 def test_the_only_member_is_not_removed_but_restored_from_its_process() -> None:
     seen, wanted = confirmed(1)
-    preview = build_status(changed(seen, "m1", data=False), {}, wanted).preview
+    preview = build_status(changed(seen, "m1", data=False), wanted).preview
     assert not preview.steps
     assert [way.actions[0].arguments[-1] for way in preview.fix] == ["m1", "FILE"]
 
@@ -250,4 +248,4 @@ def test_the_only_member_is_not_removed_but_restored_from_its_process() -> None:
 def test_the_first_line_names_a_row_that_it_does_not_count() -> None:
     seen, _ = confirmed()
     bare = copy_with(seen["m3"], **{"name": "m4", **BARE})
-    assert build_status(Observation(hosts=(*seen.hosts, bare)), {}, desired(4)).state.endswith("not in the cluster: m4")
+    assert build_status(Observation(hosts=(*seen.hosts, bare)), desired(4)).state.endswith("not in the cluster: m4")

@@ -3,9 +3,9 @@
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.commands.status import inspection
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import wide_table
+from etcd_cluster.operations.observe import inspection
 from etcd_cluster.operations.state.accounts import UNLOCK, Accounts
 from etcd_cluster.operations.state.fixes import UP, way
 from tests.operations.targets import file_set
@@ -13,7 +13,7 @@ from tests.operations.users import ROLES, USERS, situation
 
 
 def status_of(seen, desired, printed: str = "authentication on\n"):
-    return build_status(seen, {"m1": inspection.parse_inspection(printed)}, desired)
+    return build_status(copy_with(seen, inspections={"m1": inspection.parse_inspection(printed)}), desired)
 
 
 def test_users_that_match_the_configuration_are_as_desired() -> None:

@@ -4,8 +4,8 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.status.model import build_status
+from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview.summary import warnings
 from etcd_cluster.operations.state.accounts import Accounts
 from tests.operations.targets import file_set
 from tests.operations.users import ADMIN, CALICO, ROLES, USERS, situation
@@ -42,10 +42,10 @@ def test_the_user_of_a_shared_certificate_keeps_the_gateway_off_until_a_person_r
 @pytest.mark.parametrize("served", [SHARED, ("root", "m2", "m3"), ("calico", "m2", "m3")])
 def test_with_the_gateway_on_a_user_that_clients_may_need_stays_and_is_reported(served) -> None:
     seen, desired = adopted(served, has_gateway=True)
-    status = build_status(seen, {}, desired)
+    status = build_status(seen, desired)
     assert (steps(seen, desired), status.as_desired, status.authentication.open_users) == ([], False, served[:1])
     assert 'adopted_certificates to "replace"' in str(status.preview.fix[0])
-    assert f"has the rights of {served[0]} without a login" in warnings(seen, desired)[0]
+    assert f"has the rights of {served[0]} without a login" in findings(seen, desired)[0].words
 
 
 def test_the_phase_sign_ends_what_former_clients_may_have_needed() -> None:

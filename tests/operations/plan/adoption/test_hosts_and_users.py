@@ -6,7 +6,7 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.observe.adoption.process import parse_process
-from etcd_cluster.operations.plan.preview.summary import warnings
+from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.state.accounts import Accounts, ObservedAccounts
 from etcd_cluster.operations.state.adoption.former_etcd import FormerProcess
 from tests.operations.adoptions import foreign, with_process
@@ -24,7 +24,7 @@ def test_a_copy_of_the_manifest_is_named_before_the_first_stop() -> None:
 
 def test_a_run_names_the_members_whose_data_kubeadm_can_delete_and_the_flag() -> None:
     seen, wanted = confirmed(3)
-    [warning] = warnings(changed(seen, "m2", reset_directory="/var/lib/etcd"), wanted)
+    [warning] = map(str, findings(changed(seen, "m2", reset_directory="/var/lib/etcd"), wanted))
     assert "the data of m2, because it empties /var/lib/etcd" in warning
     assert "--skip-phases=remove-etcd-member" in warning
 

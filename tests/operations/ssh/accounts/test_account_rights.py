@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.plan.preview.summary import warnings
+from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.state.desired import DesiredUser
 from tests.engine.conftest import VERSION
 from tests.engine.releases import FIRST, LAST
@@ -26,11 +26,11 @@ def test_the_rights_of_the_server_certificate_are_reported_and_taken(cluster: Re
     cluster.up(PATRONI)
     cluster.as_root(f"user add {SERVED} --no-password", f"user grant-role {SERVED} root")
     assert cluster.rights() == {"ww", "--"}
-    before = warnings(*cluster.observe(PATRONI))
+    before = findings(*cluster.observe(PATRONI))
     cluster.up(PATRONI)
     assert (cluster.rights(), cluster.rights("patroni", "s3cret")) == ({"--"}, {"-w"})
     assert f"has the rights of {SERVED} without a login" in before[0]
-    assert not warnings(*cluster.observe(PATRONI))
+    assert not findings(*cluster.observe(PATRONI))
 
 
 def test_passwords_that_the_configuration_does_not_have_stop_working(cluster: RealCluster) -> None:

@@ -17,10 +17,22 @@ lock_out_runs() { # a run may have stopped another member, or may stop one next
   echo "$KEPT/give-back" >"$HELD"
 }
 
-cluster_version() { # prints nothing if the member does not answer
+metrics() { # prints nothing if the member does not answer
   # shellcheck disable=SC2016  # for the inner shell
   timeout 5 bash -c 'exec 8<>"/dev/tcp/127.0.0.1/$1" && printf "GET /metrics HTTP/1.0\r\n\r\n" >&8 && cat <&8' \
-    _ "$METRICS_PORT" 2>/dev/null | sed -n 's/^etcd_cluster_version{cluster_version="\(.*\)"} 1$/\1/p' || true
+    _ "$METRICS_PORT" 2>/dev/null || true
+}
+
+cluster_version() { metrics | sed -n 's/^etcd_cluster_version{cluster_version="\(.*\)"} 1$/\1/p'; }
+
+# A member that was given back refuses the certificates of this program. So its connections count.
+require_other_members() {
+  local size connected
+  size=$(here member list 2>/dev/null | grep -c ', false$') || return 0 # no quorum can be lost
+  connected=$(metrics | grep -c '^etcd_network_active_peers{.*} 1$') || true
+  ((connected >= size - 1 || connected > size / 2)) ||
+    refuse "only $connected of the $((size - 1)) other members are connected, so the cluster would lose \
+its quorum. Repair them first"
 }
 
 require_readable_data() {
@@ -74,6 +86,7 @@ if [[ "$(<"$KEPT/stage")" == taken* ]]; then
   require_readable_data
   require_former_files
   require_starter
+  require_other_members
   save_member
 fi
 echo "Stopping the member, and waiting for the former etcd. If this is interrupted, run 'pulumi up'."

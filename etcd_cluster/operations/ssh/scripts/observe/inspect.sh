@@ -1,53 +1,80 @@
 # shellcheck shell=bash
-# Prints facts that only `status` shows, one word and its value on each line. Changes nothing; needs
-# ROOT, UNIT, HELD.
+# Prints facts that no health check needs, one word and its value on each line. Changes nothing;
+# needs ROOT, UNIT, HELD, ENDPOINT and PORTS. With WHOLE, it reads every byte of the release.
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/links.sh"
+source "$LIBRARY/next_boot.sh"
 source "$LIBRARY/stores.sh"
 
-# The kernel lists the locks. An attempt to take the lock could block a run.
-inode=$(stat -c %i "$HELD" 2>/dev/null || echo none)
-if grep -q "FLOCK .*:$inode " /proc/locks; then echo "held $(<"$HELD")"; fi
+print_lock() { # the kernel lists the locks. An attempt to take the lock could block a run
+  local inode
+  inode=$(stat -c %i "$HELD" 2>/dev/null || echo none)
+  if grep -q "FLOCK .*:$inode " /proc/locks; then echo "held $(<"$HELD")"; fi
+}
 
+print_certificates() {
+  local file
+  for file in "$(realpath -m "$file_set/ssl")"/*.crt; do
+    [[ ! -L "$file" ]] || continue
+    printf 'certificate %s %s\n' "$(basename "$file" .crt)" "$(print_file "$file" | base64 -w0)"
+  done
+}
+
+# No program can set the time of a change. So only a faulty disk changes a file without it.
+is_untouched() { # STORE
+  [[ -z "${WHOLE:-}" ]] && is_complete "$1" && [[ -z "$(find "$1/" -type f -cnewer "$1/.sums")" ]]
+}
+
+print_changed_files() {
+  local store directory file
+  for store in bin settings ssl; do
+    directory=$(readlink -f "$file_set/$store" || echo "$file_set/$store")
+    if [[ ! -e "$directory/.sums" ]]; then
+      echo "changed $directory/.sums"
+    elif [[ "$store" != bin ]] || ! is_untouched "$directory"; then
+      changed_files "$directory" | while IFS= read -r file; do echo "changed $directory/$file"; done
+    fi
+  done
+  cat "$file_set/settings/etcd.yml" "$ROOT/initial.yml" 2>/dev/null | cmp -s - "$file_set/cfg/etcd.yml" ||
+    echo "changed $file_set/cfg/etcd.yml"
+  cmp -s "$file_set/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
+  find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n' 2>/dev/null || true
+}
+
+print_past() { # for observe/past.py
+  local of_systemd='\[1\]: (Start|.*(Main process exited|Failed with result|Scheduled restart))'
+  local of_etcd='"level":"(fatal|panic)"|: (panic|fatal error): |"msg":"slow fdatasync"'
+  local of_raft=' became leader at term | elected leader |received MsgTimeoutNow'
+  journalctl -u etcd.service --no-pager -o short-unix --reverse --since=-1h 2>/dev/null |
+    head -n 10000 | grep -E "$of_systemd|$of_etcd|$of_raft" | head -n 500 | tac |
+    sed -E 's/,"stacktrace":".*/}/; s/^/past /' || true
+}
+
+# Only root may ask for a hash, and etcd checks that before it refuses the revision. This needs no
+# quorum, and leaves nothing in the log or in the journal of etcd.
+is_denied() { # [OPTIONS for another certificate...]
+  local answer
+  answer=$(here --command-timeout=2s "$@" endpoint hashkv --rev=9223372036854775807 2>&1) || true
+  [[ "$answer" =~ "permission denied"|"user name"|"user not found" ]]
+}
+
+print_authentication() { # the name in the server certificate is no user
+  is_denied --cert="$file_set/ssl/server.crt" --key="$file_set/ssl/server.key" || return 0
+  if is_denied; then echo "authentication denied"; else echo "authentication on"; fi
+}
+
+print_lock
 file_set=$(readlink -f "$ROOT/current" || true)
 [[ -d "$file_set" ]] || exit 0
 
-pid=$(systemctl show -p MainPID --value etcd.service)
-[[ "$pid" == 0 ]] || stat -c 'since %Y' "/proc/$pid" || true
+unit=$(systemctl show -p MainPID -p NRestarts -p ActiveState etcd.service)
+if [[ "$unit" =~ MainPID=([1-9][0-9]*) ]]; then stat -c 'since %Y' "/proc/${BASH_REMATCH[1]}" || true; fi
+if [[ "$unit" =~ NRestarts=([0-9]+) ]]; then echo "restarts ${BASH_REMATCH[1]}"; fi
 sed -n 's/^quota-backend-bytes: /quota /p' "$file_set/cfg/etcd.yml" || true
-for file in "$(realpath -m "$file_set/ssl")"/*.crt; do
-  [[ ! -L "$file" ]] || continue
-  printf 'certificate %s %s\n' "$(basename "$file" .crt)" "$(print_file "$file" | base64 -w0)"
-done
-
-for store in bin settings ssl; do
-  directory=$(readlink -f "$file_set/$store" || echo "$file_set/$store")
-  if [[ -e "$directory/.sums" ]]; then
-    changed_files "$directory" | while IFS= read -r file; do echo "changed $directory/$file"; done
-  else
-    echo "changed $directory/.sums"
-  fi
-done
-cat "$file_set/settings/etcd.yml" "$ROOT/initial.yml" 2>/dev/null | cmp -s - "$file_set/cfg/etcd.yml" ||
-  echo "changed $file_set/cfg/etcd.yml"
-cmp -s "$file_set/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
-find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n' 2>/dev/null || true
-
-# Health says nothing about rights. A read that needs no quorum shows whether authentication is on:
-# etcd then denies it at least for the server certificate, whose name is no user. Needs ENDPOINT
-# and TEST_KEY.
-ask() { here --command-timeout=2s "$@"; }
-
-is_denied() { [[ "$(ask "$@" 2>&1)" =~ "permission denied"|"user name"|"user not found" ]]; }
-
-has_authentication() {
-  local read=(get "$TEST_KEY" --consistency=s) answer
-  answer=$(ask "${read[@]}" 2>&1) || { [[ "$answer" == *"permission denied"* ]] && return; } ||
-    return 1
-  is_denied --cert="$file_set/ssl/server.crt" --key="$file_set/ssl/server.key" "${read[@]}"
-}
-
-if [[ "$(systemctl show -p ActiveState --value etcd.service)" == active ]] &&
-  has_authentication; then
-  if is_denied user list; then echo "authentication denied"; else echo "authentication on"; fi
-fi
+print_certificates
+print_changed_files
+print_unreadable_files
+print_passing_mount
+print_passing_ports
+print_past
+if [[ "$unit" == *ActiveState=active* ]]; then print_authentication; fi

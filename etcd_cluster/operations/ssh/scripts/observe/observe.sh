@@ -94,12 +94,13 @@ report_expired() {
   report expired "$names"
 }
 
-# The end of the journal. If etcd fails repeatedly, the lines before its last failure, because the
-# lines of a new start do not show the reason.
+# The end of the journal. If etcd fails repeatedly, its last start that has failed, because a new
+# start does not show the reason yet. Without stacks and notes, the line with the cause is among these.
 end_of_journal() {
-  local journal=(journalctl -u etcd.service --no-pager -o cat) stack=$'^($|\t|goroutine |created by |[^ ]+\\(.*\\)$)'
+  local journal=(journalctl -u etcd.service --no-pager -o cat)
+  local noise=$'^($|\t|goroutine |created by |[^ ]+\\(.*\\)$|\\{"level":"(info|debug)")'
   if [[ "$unit" == *NRestarts=0* && "$unit" != *SubState=auto-restart* ]] ||
-    ! "${journal[@]}" -n 500 | grep -vE "$stack" | grep -B 14 '^etcd.service: Failed with result' | tail -n 15; then
+    ! "${journal[@]}" -n 1000 | grep -vE "$noise" | grep -B 14 '^etcd.service: Failed with result' | tail -n 15; then
     "${journal[@]}" -n 15
   fi
 }
@@ -112,6 +113,15 @@ is_activated() {
     [[ -L "$link" ]] || return 1
   done
   [[ -e "$ROOT/current/cfg/etcd.yml" && -e "$ROOT/current/restart" && -e "$UNIT" ]]
+}
+
+report_disabled_units() { # the firewall's unit is a part of `firewall_state`
+  local folder=${UNIT%/*} file names=""
+  [[ -L "$folder/multi-user.target.wants/etcd.service" ]] || names=etcd.service
+  for file in "$folder"/etcd-*.timer; do
+    if [[ ! -L "$folder/timers.target.wants/${file##*/}" ]] && is_ours "$file"; then names+=" ${file##*/}"; fi
+  done
+  report disabled "$names"
 }
 
 has_other_etcd() {
@@ -136,15 +146,15 @@ unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Re
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
   unit=${unit/ActiveState=activating/ActiveState=failed}
 fi
-process=0 running="" stage="" has_wrong_owner="" missing=""
+process=0 running="" runs_as="" stage="" wrong_owner="" missing=""
 current="" release="" certificates=""
 last_good="" last_good_release="" previous=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
 links=("$ROOT"/{current,proved}{,/bin,/ssl})
-directories=("$ROOT"/{data,data/member,current/ssl}/.)
+owned=("$ROOT"/{data,data/member{,/snap,/wal},current/ssl}/. "$ROOT"/data/member/{snap/db,wal/*.wal})
 while read -r place owner target; do
   case $place in
-    */.) [[ "$owner" == etcd ]] || has_wrong_owner=yes ;;
+    */. | "$ROOT"/data/*) [[ "$owner" == etcd ]] || wrong_owner=${wrong_owner:-${place%/.}} ;;
     "$ROOT/current") current=$target ;;
     "$ROOT/current/bin") release=$target ;;
     "$ROOT/current/ssl") certificates=$target ;;
@@ -152,13 +162,13 @@ while read -r place owner target; do
     "$ROOT/proved/bin") last_good_release=$target ;;
     "$ROOT/proved/ssl") previous=$target ;;
     # A process that was just forked still has another working directory.
-    *) if [[ "$target" == "$REAL/revisions/"* ]]; then running=${target##*/}; fi ;;
+    *) if [[ "$target" == "$REAL/revisions/"* ]]; then running=${target##*/} runs_as=$owner; fi ;;
   esac
-done < <(exec find "${links[@]}" "${directories[@]}" "/proc/$process/cwd" \
+done < <(exec find "${links[@]}" "${owned[@]}" "/proc/$process/cwd" \
   -maxdepth 0 -printf '%p %u %l\n' 2>/dev/null)
 is_activated || report incomplete yes
 for place in ${STORES:-}; do is_complete "$ROOT/$place" || missing+="$ROOT/$place"$'\n'; done
-if [[ -n "${STORES:-}" && -n "$has_wrong_owner" ]] && ! getent passwd etcd >/dev/null; then
+if [[ -n "${STORES:-}" && -n "$wrong_owner" ]] && ! getent passwd etcd >/dev/null; then
   missing+="the user etcd"
 fi
 
@@ -171,8 +181,10 @@ fi
 report current "$current"$'\n'"$release"
 report last_good "$last_good"$'\n'"$last_good_release"
 report running "$running"
-report wrong_owner "$has_wrong_owner"
+report wrong_owner "$wrong_owner"
+report runs_as "$runs_as"
 report missing "$missing"
+report_disabled_units
 compgen -G "$ROOT/releases/*/etcd" >/dev/null || report installed no
 from_file restart "$ROOT/revisions/${running:-none}/restart"
 from_file identity "$ROOT/identity.json"

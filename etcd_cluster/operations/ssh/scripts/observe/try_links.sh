@@ -2,13 +2,14 @@
 # Prints those of the TARGETS, each ADDRESS/PORT, to which this host cannot connect. Changes
 # nothing. It opens new connections, as etcd does after a restart: a firewall may pass only those
 # that are open. With HANDSHAKE, it also prints targets that are slow or reject the certificate.
+# PLANE is peer or client.
 
 # etcd logs a warning for each connection that ends without a handshake.
 shake_hands() { # TARGET
-  local address=${1%/*} ssl="$ROOT/current/ssl"
+  local address=${1%/*} ssl="$ROOT/current/ssl" own=${PLANE/client/tools}
   [[ "$address" != *:* ]] || address="[$address]"
-  timeout 1 openssl s_client -connect "$address:${1#*/}" -CAfile "$ssl/peer-ca.crt" \
-    -cert "$ssl/peer.crt" -key "$ssl/peer.key"
+  timeout 1 openssl s_client -connect "$address:${1#*/}" -CAfile "$ssl/$PLANE-ca.crt" \
+    -cert "$ssl/$own.crt" -key "$ssl/$own.key"
 }
 
 # The kernel of the other host answers, so its load does not matter. A lost packet is sent again.

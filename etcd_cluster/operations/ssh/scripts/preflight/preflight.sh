@@ -115,6 +115,7 @@ directory() {
   for kept in identity.json initial.yml; do
     if [[ -e "$ROOT/$kept" ]]; then report mark "$kept"; fi
   done
+  sed -n 's/^name: "\(.*\)"$/member \1/p' "$ROOT/cfg/etcd.yml" 2>/dev/null || true
   if mountpoint -q "$place"; then report mounted yes; fi
   df -B1 --output=avail,fstype,target "$(nearest_directory "$place")" |
     awk 'NR == 2 { print "disk", $1, $2, $3 }'

@@ -1,52 +1,40 @@
-"""Facts about a host that only `status` shows: quota, certificates, changed files."""
+"""Runs inspect.sh, and parses its output."""
 
 import asyncio
 import base64
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime
 
 from cryptography import x509
 from cryptography.x509.oid import NameOID
-from pydantic import Field
 
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
-from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
+from etcd_cluster.operations.observe.past import parse_past
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import Desired, Record
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.inspection import Inspection
 
 
-class Inspection(Record):
-    """One reachable host."""
+async def inspect_hosts(
+    names: Sequence[str], desired: Desired, hosts: Hosts, *, whole: bool
+) -> dict[str, Inspection]:
+    """The hosts of these members, by their names."""
+    values = {
+        "PORTS": f"{desired.client_port} {desired.peer_port}",
+        "WHOLE": "yes" if whole else "",
+    }
 
-    since: float | None = None  # start time of the process, in seconds since 1970
-    quota: int | None = None  # the quota of the database, in bytes
-    # When each certificate expires. `peer-ca` is the oldest authority in that file, `peer-ca-g2`
-    # another one.
-    certificates: Mapping[str, datetime] = Field(default={})
-    changed: tuple[str, ...] = ()  # files that were changed after their installation
-    held: str = ""  # the run that has locked this host
-    # Authentication is on, and the tools certificate of this host does not have the role root.
-    denied: bool = False
-    has_authentication: bool = False
+    async def inspect(name: str) -> Inspection:
+        script = Script("inspect", values | {"ENDPOINT": desired.member(name).loopback_client_url})
+        try:
+            return parse_inspection(await hosts.run(name, script, desired.limits.observe))
+        except (UnreachableError, ScriptError) as error:
+            return Inspection(problem=error.reason)
 
-
-async def inspect_hosts(desired: Desired, hosts: Hosts) -> dict[str, Inspection]:
-    """All reachable hosts, by the names of their members."""
-    results = await asyncio.gather(*(_inspect_host(name, desired, hosts) for name in desired.names))
-    by_name = zip(desired.names, results, strict=True)
-    return {name: inspection for name, inspection in by_name if inspection is not None}
-
-
-async def _inspect_host(name: str, desired: Desired, hosts: Hosts) -> Inspection | None:
-    values = {"ENDPOINT": desired.member(name).loopback_client_url, "TEST_KEY": TEST_KEY}
-    try:
-        printed = await hosts.run(name, Script("inspect", values), desired.limits.observe)
-    except (UnreachableError, ScriptError):
-        return None  # `observe` reports the problem of this host
-    return parse_inspection(printed)
+    return dict(zip(names, await asyncio.gather(*map(inspect, names)), strict=True))
 
 
 def parse_inspection(printed: str) -> Inspection:
@@ -65,6 +53,10 @@ def parse_inspection(printed: str) -> Inspection:
         held=next(iter(values["held"]), ""),
         denied="denied" in values["authentication"],
         has_authentication=bool(values["authentication"]),
+        unreadable=tuple(values["unreadable"]),
+        passing_mount="".join(values["passing_mount"]),
+        passing_ports=tuple(map(int, values["passing_port"])),
+        past=parse_past(values["past"], int("".join(values["restarts"]) or 0)),
     )
 
 

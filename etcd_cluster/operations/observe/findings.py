@@ -1,0 +1,33 @@
+"""Reads what the findings need, and no health check does. It uses the logins that exist."""
+
+import asyncio
+
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.observe.accounts import read_accounts
+from etcd_cluster.operations.observe.inspection import inspect_hosts
+from etcd_cluster.operations.observe.links import closed_client_ports
+from etcd_cluster.operations.observe.rejections import rejected_clients
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+
+
+async def with_inspections(
+    seen: Observation, desired: Desired, hosts: Hosts, *, whole: bool = False, rejected: bool = True
+) -> Observation:
+    """The observation with all that `findings` reads. Unreachable hosts are not tried again.
+
+    With `whole`, hosts read every byte of their release.
+    """
+    names = [host.name for host in seen.hosts if host.name in desired.names and host.current]
+    running = [name for name in names if seen[name].running and rejected]
+    inspections, closed_ports, clients = await asyncio.gather(
+        inspect_hosts(names, desired, hosts, whole=whole),
+        closed_client_ports(seen, desired, hosts),
+        rejected_clients(running, desired, hosts),
+    )
+    seen = copy_with(seen, inspections=inspections, closed_ports=closed_ports, rejected=clients)
+    is_on = any(inspection.has_authentication for inspection in inspections.values())
+    if seen.authentication or (desired.authentication is None and not is_on):
+        return seen
+    return copy_with(seen, authentication=await read_accounts(seen, desired, hosts))

@@ -1,0 +1,42 @@
+"""Clients and tools that etcd does not let in. Pure."""
+
+from collections.abc import Iterator
+
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.state.accounts import PAGE, ROOT, UNLOCK, denial_text, tools_user
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.fixes import ByHand, way
+from etcd_cluster.operations.state.observed import Observation
+
+NEW_FILES = way(
+    ByHand(task="copy_client_files", words="give it its current files, and restart it"),
+    note=f"See {manual_page('certificates')}.",
+)
+UNMANAGED = (
+    "authentication is on in etcd, but the configuration has no key `authentication`. "
+    f"So 'pulumi up' changes neither it nor any user ({PAGE})"
+)
+
+
+def access_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    """Rejected certificates, denied ones, and an authentication that no run manages."""
+    for client in seen.rejected:
+        words = f"this client cannot connect: {client}"
+        yield ClusterFinding(kind="rejected_client", words=words, fix=(NEW_FILES,))
+    is_managed = desired.authentication is not None  # then the plan has the fix
+    if denied := denied_users(seen, desired):
+        fix = () if is_managed else UNLOCK
+        yield ClusterFinding(kind="denied", words=denial_text(denied), fix=fix)
+    observed = seen.authentication
+    if observed and not is_managed and (observed.is_enabled or observed.is_denied):
+        yield ClusterFinding(kind="authentication", words=UNMANAGED)
+
+
+def denied_users(seen: Observation, desired: Desired) -> tuple[str, ...]:
+    """The certificates of the stack that cannot do their work."""
+    users = [tools_user(name) for name, inspection in seen.inspections.items() if inspection.denied]
+    observed = seen.authentication
+    if observed and observed.accounts and observed.is_enabled:
+        users += observed.accounts.without_rights(set(desired.clients) - {ROOT})
+    return tuple(sorted(users))

@@ -1,0 +1,78 @@
+"""The one list of findings, which `status`, `pulumi preview` and `pulumi up` print. Pure.
+
+With the health issues and the plan, it answers four questions: does the cluster serve, is it as
+configured, will it come back after a boot, and has it been well?
+"""
+
+from collections.abc import Iterable, Iterator
+from typing import get_args
+
+from etcd_cluster.operations.plan.accounts.gateway import gateway_findings
+from etcd_cluster.operations.plan.adoption.accounts import password_warnings
+from etcd_cluster.operations.plan.adoption.kubeadm import reset_warnings
+from etcd_cluster.operations.plan.client_hosts.warnings import client_warnings
+from etcd_cluster.operations.plan.findings.access import access_findings
+from etcd_cluster.operations.plan.findings.next_boot import boot_findings, changed_files
+from etcd_cluster.operations.state.client_copies import expiry_warnings
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.finding import ClusterFinding, Notice, Trouble
+from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.links import client_port_findings, link_findings
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.past import past_findings
+from etcd_cluster.operations.state.space import space_warnings
+
+
+def findings(seen: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
+    """All that needs attention, also if nothing is changed or refused."""
+    # The hosts of another stack are a refusal. What is wrong on them is a matter of that stack.
+    own_clusters = (desired.known_cluster, desired.restored_cluster)
+    own = seen.without_inspections(seen.foreign_hosts(desired.token_prefix, *own_clusters))
+    return (
+        *link_findings(seen),
+        *client_port_findings(seen),
+        *_unchecked_hosts(own),
+        *changed_files(own),
+        *boot_findings(own),
+        *past_findings(own),
+        *access_findings(own, desired),
+        *gateway_findings(seen.authentication, desired),
+        *_notices("authentication", password_warnings(seen.authentication, desired)),
+        *_notices("kubeadm_reset", reset_warnings(seen)),
+        *_backup_findings(seen, desired),
+        *_notices("space", space_warnings(seen, desired)),
+        *_client_findings(seen, desired),
+    )
+
+
+def is_trouble(finding: ClusterFinding) -> bool:
+    """Whether the cluster is not well with it."""
+    return finding.kind in get_args(Trouble)
+
+
+def _notices(kind: Notice, texts: Iterable[str]) -> Iterator[ClusterFinding]:
+    return (ClusterFinding(kind=kind, words=text) for text in texts)
+
+
+def _unchecked_hosts(seen: Observation) -> Iterator[ClusterFinding]:
+    for name, inspection in seen.inspections.items():
+        if inspection.problem and name in seen.reached:
+            words = f"{name}: its files and its journal were not checked: {inspection.problem}"
+            yield ClusterFinding(
+                kind="not_checked", members=(name,), words=words, fix=(way(AGAIN),)
+            )
+
+
+def _backup_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    backups = seen.backups
+    if backups and backups.warnings:
+        heading = f"the backups of {desired.cluster} need attention:"
+        yield ClusterFinding(kind="backups", words="\n".join([heading, *backups.warnings]))
+
+
+def _client_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    for expiry in expiry_warnings(desired, seen.clock):
+        yield ClusterFinding(kind="expiring", words=expiry.words, fix=expiry.fix)
+    for problem in client_warnings(seen, desired):
+        words = f"{problem.name}: {problem.words}"
+        yield ClusterFinding(kind="client_host", words=words, fix=problem.fix)

@@ -1,0 +1,71 @@
+"""What would keep a member from coming back after a boot or a restart. Pure."""
+
+from collections.abc import Iterator
+
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.state.causes import changed_files_fix, open_files_way
+from etcd_cluster.operations.state.finding import ClusterFinding, Trouble
+from etcd_cluster.operations.state.fixes import UP, ByHand, OnHost, SetKey, Way, way
+from etcd_cluster.operations.state.inspection import Inspection
+from etcd_cluster.operations.state.inventory import describe_missing
+from etcd_cluster.operations.state.member_list import running_members
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+
+FSTAB = "/etc/fstab"
+
+
+def changed_files(seen: Observation) -> Iterator[ClusterFinding]:
+    """Files that somebody has edited on a host. The plan installs those that are missing."""
+    for name, inspection in seen.inspections.items():
+        host = seen.reached.get(name)
+        if not host or not inspection.changed or not host.status:  # then its health issue has them
+            continue
+        files_were = "these files were" if len(inspection.changed) > 1 else "this file was"
+        yield ClusterFinding(
+            kind="changed_files",
+            members=(name,),
+            words=f"{name}: {files_were} changed on the host: {', '.join(inspection.changed)}",
+            fix=changed_files_fix(name, inspection.changed),
+        )
+
+
+def boot_findings(seen: Observation) -> Iterator[ClusterFinding]:
+    """Those of the members that run now."""
+    for host in running_members(seen):
+        if inspection := seen.inspections.get(host.name):
+            for kind, words, fix in _problems(host, inspection):
+                yield ClusterFinding(
+                    kind=kind, members=(host.name,), words=f"{host.name}: {words}", fix=fix
+                )
+
+
+def _problems(
+    host: ObservedHost, inspection: Inspection
+) -> Iterator[tuple[Trouble, str, tuple[Way, ...]]]:
+    if host.disabled:
+        units = ", ".join(host.disabled)
+        yield "disabled", f"the next boot does not start {units}", (way(UP),)
+    if files := (host.wrong_owner_of,) if host.has_wrong_owner else inspection.unreadable:
+        words = f"etcd cannot start again: the user etcd cannot open {describe_missing(files)}"
+        yield "unreadable_files", words, (_access_way(host, inspection),)
+    if place := inspection.passing_mount:
+        words = f"its data are on {place}, which the next boot does not mount"
+        add = ByHand(
+            task="add_to_fstab", words=f"write this mount into {FSTAB}", members=(host.name,)
+        )
+        yield "passing_mount", words, (way(add, note=f"See {manual_page('disk')}."),)
+    if inspection.passing_ports:
+        ports = " and ".join(map(str, inspection.passing_ports))
+        words = f"firewalld opens port {ports} only until the next boot or reload"
+        keep = OnHost(members=(host.name,), command="firewall-cmd --runtime-to-permanent")
+        leave_to_us = way(SetKey(key="open_firewall", value="true"), UP)
+        yield "passing_rule", words, (leave_to_us, way(keep, when="you keep the rules yourself"))
+
+
+def _access_way(host: ObservedHost, inspection: Inspection) -> Way:
+    if not host.has_wrong_owner:
+        return open_files_way(host.name, inspection.unreadable)
+    if not host.runs_as_other:
+        return way(UP)
+    stop = OnHost(members=(host.name,), command="systemctl stop etcd")
+    return way(stop, UP, when="all other members are healthy")

@@ -1,0 +1,23 @@
+"""Repairs what a running member needs for its next start, without a restart. Pure."""
+
+from collections.abc import Iterator
+
+from etcd_cluster.operations.plan.questions import names_of
+from etcd_cluster.operations.plan.steps import EnableUnits, Plan, Refusal, RepairOwner, Step
+from etcd_cluster.operations.state.member_list import running_members
+from etcd_cluster.operations.state.observed import Observation
+
+
+def with_boot_steps(planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
+    """The plan, after these repairs."""
+    return planned if isinstance(planned, Refusal) else (*_boot_steps(seen), *planned)
+
+
+def _boot_steps(seen: Observation) -> Iterator[Step]:
+    members = running_members(seen)
+    if disabled := [host for host in members if host.disabled]:
+        units = sorted({unit for host in disabled for unit in host.disabled})
+        yield EnableUnits(members=names_of(disabled), units=", ".join(units))
+    # An etcd that runs as a previous user etcd would lose the access to its data.
+    if foreign := [host for host in members if host.has_wrong_owner and not host.runs_as_other]:
+        yield RepairOwner(members=names_of(foreign))

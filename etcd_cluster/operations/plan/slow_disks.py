@@ -1,0 +1,23 @@
+"""Refuses to wait for a member that its disk keeps from becoming healthy. Pure."""
+
+from etcd_cluster.operations.plan.questions import unhealthy_members
+from etcd_cluster.operations.plan.refusals import after_repair
+from etcd_cluster.operations.plan.steps import Plan, Refusal, WaitHealthy
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.health import issue_of
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.past import slow_disk_cause
+
+
+def unless_disk_blocks(
+    planned: Plan | Refusal, seen: Observation, desired: Desired
+) -> Plan | Refusal:
+    """The plan, or the refusal if it begins with such a wait."""
+    if isinstance(planned, Refusal) or not planned or not isinstance(planned[0], WaitHealthy):
+        return planned
+    hosts = [host for host in seen.hosts if host.name in unhealthy_members(seen, desired)]
+    causes = {host.name: slow_disk_cause(host, seen) for host in hosts}
+    issues = [
+        issue_of(seen[name], cause).without_journal() for name, cause in causes.items() if cause
+    ]
+    return after_repair("these members cannot keep up:", issues) if issues else planned

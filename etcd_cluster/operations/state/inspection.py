@@ -1,0 +1,47 @@
+"""Facts about a host that no health check needs: its files, its next boot, its recent past."""
+
+from collections.abc import Mapping
+from datetime import datetime
+
+from pydantic import Field
+
+from etcd_cluster.operations.state.desired import Record
+
+
+class ProcessEnd(Record):
+    """etcd has ended by itself, or was killed, and systemd has started it again."""
+
+    time: float  # seconds since 1970
+    # As systemd reports them: `signal` and `KILL`, `exit-code` and `1`, `oom-kill`, or `success`.
+    result: str = "success"
+    status: str = ""
+    error: str = ""  # the last words of etcd
+
+
+class RecentPast(Record):
+    """What the journal of the last hour has. The restarts of this program leave nothing here."""
+
+    ends: tuple[ProcessEnd, ...] = ()
+    slow_writes: tuple[tuple[float, float], ...] = ()  # the time and the seconds of each fsync
+    elections: tuple[float, ...] = ()  # when this member has replaced a lost leader
+
+
+class Inspection(Record):
+    """One reachable host."""
+
+    since: float | None = None  # start time of the process, in seconds since 1970
+    quota: int | None = None  # the quota of the database, in bytes
+    # When each certificate expires. `peer-ca` is the oldest authority in that file, `peer-ca-g2`
+    # another one.
+    certificates: Mapping[str, datetime] = Field(default={})
+    changed: tuple[str, ...] = ()  # files that were changed after their installation
+    held: str = ""  # the run that has locked this host
+    # Authentication is on, and the tools certificate of this host does not have the role root.
+    denied: bool = False
+    has_authentication: bool = False
+
+    unreadable: tuple[str, ...] = ()  # files of the next start that the user etcd cannot open
+    passing_mount: str = ""  # it has the data, and the next boot does not mount it
+    passing_ports: tuple[int, ...] = ()  # firewalld opens them only until the next boot
+    past: RecentPast = RecentPast()
+    problem: str = ""  # why all of this is not known

@@ -1,0 +1,110 @@
+"""What has gone wrong a short time ago, although the members may be healthy now. Pure.
+
+Each finding ends when its time has passed without a new case.
+"""
+
+from collections import Counter
+from collections.abc import Iterator
+
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.state.causes import KERNEL_LOG, Cause
+from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.fixes import ByHand, Way, way
+from etcd_cluster.operations.state.inspection import ProcessEnd
+from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.units import HOUR, MINUTE, duration_text
+
+DISK_MINUTES = 5
+# The sum of all slow fsyncs in that time. A busy host has a single one of a second or two.
+SLOW_SECONDS = 5
+# As the alert EtcdLeaderChanges has them.
+ELECTION_MINUTES = 15
+MANY_ELECTIONS = 4
+
+
+def past_findings(seen: Observation) -> Iterator[ClusterFinding]:
+    """Ends of the process, slow disks and frequent elections."""
+    hosts = [host for host in seen.hosts if host.name in seen.inspections]
+    for host in hosts:
+        causes = {"process_ends": _ends_cause(host, seen), "slow_disk": slow_disk_cause(host, seen)}
+        for kind, cause in causes.items():
+            if cause:
+                values = {"kind": kind, "words": f"{host.name}: {cause.words}", "fix": cause.fix}
+                yield ClusterFinding.model_validate(values | {"members": (host.name,)})
+    yield from _election_findings(hosts, seen)
+
+
+def _ends_cause(host: ObservedHost, seen: Observation) -> Cause | None:
+    ends = [end for end in seen.inspections[host.name].past.ends if end.time > host.clock - HOUR]
+    if not ends or not host.status:  # then its health issue has the cause
+        return None
+    [(reason, _)] = Counter(map(_end_text, reversed(ends))).most_common(1)
+    last = next(end for end in reversed(ends) if _end_text(end) == reason)
+    ago = duration_text(max(0, host.clock - ends[-1].time))
+    often = f"{len(ends)} times in the last hour, last {ago} ago" if ends[1:] else f"{ago} ago"
+    words = f"etcd has ended {often}, and systemd has started it again: {reason}"
+    return Cause(words=words, fix=(_end_way(host.name, last),))
+
+
+def _end_text(end: ProcessEnd) -> str:
+    if _lacks_memory(end):
+        return "the host had too little memory"
+    if end.error:
+        return f"etcd reported {end.error}"
+    if end.result == "success":
+        return "another program has told it to stop"
+    if end.result == "exit-code":
+        return f"it ended with exit code {end.status}"
+    return f"it was killed by the signal {end.status}"
+
+
+def _lacks_memory(end: ProcessEnd) -> bool:
+    return end.result == "oom-kill" or "out of memory" in end.error
+
+
+def _end_way(name: str, end: ProcessEnd) -> Way:
+    if _lacks_memory(end):
+        return way(_by_hand(name, "add_memory", "add memory, or stop other programs"))
+    if end.status == "KILL":
+        words = "check whether 'journalctl --dmesg' on the host reports too little memory"
+        return way(_by_hand(name, "find_killer", words), note="If not, a program has killed etcd.")
+    words = "remove the cause that 'journalctl -u etcd' shows on the host"
+    return way(_by_hand(name, "read_journal", words))
+
+
+def slow_disk_cause(host: ObservedHost, seen: Observation) -> Cause | None:
+    """The cause if etcd has waited for its disk in the last minutes."""
+    inspection = seen.inspections.get(host.name)
+    since = host.clock - DISK_MINUTES * MINUTE
+    slow = (
+        [took for time, took in inspection.past.slow_writes if time > since] if inspection else []
+    )
+    if sum(slow) < SLOW_SECONDS:
+        return None
+    words = (
+        f"its disk is slow: in the last {DISK_MINUTES} minutes, etcd has waited {sum(slow):.0f} s "
+        f"for fsync, up to {max(slow):.1f} s at a time. It needs less than 10 ms"
+    )
+    repair = _by_hand(host.name, "repair_disk", "take other load off the disk, or replace the disk")
+    return Cause(words=words, fix=(way(repair, note=KERNEL_LOG),))
+
+
+def _election_findings(hosts: list[ObservedHost], seen: Observation) -> Iterator[ClusterFinding]:
+    count = sum(
+        time > host.clock - ELECTION_MINUTES * MINUTE
+        for host in hosts
+        for time in seen.inspections[host.name].past.elections
+    )
+    if count < MANY_ELECTIONS:
+        return
+    words = (
+        f"the cluster has lost its leader {count} times in the last {ELECTION_MINUTES} minutes, "
+        "and each election interrupts all writes"
+    )
+    check = ByHand(task="check_latency", words="check the disks and the network of the members")
+    note = f"See {manual_page('alerts')}."
+    yield ClusterFinding(kind="elections", words=words, fix=(way(check, note=note),))
+
+
+def _by_hand(name: str, task: str, words: str) -> ByHand:
+    return ByHand(task=task, words=words, members=(name,))

@@ -1,0 +1,113 @@
+"""Runs virsh, for the questions that the libvirt provider cannot ask."""
+
+import asyncio
+from urllib.parse import parse_qs, urlsplit
+
+from etcd_cluster.operations.invocation import manual_page
+
+SECONDS = 60
+# virsh does not pass these parameters of a URI to ssh. So it can fail where the provider does not.
+PROVIDER_PARAMETERS = frozenset({"knownhosts", "known_hosts_verify", "sshauth"})
+NO_ANSWER = (
+    "No route to host",
+    "Network is unreachable",
+    "Connection refused",
+    "timed out",
+    "Could not resolve hostname",
+    "did not answer",
+)
+COMPARE_KEY = (
+    "accept the key if 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub' "
+    "prints the same fingerprint on the console of the hypervisor"
+)
+
+
+class HypervisorError(Exception):
+    """A request to a hypervisor failed."""
+
+
+def is_over_ssh(uri: str) -> bool:
+    """Whether connections to this hypervisor use SSH."""
+    return uri.startswith("qemu+ssh:")
+
+
+def _without_questions(uri: str) -> str:
+    """Otherwise ssh asks for a password or about a host key, on the terminal that Pulumi uses."""
+    if not is_over_ssh(uri):
+        return uri
+    return f"{uri}{'&' if '?' in uri else '?'}no_tty=1"
+
+
+async def virsh(uri: str, *arguments: str) -> tuple[int, str, str]:
+    """The exit code, standard output and standard error, which can have warnings on success."""
+    try:
+        process = await asyncio.create_subprocess_exec(
+            "virsh",
+            "--quiet",
+            "--connect",
+            _without_questions(uri),
+            *arguments,
+            stdout=asyncio.subprocess.PIPE,
+            stderr=asyncio.subprocess.PIPE,
+        )
+    except FileNotFoundError:
+        raise HypervisorError(
+            "virsh is not on PATH: install libvirt-clients on this machine"
+        ) from None
+    try:
+        output, errors = await asyncio.wait_for(process.communicate(), SECONDS)
+    except TimeoutError:
+        process.kill()
+        raise HypervisorError(
+            f"{uri} did not answer 'virsh {arguments[0]}' within {SECONDS} s"
+        ) from None
+    return (
+        process.returncode or 0,
+        output.decode(errors="replace"),
+        errors.decode(errors="replace").strip(),
+    )
+
+
+def connection_cause(uri: str, errors: str) -> str:
+    """The cause of these errors of virsh, with its fix; empty if they may concern only virsh."""
+    place = urlsplit(uri)
+    login = f"{place.username}@{place.hostname}" if place.username else place.hostname
+    if not is_over_ssh(uri):
+        is_down = "Failed to connect socket" in errors or "did not answer" in errors
+        return f"does not answer: {errors.splitlines()[-1]}. Start libvirt" if is_down else ""
+    if "virt-ssh-helper: cannot connect" in errors:
+        return (
+            "accepts the login, but libvirt does not answer. Start libvirt there, "
+            f"and make sure that 'ssh {login} virsh --connect qemu://{place.path} list' works"
+        )
+    if reason := next((words for words in NO_ANSWER if words in errors), None):
+        return (
+            f"is unreachable: {reason}. Start the hypervisor, or correct its `uri`. "
+            f'If it does not come back, see "If a hypervisor is lost" in {manual_page("members")}'
+        )
+    if PROVIDER_PARAMETERS.intersection(parse_qs(place.query)):
+        return ""
+    if "IDENTIFICATION HAS CHANGED" in errors:
+        return (
+            "has another SSH host key than known_hosts has. Either it was reinstalled, "
+            "or another machine answers in its place, which may be an attack. "
+            f"If it has a new key, run 'ssh-keygen -R {place.hostname}' and 'ssh {login} true', "
+            f"and {COMPARE_KEY}"
+        )
+    if "Host key verification failed" in errors:
+        return f"has an unknown SSH host key. Run 'ssh {login} true', and {COMPARE_KEY}"
+    if "Permission denied (" in errors:
+        return (
+            f"refuses the login. Make sure that 'ssh {login} true' asks for nothing: "
+            "add your key to the hypervisor with ssh-copy-id, and to your agent with ssh-add"
+        )
+    return ""
+
+
+async def connection_errors(uri: str) -> str:
+    """Why virsh cannot connect; empty if it can."""
+    try:
+        failed, _, errors = await virsh(uri, "uri")
+    except HypervisorError as error:
+        return str(error)
+    return (errors or f"virsh ended with {failed}") if failed else ""

@@ -1,0 +1,24 @@
+"""The journals that etcd 3.5 to 3.7 have written on machines show the cause, also without other facts."""
+
+import json
+
+import pytest
+
+from etcd_cluster.operations.state.fixes import rebuild_action
+from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.observed import Unit
+from tests.operations.drawn import confirmed
+from tests.operations.observations import DOWN, changed
+from tests.operations.state.failed_starts import FAILED_STARTS, JOURNALS
+
+
+@pytest.mark.parametrize("name", FAILED_STARTS)
+@pytest.mark.parametrize("minor", ["3.5", "3.6", "3.7"])
+def test_the_cause_is_named_and_only_damaged_data_get_a_rebuild(minor: str, name: str) -> None:
+    recorded = json.loads((JOURNALS / f"{minor}.json").read_text())[name]
+    seen, desired = confirmed()
+    failed = DOWN | {"unit": Unit(**recorded["unit"]), "journal": "\n".join(recorded["journal"])}
+    [issue] = health_issues(changed(seen, "m2", **failed), desired)
+    assert FAILED_STARTS[name].in_journal in issue.words
+    assert issue.fix
+    assert any(rebuild_action("m2") in way.actions for way in issue.fix) == name.endswith("damaged")
