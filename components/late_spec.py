@@ -71,6 +71,16 @@ class LateSpec:
         _, spec = await self._check_once()
         return spec
 
+    async def with_known_values(self) -> ClusterSpec:
+        """The same with the IDs of machines too, so it waits for all machines."""
+        known, spec = await self._check_once()
+        further = {
+            place: await output.future()
+            for place, output in self.outputs.items()
+            if place not in known and await output.is_known()
+        }
+        return await self._parse(known | further) if further else spec
+
     def _outputs_below(self, prefixes: tuple[Place, ...]) -> dict[Place, pulumi.Output[Any]]:
         return {
             place: output

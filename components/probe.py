@@ -4,10 +4,12 @@ import asyncio
 import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 
 import pulumi
 
 from etcd_cluster.components.stack.neighbours import own_advice
+from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.accounts import with_accounts
@@ -15,17 +17,22 @@ from etcd_cluster.operations.observe.client_hosts.read import observe_with_clien
 from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.plan.planner import plan, refuse_hosts
-from etcd_cluster.operations.plan.preview.plan_lines import plan_lines
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.plan.preview.summary import (
     NOTHING_TO_CHANGE,
     describe_cluster,
+    health_summary,
 )
 from etcd_cluster.operations.plan.steps import Pause, Refusal
 from etcd_cluster.operations.plan.unreachable import can_leave_out, left_out_text
+from etcd_cluster.operations.review.cautions import find_cautions
+from etcd_cluster.operations.review.changes import Changes
+from etcd_cluster.operations.review.reasons import with_reason
+from etcd_cluster.operations.review.review import Review
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
@@ -35,6 +42,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lo
 
 SECONDS = 10  # for the host of each member. The rollout waits longer for a slow one
 CLIENT_SECONDS = 8  # for the host of each client
+NO_CHANGES = Changes()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -112,6 +120,13 @@ def print_warnings(result: ProbeResult) -> None:
             pulumi.log.warn(str(finding))
 
 
+def with_state(output: RolloutOutput, result: ProbeResult) -> RolloutOutput:
+    """What a rollout without steps would report."""
+    seen, desired = result.observation, result.desired
+    warnings = len(findings(seen, desired)) + bool(seen.unreachable)
+    return replace(output, state=health_summary(seen, desired), warnings=warnings)
+
+
 async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
     """The health issues of another stack's members, and the reason if they were not checked."""
     try:
@@ -187,8 +202,9 @@ def print_preview(
     known_cluster: str,
     joining: Collection[str],
     installing: Collection[str] = (),
+    changes: Changes = NO_CHANGES,
 ) -> None:
-    """Prints the state of the cluster and the plan; RunError if the change is refused.
+    """Prints the state of the cluster, the changes and the plan; RunError if that is refused.
 
     If hosts have lost files (`installing`), a refusal is only a warning. These files may be its
     reason, and a restore needs them too. So `pulumi up` has to start, and it refuses after the
@@ -199,41 +215,43 @@ def print_preview(
     # Pulumi installs the desired file sets before the plan starts.
     complete_hosts = [copy_with(host, missing=()) for host in result.observation.hosts]
     seen = result.observation.with_hosts(*complete_hosts)
+    explain = partial(with_reason, changes, desired)
     with own_advice(desired):
-        expected = preview(seen, desired, result.recreated, joining)
+        expected = preview(seen, desired, result.recreated, joining, explain)
     is_ours = refuse_hosts(seen, desired) is None
     installation = ""
     if installing and is_ours:
         installation = f"install the missing files on {', '.join(sorted(installing))}"
-    _print_plan(expected, installation)
+    review = _with_plan(
+        Review(cluster=desired.cluster, state=expected.state), expected, installation
+    )
+    if changes.edits and review.steps == NOTHING_TO_CHANGE:
+        review = replace(review, steps=f"{NOTHING_TO_CHANGE} in etcd, so no member restarts")
+    cautions = find_cautions(changes, result.recreated, stops_service=expected.stops_service)
+    show_review(review.with_changes(changes, cautions))
 
 
-def _print_plan(expected: Preview, installation: str) -> None:
-    """`installation` is the step before those of the plan; empty if there is none.
-
-    The plan comes last, where people look for it.
-    """
+def _with_plan(review: Review, expected: Preview, installation: str) -> Review:
+    """`installation` is the step before those of the plan; empty if there is none."""
     if expected.refusal and installation:
         refusal = f"Without the missing files, 'pulumi up' would be refused: {expected.refusal}"
-        lines = plan_lines(f"{installation}, then check the cluster again")
-        pulumi.log.warn(_join_texts("\n", expected.state, refusal, *lines))
-    elif expected.refusal:
-        raise pulumi.RunError(f"{expected.state}\nrefused: {expected.refusal}")
-    elif expected.blind and expected.steps:
-        left_out = f"these hosts are unreachable, and are left out: {expected.blind}"
-        lines = plan_lines(expected.steps)
-        pulumi.log.warn(_join_texts("\n", expected.state, left_out, expected.advice, *lines))
-    elif expected.blind:
-        no_plan = (
-            f"no plan, because not every host answers: {expected.blind}. "
-            "'pulumi up' checks the hosts again"
-        )
-        pulumi.log.warn(_join_texts("\n", expected.state, no_plan, expected.advice))
-    else:
-        steps = _join_texts(", then ", installation, expected.steps)
-        if installation and expected.steps == NOTHING_TO_CHANGE:
-            steps = installation
-        pulumi.log.info(_join_texts("\n", expected.state, expected.advice, *plan_lines(steps)))
+        steps = f"{installation}, then check the cluster again"
+        return replace(review, remarks=(refusal,), steps=steps, is_warning=True)
+    if expected.refusal:
+        return replace(review, refusal=expected.refusal)
+    if expected.blind:
+        problem = f"these hosts are unreachable, and are left out: {expected.blind}"
+        if not expected.steps:
+            problem = (
+                f"no plan, because not every host answers: {expected.blind}. "
+                "'pulumi up' checks the hosts again"
+            )
+        remarks = (problem, expected.advice)
+        return replace(review, remarks=remarks, steps=expected.steps, is_warning=True)
+    steps = _join_texts(", then ", installation, expected.steps)
+    if installation and expected.steps == NOTHING_TO_CHANGE:
+        steps = installation
+    return replace(review, remarks=(expected.advice,), steps=steps)
 
 
 def _join_texts(separator: str, *texts: str) -> str:

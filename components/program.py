@@ -183,7 +183,7 @@ class Cluster(Component, ClusterOutputs):
 
         # Outputs
         self._parts = ClusterParts(hosts, pki, members, running, password, directories)
-        self.register_outputs(self._parts.with_memory(spec, memory))
+        self.register_outputs(self._parts.with_memory(late, memory))
         next_steps.print_after_first_run(spec, memory, running.known_cluster)
         return self._parts
 

@@ -72,8 +72,9 @@ class EtcdCluster:
     # Outputs for Prometheus, by name; empty unless members serve metrics on their addresses.
     monitoring: dict[str, Any]
     backup_password: pulumi.Output[str] | None  # of the restic repository; None without `backup`
-    # What exists, and what to do next. Pulumi sorts outputs by name, so a run ends with this one.
-    what_next: pulumi.Output[list[str]]
+    what_next: pulumi.Output[list[str]]  # what exists, and what to do next
+    # The result of the last run. Pulumi sorts outputs by name, so a run ends with this one.
+    what_was_done: pulumi.Output[list[str]]
 
     def __init__(self, **arguments: Unpack[EtcdClusterArgs]) -> None:
         _refuse_second_cluster()
@@ -98,6 +99,7 @@ class EtcdCluster:
         self.monitoring = prometheus_outputs(spec)
         self.certificates = parts.expiries
         self.what_next = self.cluster_id.apply(lambda _: next_steps(spec))
+        self.what_was_done = parts.running.result
 
     def export(self) -> None:
         """Makes all of this the outputs of the stack, under the names of the attributes."""
@@ -118,6 +120,7 @@ class EtcdCluster:
         export("etcdctl", self.etcdctl)
         export("certificates", self.certificates)
         export("what_next", self.what_next)
+        export("what_was_done", self.what_was_done)
         if self.backup_password is not None:
             export("backup_password", self.backup_password)
         for name, value in self.monitoring.items():

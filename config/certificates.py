@@ -14,11 +14,18 @@ from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Days
 
 ADMIN = "admin"
+MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 
 
 def parse_day(text: str) -> str:
-    """A date; Malformed for anything else. Pulumi adds a time to a date without quotes."""
-    if not re.fullmatch(r"\d{4}-\d\d-\d\d( 00:00:00 \+0000 UTC)?", text):
+    """A date, also as `openssl x509 -enddate` prints it; Malformed for anything else.
+
+    Pulumi adds a time to a date without quotes.
+    """
+    text = text.removeprefix("notAfter=")
+    if printed := re.fullmatch(rf"({'|'.join(MONTHS)}) +(\d\d?) [\d:]+ (\d{{4}})( GMT)?", text):
+        return f"{printed[3]}-{MONTHS.index(printed[1]) + 1:02}-{int(printed[2]):02}"
+    if not re.fullmatch(r"\d{4}-\d\d-\d\d( [\d:]{8}(Z| \+0000 UTC))?", text):
         raise Malformed(
             "is not a date", "write the date that 'pulumi up' prints, for example \"2027-12-23\""
         )

@@ -96,6 +96,7 @@ def parse_arguments(
         raise InvalidConfigError(title, list(map(_without_command, error.violations))) from None
     for place in unknown:
         spec = _with_value(spec, place, LateValue())
+        spec = _with_value(spec, ("configuration", *place), LateValue())
     return spec
 
 

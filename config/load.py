@@ -7,7 +7,7 @@ from pulumi.runtime import config as source
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.namespace import NAMESPACE
-from etcd_cluster.config.parse import decode_config, parse
+from etcd_cluster.config.parse import decode_config, decode_value, parse
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.spelling import normalize_mapping
@@ -33,10 +33,20 @@ def hidden_keys(arguments: Mapping[str, object]) -> list[str]:
     return sorted(key for key, value in configured.items() if passed.get(key) != value)
 
 
+def encrypted_values() -> list[object]:
+    """The values of all keys that have a secret in them, also of those of other programs."""
+    texts = _all_texts().items()
+    return [decode_value(text) for key, text in texts if source.is_config_secret(key)]
+
+
+def _all_texts() -> Mapping[str, str]:
+    # pulumi.Config reads one key at a time. Only the whole map shows keys that are not valid.
+    return source.CONFIG.get() or source.get_config_env()
+
+
 def _read_stack_config() -> tuple[Mapping[str, object], list[str]]:
     """The keys of the stack's configuration, and which of them are secrets."""
-    # pulumi.Config reads one key at a time. Only the whole map shows keys that are not valid.
-    all_texts: Mapping[str, str] = source.CONFIG.get() or source.get_config_env()
+    all_texts = _all_texts()
     prefix = pulumi.Config(NAMESPACE).full_key("")
     texts = {
         key.removeprefix(prefix): text for key, text in all_texts.items() if key.startswith(prefix)

@@ -117,6 +117,7 @@ def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
     image = image_spec(configuration.image, files) if configuration.image else None
     backups = backup_spec(configuration.backup, files) if configuration.backup else None
     return ClusterSpec(
+        configuration=configuration,
         name=configuration.name,
         release=release_spec(configuration.release, files),
         members=configuration.members,

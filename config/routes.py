@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING
 
 from pydantic import SecretStr
 
+from etcd_cluster.config.addresses import Address
+
 if TYPE_CHECKING:  # slow to import
     from etcd_cluster.config.client_hosts import ClientHostConfig
     from etcd_cluster.config.hosts import SshMember
@@ -62,7 +64,9 @@ def jump_route(ssh: "Ssh", jump: "Jump | None") -> Hop | None:
     """The login to this jump host, through those before it."""
     route = None
     for hop in jump.hops if jump else ():
-        route = _hop(ssh, hop, str(hop.address), route)
+        # In a program, it can stand for an Output, which must not become text.
+        address = str(hop.address) if isinstance(hop.address, Address) else hop.address
+        route = _hop(ssh, hop, address, route)
     return route
 
 
@@ -73,7 +77,7 @@ def _hop(
         address=address,
         port=hop.port,
         user=hop.user,
-        host_key=str(hop.host_key),
+        host_key=hop.host_key or "",
         private_key=ssh.key_of(hop.key),
         jump=jump,
         key_name=hop.key,

@@ -17,6 +17,7 @@ from etcd_cluster.config.logins import Ssh
 from etcd_cluster.config.preflight import PreflightConfig
 from etcd_cluster.config.profile import Profile, with_profile
 from etcd_cluster.config.promotion import Promotion
+from etcd_cluster.config.schema import Configuration
 from etcd_cluster.etcd.firewall import Networks
 from etcd_cluster.etcd.members import LOOPBACK, Member, Ports
 from etcd_cluster.etcd.settings import Settings
@@ -157,6 +158,7 @@ class BackupSpec:
 class ClusterSpec:
     """A cluster as configured."""
 
+    configuration: Configuration = field(compare=False, repr=False)  # as it was parsed
     name: str
     release: ReleaseSpec
     members: Mapping[str, LibvirtMember | SshMember]

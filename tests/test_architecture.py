@@ -50,15 +50,27 @@ OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that
     "state": set(),
     "plan": {"state"},
     "environments": set(),
+    "review": {"environments", "plan", "state"},
     "stack": {"state"},
     "ssh": {"state"},
     "observe": {"ssh", "state"},
     "snapshot": {"ssh", "state"},
     "apply": {"observe", "plan", "ssh", "state"},
     "preflight": {"ssh", "stack", "state"},
-    "commands": {"apply", "environments", "observe", "plan", "preflight", "snapshot", "ssh", "stack", "state"},
+    "commands": {
+        "apply",
+        "environments",
+        "observe",
+        "plan",
+        "preflight",
+        "review",
+        "snapshot",
+        "ssh",
+        "stack",
+        "state",
+    },
 }
-PURE = ("state", "plan", "environments")
+PURE = ("state", "plan", "environments", "review")
 EFFECTS = {"asyncio", "os", "pathlib", "socket", "subprocess", "time"}
 WATCHED = OURS | {"pulumi", "pulumi_command", "pulumi_tls", "pulumi_libvirt"}
 CONNECTIONS = {"etcd_cluster/remote/commands.py"}

@@ -11,6 +11,7 @@ import pulumi_command as command
 from etcd_cluster.components.clients.accounts import with_unused_password, with_users
 from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.hosts.ssh import first_rebuild
@@ -24,9 +25,13 @@ from etcd_cluster.components.operation_input import (
     preflight_input,
 )
 from etcd_cluster.components.pki.pki import Pki
+from etcd_cluster.components.stack.applied import read_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.invocation import command_line as typed_line
+from etcd_cluster.operations.review.changes import Changes
+from etcd_cluster.operations.review.result import result_lines
 from etcd_cluster.operations.stack.recorded import BOOTSTRAP, MEMBERSHIP, STASH, RolloutOutput
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import WITH_FORMER
@@ -49,6 +54,7 @@ class RunningCluster(Component):
     refused: pulumi.Output[Sequence[str] | None]
     accepted: pulumi.Output[Sequence[str] | None]
     applied: pulumi.Output[bool]  # False if the rollout was left out, for example by --target
+    result: pulumi.Output[list[str]]  # what this run has done, and what is true now
 
     def __init__(
         self,
@@ -65,6 +71,8 @@ class RunningCluster(Component):
         spec = late.spec
         super().__init__("etcd:cluster:Cluster", spec.name, opts)
         self._cluster_name = spec.name
+        self._late = late
+        self._pki = pki
         self._members = members
         self._memory = memory
         self._recorded_id = memory.recorded(STASH, "-founded").stashed
@@ -89,18 +97,48 @@ class RunningCluster(Component):
         self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
 
     def print_preview(self) -> None:
-        """In a preview, prints the state and the plan."""
+        """In a preview, prints the state, the changes and the plan."""
 
-        def members_with_lost_files(_: object) -> list[str]:
-            return [name for name, files in self._members.items() if files.installed.is_repeated]
+        async def print_review(_: object) -> None:
+            joining = {name: self._departures.leaves_first(name) for name in self._joining}
+            members = self._members.items()
+            installing = [name for name, files in members if files.installed.is_repeated]
+            changes = await self._changes_in_preview()
+            await self._check.print_preview(self._recorded_id, joining, installing, changes)
 
-        # Hooks and triggers find these members. They have run when the rollout is registered.
-        registered = self._rollout.urn
-        joining = registered.apply(
-            lambda _: {name: self._departures.leaves_first(name) for name in self._joining}
+        if pulumi.runtime.is_dry_run():
+            # Hooks and triggers find these members. They have run when the rollout is registered.
+            _: pulumi.Output[None] = self._rollout.urn.apply(print_review)
+
+    async def _changes_in_preview(self) -> Changes:
+        changes = await read_changes(self._late, self._memory)
+        rotation = self._pki.rotation
+        renewed = [
+            name
+            for name, pair in self._pki.clients.items()
+            if name in self._memory.last.client_copies and not await pair.certificate.is_known()
+        ]
+        ids = self._recorded_id, await self._check.expected_cluster(self._recorded_id)
+        return replace(
+            changes,
+            rotation="" if rotation.phase == "done" else str(rotation),
+            renewed_clients=renewed,
+            restored=ids if self._recorded_id and len(set(ids)) > 1 else None,
         )
-        installing = registered.apply(members_with_lost_files)
-        self._check.print_preview(self._recorded_id, joining, installing)
+
+    def _print_result(self, output: pulumi.Output[RolloutOutput]) -> pulumi.Output[list[str]]:
+        async def print_lines(rollout: RolloutOutput, is_applied: bool) -> list[str]:
+            spec = self._late.spec
+            status = f"status --cluster {spec.name}" if spec.by_name else "status"
+            changes = await read_changes(self._late, self._memory) if is_applied else Changes()
+            run = self._check.finish_run(rollout)
+            lines = result_lines(spec.name, changes, run, typed_line(status, pulumi.get_stack()))
+            pulumi.log.info("\n".join([f"the result for {spec.name}:", *lines]))
+            return lines
+
+        if pulumi.runtime.is_dry_run():
+            return unknown_in_preview([])
+        return pulumi.Output.all(output, self.applied).apply(lambda both: print_lines(*both))
 
     def _create_membership(
         self,
@@ -194,13 +232,13 @@ class RunningCluster(Component):
         # A resource that is left out of a run has the inputs of an earlier run.
         is_applied = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
         self.applied = pulumi.Output.unsecret(is_applied.apply(partial(_warn_unless_applied, name)))
-        rollout.stdout.apply(lambda _: self._check.warn_unless_rolled_out())
         output = _stdout(rollout, "the rollout").apply(RolloutOutput.parse)
         self.cluster_id = output.apply(lambda result: result.cluster_id)
         self.waiting = output.apply(lambda result: _warn_of_pause(name, list(result.waiting or ())))
         self.left_out = output.apply(lambda result: list(result.left_out))
         self.refused = output.apply(lambda result: result.refused)
         self.accepted = output.apply(lambda result: result.accepted)
+        self.result = self._print_result(output)
 
     def _record_cluster_id(self) -> pulumi.Output[str]:
         """The ID of the cluster. A preview knows it too, unlike the output of the rollout.

@@ -8,6 +8,7 @@ import asyncio
 import hashlib
 import time
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import pulumi
@@ -16,8 +17,12 @@ from etcd_cluster.components.component import gather
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.operation_input import DesiredInput
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.plan.preview.plan_lines import plan_lines, with_first_files
-from etcd_cluster.operations.stack.recorded import ROLLOUT, RecordedMember
+from etcd_cluster.components.stack.review import show_review
+from etcd_cluster.operations.plan.preview.plan_lines import with_first_files
+from etcd_cluster.operations.review.cautions import find_cautions
+from etcd_cluster.operations.review.changes import Changes
+from etcd_cluster.operations.review.review import Review
+from etcd_cluster.operations.stack.recorded import ROLLOUT, RecordedMember, RolloutOutput
 from etcd_cluster.operations.state.desired import Desired
 
 if TYPE_CHECKING:
@@ -73,43 +78,42 @@ class ClusterCheck:
         desired = Desired.model_validate({**resolved, "delivered": self._delivered})
         return await probe_hosts(desired, existing, recreated)
 
-    def print_preview(
+    async def print_preview(
         self,
         known_cluster: str,
-        joining: pulumi.Output[dict[str, bool]],
-        installing: pulumi.Output[list[str]],
+        leaves_first: Mapping[str, bool],
+        installing: Collection[str],
+        changes: Changes,
     ) -> None:
-        """In a preview, prints the state and the plan; RunError if the change is refused.
+        """Prints the state, the changes and the plan; RunError if the change is refused.
 
-        `joining` has the members whose memberships are created, and whether they leave first.
+        `leaves_first` has the members whose memberships are created.
         """
-        if not self._probe or not pulumi.runtime.is_dry_run():
+        cluster_id = known_cluster or self._cluster_id
+        if self._probe and (result := await self.result()):
+            from etcd_cluster.components.probe import print_preview  # noqa: PLC0415
+
+            print_preview(result, cluster_id, result.joining(leaves_first), installing, changes)
             return
+        name = self._desired.cluster
+        review = Review(cluster=name, state=f"{name}: the hosts were not checked")
+        if self._future_hosts:
+            review = _future_review(self._desired, self._future_hosts, is_new=not cluster_id)
+        *_, recreated = await _resolve_hosts(self._desired, self._recorded)
+        show_review(review.with_changes(changes, find_cautions(changes, recreated)))
 
-        async def print_result(values: Sequence[Any]) -> None:
-            leaves_first, installing_members = values
-            cluster_id = known_cluster or self._cluster_id
-            if result := await self.result():
-                from etcd_cluster.components.probe import print_preview  # noqa: PLC0415
+    def finish_run(self, output: RolloutOutput) -> RolloutOutput:
+        """The result of this run. If the rollout has not run, this also prints the warnings."""
+        if self.has_rolled_out:
+            return output
+        output = replace(output, done=None, state=None, warnings=None)
+        result = self._result.result() if self._result and self._result.done() else None
+        if result is None:
+            return output
+        from etcd_cluster.components.probe import print_warnings, with_state  # noqa: PLC0415
 
-                print_preview(result, cluster_id, result.joining(leaves_first), installing_members)
-            elif self._future_hosts:
-                text = _unchecked_text(self._desired, self._future_hosts, is_new=not cluster_id)
-                pulumi.log.info(text)
-
-        values = pulumi.Output.all(joining, installing)
-        _: pulumi.Output[None] = values.apply(print_result)
-
-    def warn_unless_rolled_out(self) -> None:
-        """Prints the warnings after `pulumi up`. A rollout that has run has printed them itself."""
-        if self.has_rolled_out or pulumi.runtime.is_dry_run():
-            return
-        if self._result is None or not self._result.done():
-            return
-        if result := self._result.result():
-            from etcd_cluster.components.probe import print_warnings  # noqa: PLC0415
-
-            print_warnings(result)
+        print_warnings(result)
+        return with_state(output, result)
 
     def rollout_environment(
         self, stdin: pulumi.Output[str], stamps: pulumi.Output[str]
@@ -194,18 +198,18 @@ def _mark_future_client_hosts(resolved: Mapping[str, Any], recreated: Collection
             host["is_future"] = _has_placeholder(host["login"]) or host["login"] in new_logins
 
 
-def _unchecked_text(desired: DesiredInput, members: Sequence[str], *, is_new: bool) -> str:
+def _future_review(desired: DesiredInput, members: Sequence[str], *, is_new: bool) -> Review:
     names = ", ".join(members)
-    lines = [
-        f"{desired.cluster}: this preview cannot check the hosts of {names}.",
-        "This run creates them or their logins, and checks them before it installs anything.",
-    ]
-    if is_new:
-        bootstrap = f"wait for the hosts of {names}, then bootstrap a new cluster on them"
-        lines += plan_lines(
-            with_first_files(bootstrap, [one.name for one in desired.declared or ()])
-        )
-    return "\n".join(lines)
+    bootstrap = f"wait for the hosts of {names}, then bootstrap a new cluster on them"
+    clients = [client.name for client in desired.declared or ()]
+    return Review(
+        cluster=desired.cluster,
+        state=f"{desired.cluster}: this preview cannot check the hosts of {names}.",
+        remarks=(
+            "This run creates them or their logins, and checks them before it installs anything.",
+        ),
+        steps=with_first_files(bootstrap, clients) if is_new else "",
+    )
 
 
 def _with_placeholders(value: object) -> Any:  # noqa: ANN401  the same type as `value`

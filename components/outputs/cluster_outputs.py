@@ -14,7 +14,7 @@ from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.outputs.monitoring import prometheus_outputs
 from etcd_cluster.components.pki.pki import Pki
-from etcd_cluster.components.stack.applied import applied_output
+from etcd_cluster.components.stack.applied import applied_outputs
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
@@ -56,15 +56,15 @@ class ClusterParts:
         files = self.client_directories[ADMIN]
         return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, files)
 
-    def with_memory(self, spec: ClusterSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
+    def with_memory(self, late: LateSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
         """The outputs of the component in the state, which are `Memory.last` of the next run."""
-        origin = {"from_arguments": True} if spec.from_arguments else {}
+        origin = {"from_arguments": True} if late.spec.from_arguments else {}
         return {
             "name": memory.cluster,
             "cluster_id": self.running.cluster_id,
             "ca_certificate": self.pki.issuers.client.trusted,
             **origin,
-            **applied_output(spec, memory, self.running.applied),
+            **applied_outputs(late, memory, self.running.applied),
             **memory.outputs,
         }
 

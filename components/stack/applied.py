@@ -1,19 +1,84 @@
-"""Records which configuration a run has applied, so that `status` finds later edits."""
+"""Records the configuration that a run has applied, and compares the next one with it."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Any
 
 import pulumi
 
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.load import encrypted_values
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.environments.edits import APPLIED, configuration_record
+from etcd_cluster.config.values import Values, configured_values
+from etcd_cluster.operations.environments import edits
+from etcd_cluster.operations.environments.values import feature_values
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.review.changes import Changes, with_secrets
+from etcd_cluster.operations.stack import project
+from etcd_cluster.operations.stack.recorded import ROLLOUT
+
+FIRST_VERSION = "0.1.0"  # it has recorded none
 
 
-def applied_output(
-    spec: ClusterSpec, memory: Memory, is_applied: pulumi.Output[bool]
-) -> dict[str, pulumi.Output[str]]:
-    """The output of the component; none if its keys are arguments, which no command can read."""
-    if spec.from_arguments or spec.by_name:
-        return {}
-    record, previous = configuration_record(spec), memory.last.applied_configuration
-    return {
-        APPLIED: pulumi.Output.secret(is_applied.apply(lambda yes: record if yes else previous))
-    }
+def applied_outputs(
+    late: LateSpec, memory: Memory, is_applied: pulumi.Output[bool]
+) -> dict[str, pulumi.Output[Any]]:
+    """The outputs of the component. A run that has left the rollout out keeps the previous ones."""
+    last = memory.last
+
+    async def record(values: list[Any]) -> str:
+        if not values[0]:
+            return last.applied_configuration
+        return edits.configuration_record(await _current_values(late))
+
+    def features(applied: bool) -> Mapping[str, str] | None:
+        return feature_values(late.spec) if applied else last.features
+
+    recorded: pulumi.Output[str] = pulumi.Output.all(is_applied, *late.outputs.values()).apply(
+        record
+    )
+    return {edits.APPLIED: pulumi.Output.secret(recorded), "features": is_applied.apply(features)}
+
+
+async def read_changes(late: LateSpec, memory: Memory) -> Changes:
+    """How the configuration differs from that of the last run. It waits for all Outputs in it."""
+    values = await _current_values(late)
+    if not memory.is_bootstrapped:
+        return Changes(values=values, is_first_run=True)
+    rollout = memory.recorded_input(ROLLOUT)
+    return Changes(
+        values=values,
+        edits=edits.find_edits(edits.applied_values(memory.last, rollout, values), values),
+        is_whole=edits.recorded_values(memory.last) is not None,
+        previous_version=memory.last.etcd_cluster_version or FIRST_VERSION,
+        file_sets={member.name: member.revision for member in rollout.members},
+    )
+
+
+async def _current_values(late: LateSpec) -> Values:
+    spec: ClusterSpec = await late.with_known_values() if late.outputs else late.spec
+    values = with_secrets(configured_values(spec), _secret_texts())
+    for place, output in late.outputs.items():
+        if place in values and await output.is_secret():
+            values[place] = replace(values[place], is_secret=True)
+    return values
+
+
+def _secret_texts() -> set[str]:
+    """Pulumi calls a whole key secret if one value in it is. The files show the plain ones."""
+    texts = set(_scalars(encrypted_values()))
+    try:
+        file = project.configuration_file(pulumi.get_stack())
+    except OperationError:
+        return texts
+    files = (project.project_file(), project.chosen_configuration_file() or file)
+    return texts - set(_scalars([project.read_yaml_mapping(path) for path in files]))
+
+
+def _scalars(value: object) -> Iterator[str]:
+    if isinstance(value, Mapping | list):
+        for entry in value.values() if isinstance(value, Mapping) else value:
+            yield from _scalars(entry)
+    elif not isinstance(value, bool | None):
+        yield str(value)

@@ -12,7 +12,9 @@ from etcd_cluster.components.operation_input import DesiredInput, LimitsInput, M
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.observe import roster
+from etcd_cluster.operations.review.reasons import REPAIR
 from etcd_cluster.operations.ssh.connections import Connections
+from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.state.backups.reports import BackupAttempt, HostBackups
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 from etcd_cluster.operations.state.observed import Observation, Unreachable
@@ -85,7 +87,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
         assert looked
         assert not differs(looked.observation, wanted)
         check.has_rolled_out = rolled_out
-        check.warn_unless_rolled_out()
+        check.finish_run(RolloutOutput())
         return capsys.readouterr().err
 
     warning = "the backups of c need attention:\nm2: the last backup failed"
@@ -147,10 +149,10 @@ def test_a_preview_ends_with_the_plan_in_one_step_a_line(capsys: pytest.CaptureF
     other = with_settings(wanted, "other")
     probe.print_preview(probe.ProbeResult(desired=other, recreated=frozenset(), observation=seen), "c1", [])
     assert capsys.readouterr().err.splitlines()[1:] == [
-        "plan: restart m2",
-        "      then restart m3",
-        "      then move leadership from m1 to m2",
-        "      then restart m1",
+        f"plan: restart m2 (because of {REPAIR})",
+        f"      then restart m3 (because of {REPAIR})",
+        "      then move leadership from m1 to m2 (because of the next step on m1)",
+        f"      then restart m1 (because of {REPAIR})",
         "      one member restarts at a time, and the cluster keeps its quorum (2 of 3)",
     ]
 

@@ -105,7 +105,8 @@ def wait_until(what: str, holds: Callable[[], bool], seconds: float = 120) -> No
 
 
 def plan(output: str) -> str:
-    """The plan in the output of `pulumi preview` or `pulumi up`, in one line as the progress of `up` has it."""
+    """The plan of `pulumi preview` or `pulumi up` in one line, without the reasons that only a preview knows."""
+    output = re.sub(r" \((because of|its rules or) [^)]*\)", "", output)
     if found := PLAN_LINES.search(output):
         first, *others = (line.strip() for line in found[1].splitlines())
         return first + "".join(f"{',' if line.startswith('then ') else ';'} {line}" for line in others)

@@ -101,6 +101,13 @@ class Stack:
         assert done.code == 0, done.text
         return done.text
 
+    def in_terminal(self, command: str) -> str:
+        """All that a pulumi command writes to a terminal of 100 columns."""
+        typed = f"stty cols 100 rows 30; lab/run pulumi {command} --color never"
+        environment = self.environment() | {"TERM": "xterm", "PULUMI_DISABLE_CI_DETECTION": "true"}
+        argv = ["script", "--quiet", "--return", "--command", typed, "/dev/null"]
+        return subprocess.check_output(argv, cwd=PROJECT, env=environment, input="", text=True, timeout=SECONDS)
+
     def set_key(self, path: str, value: str) -> None:
         """Sets one value in the configuration, with `pulumi config set`."""
         self.pulumi("config", "set", "--path", f"etcd-cluster:{path}", value)

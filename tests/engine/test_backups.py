@@ -212,10 +212,36 @@ def test_failed_backups_are_warnings_in_status_and_up_and_change_nothing(stack: 
     machines.run("m2", "! /opt/etcd/backup/bin/backup")
     status = stack.attempt_operation("status")
     assert status.returncode == 0
-    assert re.search("backups: m2.*: the last backup failed", status.stdout), status.stdout
+    assert re.search(r"need attention:\s+m2.*: the last backup failed", status.stdout), status.stdout
     for command in (("preview",), ("up", "--yes", "--skip-preview")):
         assert re.search("m2.*: the last backup failed", stack.pulumi(*command, "--expect-no-changes"))
     machines.run(STORE, "mv /home/keeper/away /home/keeper/.ssh")
+
+
+def test_a_preview_says_what_changes_and_the_run_ends_with_its_result(stack: Stack, machines: Machines) -> None:
+    stack.up()
+    stack.configure({"settings": {"quota": "3GiB"}, "client_networks": ["10.77.0.0/16"], "clients": {"billing": {}}})
+    stack.set_key("backup.every", "2h")
+    secrets = [machines.key, machines.run(STORE, "cat /root/keeper")]
+    previews = [stack.pulumi("preview"), stack.in_terminal("preview"), stack.operation("preview", "--markdown").stdout]
+    for printed in previews:
+        for row in (
+            r"settings.quota\W+2GiB -> 3GiB",
+            r"client_networks\W+\(all\) -> 10.77.0.0/16",
+            r"clients.billing\W+added, may read and write all keys",
+            r"backup.every\W+\w+ -> 2h",
+            r"restart m1 \(because of settings.quota\)",
+        ):
+            assert re.search(row, printed), printed
+        assert printed.rindex("are locked out") > printed.rindex("keeps its quorum"), "the caution comes last"
+        assert [key for key in secrets if key.splitlines()[2] in printed] == []
+    assert max(map(len, previews[0].partition("    changes:")[2].splitlines())) <= 100
+    done = stack.up()
+    (PROJECT / ".lab/review.txt").write_text(f"{previews[0]}\n{previews[2]}\n{done}")
+    end = "\n".join(done.splitlines()[-15:])
+    assert re.search(r"(?s)Changed: .*settings.quota.*Done: .*restart m1.*Now: 3 of 3 members healthy", end), end
+    [cluster] = json.loads(stack.operation("preview", "--json").stdout)["clusters"]
+    assert (cluster["changes"], cluster["plan"]) == ([], ["nothing to change"])
 
 
 def refuse_a_destroy_without_the_required_last_backup(stack: Stack, machines: Machines) -> None:

@@ -82,7 +82,7 @@ def blocks(readme: Path) -> list[list[tuple[str, list[str]]]]:
 def lines(text: str) -> list[str]:
     """The lines without what differs in each run: times, the number of members, and which one leads."""
     text = re.sub(r"\d\d\d\d-\d\d-\d\d \d\d:\d\d UTC|^ +\d+\.\d+s", "TIME", text, flags=re.MULTILINE)
-    text = re.sub(r"\d of \d members healthy, leader m\d|plan: restart m\d.*", "PRODUCTION", text)
+    text = re.sub(r"\d of \d members healthy, leader m\d|plan: restart m\d", "PRODUCTION", text)
     return [line.rstrip() for line in text.splitlines() if line.strip()]
 
 

@@ -146,7 +146,7 @@ def remove_a_member_after_a_run_with_a_wrong_key(cluster: Stack, machines: Machi
 
 def destroy_with_an_unreachable_host_and_follow_the_advice(cluster: Stack, machines: Machines) -> None:
     lab("machines", "kill", "m2", "--set", machines.name)
-    assert "these hosts are unreachable, and were left out: m2: " in cluster.up()
+    assert "these hosts are unreachable: m2: " in cluster.failed_up(), "one of two members is no quorum"
     output = cluster.pulumi("destroy", "--yes", "--skip-preview").partition("Diagnostics:")[2]
     assert "the host still has the keys of m2. If the host comes back, run 'systemctl disable --now etcd" in output
     assert "/opt/etcd, /usr/local/bin/etcdctl, and the etcd-cluster block in /etc/hosts" in output

@@ -2,7 +2,6 @@
 
 import json
 import re
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -11,7 +10,7 @@ import pytest
 from etcd_cluster.components.engine.stack_state import UNKNOWN
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import plan
-from tests.engine.stack import PROJECT, SECONDS, Stack
+from tests.engine.stack import Stack
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +25,8 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     assert "      then record m1, m2, m3 after a health check\n\nResources:" in first
     messages, _, outputs = stack.up().rpartition("\nResources:")[0].partition("\nOutputs:")
     assert "The cluster verdict has the members m1, m2, m3\n" in messages.partition("\nDiagnostics:")[2]
-    assert "Check it: etcd-cluster status --stack verdict" in "".join(outputs.splitlines()[-6:])
+    assert "Check it: etcd-cluster status --stack verdict" in "".join(outputs.splitlines()[-10:])
+    assert "Now: 3 of 3 members healthy" in "".join(outputs.splitlines()[-3:])
     yield stack
     stack.forget()
 
@@ -59,10 +59,8 @@ def test_preview_and_up_print_the_same_plan_and_up_follows_a_saved_one(cluster: 
 
 def test_a_terminal_of_100_columns_shows_each_step(cluster: Stack, machines: Machines) -> None:
     machines.run("m2", "systemctl stop etcd")
-    up = "stty cols 100 rows 30; lab/run pulumi up --yes --skip-preview --color never"
-    environment = cluster.environment() | {"TERM": "xterm", "PULUMI_DISABLE_CI_DETECTION": "true"}
-    argv = ["script", "--quiet", "--return", "--command", up, "/dev/null"]
-    screens = subprocess.check_output(argv, cwd=PROJECT, env=environment, input="", text=True, timeout=SECONDS)
+    screens = cluster.in_terminal("up --yes --skip-preview")
+    assert '"Done: start m2' in screens.rpartition("what_was_done")[2]
     assert re.search(r"etcd:cluster:Step +start m2 ", screens), screens
 
 

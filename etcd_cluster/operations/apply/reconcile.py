@@ -1,6 +1,7 @@
 """Observes the cluster, plans, does the first step, and repeats this until the plan is empty."""
 
 from collections.abc import Callable
+from dataclasses import replace
 from itertools import count
 
 from etcd_cluster.etcd.copies import copy_with
@@ -36,6 +37,7 @@ from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
+    health_summary,
     pause_message,
 )
 from etcd_cluster.operations.plan.repetition import why_in_vain
@@ -101,12 +103,18 @@ async def converge(
     linked = await with_links(seen, desired, hosts)
     # The command has named the rejected clients before the first restart.
     inspected = await with_inspections(linked, desired, hosts, rejected=False)
-    for warning in (*findings(inspected, desired), *not_ready, *reminders):
+    warnings = (*findings(inspected, desired), *not_ready, *reminders)
+    for warning in warnings:
         warn(str(warning))
     pauses = [step for step in planner(seen, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
     print_progress(_final_message(seen, desired, paused))
-    return rollout_result(seen, desired, paused)
+    return replace(
+        rollout_result(seen, desired, paused),
+        done=[step.action for step in done],
+        state=health_summary(inspected, desired),
+        warnings=len(warnings),
+    )
 
 
 def rollout_result(

@@ -57,24 +57,48 @@ def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
     if stack == other:
         raise InvalidInputError(f"--stack and --with name the same stack, {options.stack}")
     own = read_own_cluster(stack, options.cluster)
+    counterpart = read_counterpart(other, own)
     values = effective_values(_read_values(stack, own))
-    other_values = effective_values(_read_values(other, read_counterpart(other, own)))
+    other_values = effective_values(_read_values(other, counterpart))
     keys = differing_keys(values, other_values)
-    code = DIFFERENT if keys else 0
+    features = _differing_features({stack: own, other: counterpart})
+    code = DIFFERENT if keys or features else 0
+    names = options.stack, options.other
     if options.json:
-        differences = {
-            key: {
-                options.stack: effective_value(key, values.get(key)),
-                options.other: effective_value(key, other_values.get(key)),
-            }
+        pairs = {
+            key: (
+                effective_value(key, values.get(key)),
+                effective_value(key, other_values.get(key)),
+            )
             for key in keys
         }
+        differences = {
+            key: dict(zip(names, pair, strict=True)) for key, pair in (pairs | features).items()
+        }
         return Answer(json.dumps(differences, indent=2), code)
-    both = f"{options.stack} and {options.other}"
-    if not keys:
-        return Answer(f"{both} have the same release and settings")
-    rows = [(key, *format_pair(key, values.get(key), other_values.get(key))) for key in keys]
-    return Answer(draw_table(f"{both} differ:", ("key", options.stack, options.other), rows), code)
+    both = " and ".join(names)
+    parts = [f"{both} have the same release and settings"]
+    if keys:
+        rows = [(key, *format_pair(key, values.get(key), other_values.get(key))) for key in keys]
+        parts = [draw_table(f"{both} differ:", ("key", *names), rows)]
+    if features:
+        rows = [(key, *pair) for key, pair in features.items()]
+        title = "These keys differ, and `promote` does not copy them:"
+        parts.append(draw_table(title, ("key", *names), rows))
+    return Answer("\n".join(parts), code)
+
+
+def _differing_features(clusters: Mapping[str, RecordedCluster]) -> dict[str, tuple[str, str]]:
+    first, second = (cluster.memory.features for cluster in clusters.values())
+    if first is None or second is None:
+        unknown = [name for name, cluster in clusters.items() if cluster.memory.features is None]
+        print_progress(
+            "authentication, the gateway and defrag are not compared, "
+            f"because they are not recorded in {' and '.join(unknown)}"
+        )
+        return {}
+    pairs = {key: (value, second.get(key, value)) for key, value in first.items()}
+    return {key: pair for key, pair in pairs.items() if len(set(pair)) > 1}
 
 
 def _read_values(stack: str, cluster: RecordedCluster) -> Mapping[str, str]:

@@ -1,5 +1,8 @@
 """`plan`: the steps that `converge` would do."""
 
+import asyncio
+import json
+
 from etcd_cluster.operations.apply.reconcile import Planner
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
@@ -7,20 +10,31 @@ from etcd_cluster.operations.commands.shared.declaration import (
     CommandOptions,
     Subcommand,
 )
+from etcd_cluster.operations.commands.shared.edits import read_edits
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview.summary import describe_cluster
+from etcd_cluster.operations.plan.preview.summary import NOTHING_TO_CHANGE, describe_cluster
 from etcd_cluster.operations.plan.steps import Plan, Refusal, plan_json
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 
 
 async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The steps that make the cluster match the desired state."""
-    return await show_steps(plan, options, desired, hosts)
+    """The steps that make the cluster match the last run, and the edits that wait since then."""
+    answer, edits = await asyncio.gather(
+        show_steps(plan, options, desired, hosts),
+        asyncio.to_thread(read_edits, options.stack, desired),
+    )
+    if not edits.lines:
+        return answer
+    if options.json:
+        waiting = {"edits": edits.keys, "configuration_errors": edits.errors}
+        return Answer(json.dumps(json.loads(answer.text) | waiting, indent=2), answer.code)
+    text = answer.text.removesuffix(f"\n{NOTHING_TO_CHANGE}")
+    return Answer("\n".join([text, *edits.lines]), answer.code)
 
 
 async def show_steps(
@@ -38,7 +52,7 @@ async def show_steps(
 def _steps_text(steps: Plan | Refusal) -> str:
     if isinstance(steps, Refusal):
         return f"refused: {steps.words}"
-    return "\n".join(map(str, steps)) or "nothing to change"
+    return "\n".join(map(str, steps)) or NOTHING_TO_CHANGE
 
 
 COMMAND = Subcommand(

@@ -1,86 +1,138 @@
 """Finds the keys that were edited since the last `pulumi up` that has ended. Pure."""
 
-import hashlib
 import json
-from collections.abc import Mapping
-from dataclasses import fields, is_dataclass
-from typing import Any
+from collections.abc import Iterable, Iterator
+from dataclasses import asdict, dataclass
 
-from pydantic import BaseModel, SecretStr
-
-from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.environments.history import History, changed_keys
-from etcd_cluster.operations.environments.values import PROFILE_KEYS, SETTINGS, settings_values
-from etcd_cluster.version import VERSION
-
-# CRITICAL: this output of the component must be a secret. It has digests of passwords and keys.
-APPLIED = "applied_configuration"
-# Fields of ClusterSpec that only steer a run, or that follow from other fields or from the stack.
-NOT_COMPARED = (
-    "promotion",
-    "probe",
-    "adopt",
-    "adopt_without",
-    "restored_cluster",
-    "profile",
-    "root_tools",
-    "from_arguments",
-    "by_name",
+from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.values import GROUP, UNSET, ConfiguredValue, Values, model_values
+from etcd_cluster.etcd.settings import Settings
+from etcd_cluster.operations.environments.history import History, running_values
+from etcd_cluster.operations.environments.values import (
+    NOT_SET,
+    PROFILE_KEYS,
+    SETTINGS,
+    release_version,
 )
+from etcd_cluster.operations.stack.recorded import LastRun, RecordedInput
+
+# CRITICAL: this output of the component must be a secret. It has encrypted values in plain, and
+# digests of passwords and keys.
+APPLIED = "applied_configuration"
 
 
-def configuration_record(spec: ClusterSpec) -> str:
-    """The value of the output APPLIED after a run with this configuration."""
-    return json.dumps({"version": VERSION, "digests": _digests(spec)}, sort_keys=True)
+@dataclass(frozen=True, kw_only=True)
+class Edit:
+    """A place that has another value."""
+
+    place: Place
+    before: ConfiguredValue
+    after: ConfiguredValue
+
+    @property
+    def key(self) -> str:
+        """The place as the configuration names it."""
+        return key_path(self.place)
+
+    @property
+    def is_secret(self) -> bool:
+        """Whether its values must not be shown."""
+        return self.before.is_secret or self.after.is_secret
+
+    def is_below(self, *patterns: Place) -> bool:
+        """Whether it is at or below one of these places. `*` stands for every name."""
+        return any(
+            len(self.place) >= len(pattern)
+            and all(wanted in {"*", own} for wanted, own in zip(pattern, self.place, strict=False))
+            for pattern in patterns
+        )
 
 
-def unlike_record(spec: ClusterSpec, record: str, history: History) -> set[str]:
-    """The keys that certainly differ.
+def find_edits(before: Values, after: Values) -> tuple[Edit, ...]:
+    """The differences, in the order of the schema.
 
-    Another version can have other digests for the same configuration, so its record does not count.
+    A key that only one side has counts as not set on the other. So with its default, it is no edit.
     """
-    recorded = json.loads(record or "{}")
-    if recorded.get("version") == VERSION:
-        return {key for key, _ in _digests(spec).items() ^ recorded["digests"].items()}
-    changed = changed_keys(history, settings_values(spec.etcd_settings)) if history else ()
-    # Version 0.2.0 has not recorded all of PROFILE_KEYS.
-    return {key for key in changed if key.startswith(SETTINGS) and key not in PROFILE_KEYS}
+    edits = []
+    for place in {**after, **before}:
+        old, new = before.get(place, UNSET), after.get(place, UNSET)
+        is_on_both_sides = place in before and place in after
+        if old.is_default and new.is_default and not is_on_both_sides:
+            continue
+        if old.text != new.text or new.is_unknown:
+            edits.append(Edit(place=place, before=old, after=new))
+    return tuple(edits)
 
 
-def _digests(spec: ClusterSpec) -> dict[str, str]:
-    digests = {}
-    for key, value in _values(spec).items():
-        text = json.dumps(value, sort_keys=True, default=_plain)
-        digests[key] = hashlib.sha256(text.encode()).hexdigest()[:16]
-    return digests
+def outer_edits(edits: Iterable[Edit]) -> Iterator[Edit]:
+    """The edits without those inside of a mapping that is added or removed."""
+    edits = list(edits)
+    groups = {edit.place for edit in edits if edit.before.is_group or edit.after.is_group}
+    for edit in edits:
+        if not any(edit.place[:length] in groups for length in range(len(edit.place))):
+            yield edit
 
 
-def _values(spec: ClusterSpec) -> dict[str, object]:
-    """The values by the keys of the configuration. A release is the same from every source."""
-    values = {key: value for key, value in vars(spec).items() if key not in NOT_COMPARED}
-    for key in ("members", "clients"):
-        values |= {f"{key}.{name}": value for name, value in values.pop(key).items()}
-    del values["settings"], values["networks"], values["time_servers"]
-    other_clients = set(spec.certificates.client_names) - set(spec.clients)
-    return {
-        **values,
-        **settings_values(spec.etcd_settings),
-        "release": (spec.release.store, spec.release.downgrade),
-        "certificates": dict(spec.certificates) | {"clients": other_clients},
-        "client_networks": spec.networks.client,
-        "metrics_networks": spec.networks.metrics,
-        "open_firewall": spec.networks.opens_host,
-        "time": spec.time_servers,
+def configuration_record(values: Values) -> str:
+    """The value of the output APPLIED after a run with these values."""
+    entries = []
+    for place, value in values.items():
+        fields = {name: field for name, field in asdict(value).items() if field}
+        entries.append([place, fields])
+    return json.dumps({"values": entries}, separators=(",", ":"))
+
+
+def recorded_values(last: LastRun) -> Values | None:
+    """The values of the last run; None if it was one of a release before 0.5.0."""
+    entries = json.loads(last.applied_configuration or "{}").get("values")
+    if entries is None:
+        return None
+    return {tuple(place): ConfiguredValue(**fields) for place, fields in entries}
+
+
+def applied_values(last: LastRun, rollout: RecordedInput, now: Values) -> Values:
+    """The values of the last run. What it has not recorded is taken from `now`."""
+    if (recorded := recorded_values(last)) is not None:
+        return recorded
+    return with_rollout_values(_with_recorded_settings(now, last.healthy_since or {}), rollout)
+
+
+def _with_recorded_settings(values: Values, history: History) -> Values:
+    if not history:
+        return values
+    result = {place: value for place, value in values.items() if place[0] != "settings"}
+    for place, default in model_values(Settings(), ("settings",)):
+        # Version 0.2.0 has not recorded all of PROFILE_KEYS.
+        result[place] = values[place] if key_path(place) in PROFILE_KEYS else default
+    for key, text in running_values(history).items():
+        if key.startswith(SETTINGS):
+            place = tuple(key.split("."))
+            result[place] = UNSET if text == NOT_SET else ConfiguredValue(text=text)
+            if place[:-1] in result:
+                result[place[:-1]] = GROUP
+    return result
+
+
+def with_rollout_values(values: Values, rollout: RecordedInput) -> Values:
+    """The values with those that every release has recorded, also in a run that has failed."""
+    if not rollout.members:
+        return values
+    names = {member.name for member in rollout.members}
+    result = {
+        place: value
+        for place, value in values.items()
+        if place[0] != "members" or place[1] in names
     }
-
-
-def _plain(value: Any) -> object:  # noqa: ANN401  what JSON cannot have
-    if isinstance(value, SecretStr):
-        return value.get_secret_value()
-    if isinstance(value, BaseModel):
-        return {name: getattr(value, name) for name in type(value).model_fields}
-    if is_dataclass(value):
-        return {field.name: getattr(value, field.name) for field in fields(value)}
-    if isinstance(value, set | frozenset):
-        return sorted(value)
-    return dict(value) if isinstance(value, Mapping) else str(value)
+    for member in rollout.members:
+        result["members", member.name] = GROUP
+        result["members", member.name, "address"] = ConfiguredValue(text=member.address)
+        if release := member.revision.get("release"):
+            result["release", "version"] = ConfiguredValue(text=release_version(release))
+    networks = {
+        "client_networks": rollout.client_networks,
+        "metrics_networks": rollout.metrics_networks,
+    }
+    for key, subnets in networks.items():
+        text = ", ".join(sorted(set(subnets)))
+        result[(key,)] = ConfiguredValue(text=text, is_default=not text)
+    return result

@@ -1,13 +1,14 @@
 """The values that are compared between stacks: never members, names, addresses or secrets."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from urllib.parse import urlsplit
 
 from pydantic import BaseModel
 
 from etcd_cluster.config.profile import PROFILE_VALUES
-from etcd_cluster.config.schema_walk import kind_of
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec, ImageSpec
+from etcd_cluster.config.values import model_values
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 
@@ -42,12 +43,27 @@ def comparable_values(spec: ClusterSpec) -> dict[str, str]:
     return values
 
 
+def feature_values(spec: ClusterSpec) -> dict[str, str]:
+    """The other values that change how etcd behaves. No promotion copies them."""
+    features = {
+        "authentication": bool(spec.authentication),
+        "clients.*.gateway": bool(spec.gateway_clients),
+        "defrag": spec.defrag,
+    }
+    return {key: str(is_on).lower() for key, is_on in features.items()}
+
+
 def settings_values(model: BaseModel) -> dict[str, str]:
     """The settings of etcd that differ from their default, and those of PROFILE_KEYS that are set.
 
     Attributes that a draft does not have are left out.
     """
-    return dict(_set_values(model, SETTINGS))
+    texts = {}
+    for place, value in model_values(model, ("settings",)):
+        key = key_path(place)
+        if _is_written(model, key) or not (value.is_default or value.is_group):
+            texts[key] = value.text or NOT_SET
+    return texts
 
 
 def profile_settings(profile: str | None) -> dict[str, str]:
@@ -55,18 +71,8 @@ def profile_settings(profile: str | None) -> dict[str, str]:
     return settings_values(copy_with(Settings(), **PROFILE_VALUES.get(profile or "", {})))
 
 
-def _set_values(model: BaseModel, prefix: str) -> Iterator[tuple[str, str]]:
-    for name, field in type(model).model_fields.items():
-        if not hasattr(model, name):
-            continue
-        key = f"{prefix}{name}"
-        value = getattr(model, name)
-        if isinstance(value, BaseModel):
-            yield from _set_values(value, f"{key}.")
-        elif value is not None and value != field.get_default():
-            yield key, as_text(model, name)
-        elif key in PROFILE_KEYS and name in model.model_fields_set:
-            yield key, NOT_SET if value is None else as_text(model, name)
+def _is_written(settings: BaseModel, key: str) -> bool:
+    return key in PROFILE_KEYS and key.removeprefix(SETTINGS) in settings.model_fields_set
 
 
 def differing_keys(first: Mapping[str, str], second: Mapping[str, str]) -> list[str]:
@@ -134,10 +140,4 @@ def image_values(spec: ImageSpec) -> dict[str, str]:
 
 def as_text(model: BaseModel, name: str) -> str:
     """The value of this field as a configuration file has it."""
-    value = getattr(model, name)
-    if isinstance(value, tuple):
-        return ", ".join(map(str, value))
-    if isinstance(value, bool):
-        return str(value).lower()
-    kind = kind_of(type(model).model_fields[name])
-    return kind.write(value) if kind else str(value)
+    return dict(model_values(model, ()))[(name,)].text

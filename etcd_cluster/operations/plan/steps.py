@@ -208,6 +208,13 @@ class RecordNewMember(Step):
     template = "record {names} after a health check"
 
 
+class ReplaceMember(Step):
+    """What Pulumi does with a member before the rollout. Only a preview has this step."""
+
+    template = "{names} {step.words}"
+    words: str
+
+
 class Refusal(Record):
     """The reason why no safe change is possible, and the fix."""
 

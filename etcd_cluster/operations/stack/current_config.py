@@ -18,12 +18,20 @@ PREFIX = f"{NAMESPACE}:"
 
 def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
     """The configuration; None if it cannot be read, is not valid, or is of another cluster."""
+    try:
+        return read_valid_spec(stack, cluster)
+    except InvalidConfigError:
+        return None
+
+
+def read_valid_spec(stack: str, cluster: str) -> ClusterSpec | None:
+    """The same, but InvalidConfigError if it is not valid."""
     process = run_pulumi("config", "--json", "--show-secrets", stack=stack)
     if process.returncode != 0:
         return None
     try:
-        return parse_spec(process.stdout, cluster)
-    except (OSError, ValueError, InvalidConfigError):
+        return parse_spec(process.stdout, cluster, stack)
+    except (OSError, json.JSONDecodeError):
         return None
 
 
@@ -40,7 +48,7 @@ def read_without_secrets(stack: str) -> Mapping[str, object]:
     return decode_config(texts)
 
 
-def parse_spec(printed: str, cluster: str) -> ClusterSpec | None:
+def parse_spec(printed: str, cluster: str, stack: str = "dev") -> ClusterSpec | None:
     """The configuration that `pulumi config --json` printed; None if it is of another cluster.
 
     InvalidConfigError if it is not valid.
@@ -56,4 +64,4 @@ def parse_spec(printed: str, cluster: str) -> ClusterSpec | None:
             secrets.append(key)
     if texts.get("name", "").strip() != cluster:
         return None
-    return parse(decode_config(texts), secrets=secrets)
+    return parse(decode_config(texts), stack=stack.rpartition("/")[2], secrets=secrets)

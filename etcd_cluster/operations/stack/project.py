@@ -6,6 +6,7 @@ The search for a circle also reads files: it is part of each preview, and would 
 for each stack.
 """
 
+import os
 from pathlib import Path
 from typing import Any
 
@@ -13,13 +14,14 @@ import yaml
 
 from etcd_cluster.config.stack_names import full_name
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack.pulumi_cli import CONFIG_FILE
 
 PROJECT_FILES = ("Pulumi.yaml", "Pulumi.yml")
 
 
 def configuration_file(stack: str) -> Path:
     """The path of the stack's configuration file, which need not exist."""
-    project = _project_file()
+    project = project_file()
     settings = read_yaml_mapping(project)
     *qualifiers, name = stack.split("/")  # organization/project/stack, organization/stack or stack
     if len(qualifiers) > 1 and qualifiers[-1] != settings.get("name"):
@@ -31,7 +33,13 @@ def configuration_file(stack: str) -> Path:
     return folder / f"Pulumi.{name}{project.suffix}"
 
 
-def _project_file() -> Path:
+def chosen_configuration_file() -> Path | None:
+    """The file that a variable names in place of that of the stack."""
+    return Path(os.environ[CONFIG_FILE]) if os.environ.get(CONFIG_FILE) else None
+
+
+def project_file() -> Path:
+    """The path of Pulumi.yaml; OperationError outside of a project."""
     here = Path.cwd()
     for folder in (here, *here.parents):
         for name in PROJECT_FILES:

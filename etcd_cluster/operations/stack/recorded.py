@@ -59,6 +59,7 @@ class RecordedMember:
     address: str = ""
     host_identity: str = ""
     host: Mapping[str, Any] = field(default_factory=dict)  # an `SshAccess`, with plain secrets
+    revision: Mapping[str, str] = field(default_factory=dict)  # a `FileSet`
 
     @property
     def host_key(self) -> str:
@@ -77,6 +78,8 @@ class RecordedInput:
     stack: str = ""
     founder: str = ""  # `Desired.token_prefix`
     members: Sequence[RecordedMember] = ()
+    client_networks: Sequence[str] = ()
+    metrics_networks: Sequence[str] = ()
     stamps: str | None = None
     authentication: bool = False
     restored_cluster: str | None = None
@@ -102,6 +105,10 @@ class RolloutOutput:
     refused: Sequence[str] | None = None
     accepted: Sequence[str] | None = None
     client_hosts: Mapping[str, Delivered] = field(default_factory=dict)
+    # For the end of `pulumi up`: the steps, the state after them, and the number of warnings.
+    done: Sequence[str] | None = None
+    state: str | None = None
+    warnings: int | None = None
 
     @classmethod
     def parse(cls, stdout: str) -> Self:
@@ -131,6 +138,7 @@ class LastRun:
     ca_certificate: str = ""
     from_arguments: bool = False  # a program describes this stack cluster
     applied_configuration: str = ""  # a secret
+    features: Mapping[str, str] | None = None  # what `compare` shows, and no promotion copies
     etcd_cluster_version: str = ""
     etcd_cluster_profile: Profile | None = None
     healthy_since: Mapping[str, Mapping[str, str]] | None = None  # a `History`

@@ -26,8 +26,9 @@ install_timer() { # UNIT DIRECTORY BUNDLE
   mv -T "$STAGING" "$2"
   mv -f "$2/$1".* "$units/"
   restore_labels "$units/$1".{service,timer}
-  systemctl enable --now --quiet --no-reload "$1.timer"
+  systemctl enable --quiet --no-reload "$1.timer"
   [ -z "$known" ] || systemctl daemon-reload # on a new host, the start of etcd does this
+  systemctl start --quiet "$1.timer"
   printf %s "$3" >"$2/.bundle" # the last change: it shows that all others are complete
 }
 

@@ -185,4 +185,4 @@ def test_a_cluster_follows_the_one_of_its_name_and_not_the_outputs_of_that_stack
     with pytest.raises(OperationError, match="not on PATH"):
         promotion._source_cluster("staging", events, has_changes=True)
     monkeypatch.setattr(export, "export_stack", lambda _, *, secrets: {} if secrets else staging)
-    assert promotion._source_cluster("staging", events, has_changes=True).memory["healthy_since"] == HISTORY
+    assert promotion._source_cluster("staging", events, has_changes=True).memory.healthy_since == HISTORY

@@ -84,7 +84,7 @@ STAND_INS = {
     "etcd_cluster.operations.commands.restore.prepare:read_on_host": _contents,
     "etcd_cluster.operations.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
     "etcd_cluster.operations.stack.renamed:read_stack_names": list,
-    "etcd_cluster.operations.stack.current_config:read_spec": _configured,
+    "etcd_cluster.operations.stack.current_config:read_valid_spec": _configured,
     # The engine of the walk repeats a command whose refusal is retryable, and runs one command at a time.
     "etcd_cluster.operations.commands.shared.on_hosts:change_under_lock": _without_lock,
     "etcd_cluster.operations.commands.restore.command:change_under_lock": _without_lock,

@@ -8,11 +8,13 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
+from importlib import metadata
 from pathlib import Path
 
 from etcd_cluster.operations.commands.bundle.install import OLDEST_GLIBC, OLDEST_MACOS
 from etcd_cluster.operations.commands.shared import own_package
 from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.web_trust import authority_files
 
@@ -67,14 +69,27 @@ def fetch_wheels(folder: Path, platform: str, python: str, source: str | None) -
     argv += ["--dest", wheels.name, "--only-binary=:all:", f"--python-version={python}"]
     argv += [f"--platform={tag}" for tag in platform_tags(platform)]
     argv += [*_source_options(source), "--requirement", "requirements.txt", *TOOLS]
-    with _trust_options() as trust:
-        code = _run_with_progress([*argv, *trust], folder)
+    with _trust_options() as trust, tempfile.NamedTemporaryFile("w") as constraints:
+        constraints.write(_installed_versions())
+        constraints.flush()
+        pinned = [*argv, *trust, "--constraint", constraints.name]
+        code = _run_with_progress(pinned, folder, subprocess.DEVNULL)
+        if code != 0:
+            print_progress("pip did not get the installed versions. Trying the newest ones")
+            code = _run_with_progress([*argv, *trust], folder)
     if code != 0:
         raise OperationError(
             f"pip cannot fetch the packages for Python {python} on {platform}: see above.\n"
             "Run the command again to continue, or name another index or directory with --wheels."
         )
     return ["requirements.txt", *(f"{wheels.name}/{file.name}" for file in wheels.iterdir())]
+
+
+def _installed_versions() -> str:
+    """Constraints for pip, so that a bundle has the versions with which this program runs."""
+    names = {one.name for one in metadata.distributions() if one.name}
+    pinned = sorted(names - {*TOOLS, PROGRAM})
+    return "".join(f"{name}=={metadata.version(name)}\n" for name in pinned)
 
 
 def _source_options(source: str | None) -> list[str]:
@@ -106,12 +121,17 @@ def _has_own_authorities() -> bool:
     return ".cert=" in settings
 
 
-def _run_with_progress(argv: list[str], folder: Path) -> int:
-    """Prints one line for each download, and the errors."""
-    with subprocess.Popen(argv, cwd=folder, stdout=subprocess.PIPE, text=True) as pip:
+def _run_with_progress(argv: list[str], folder: Path, errors: int | None = None) -> int:
+    """Prints one line for each package, also if pip tries several of its versions."""
+    printed = set()
+    with subprocess.Popen(
+        argv, cwd=folder, stdout=subprocess.PIPE, stderr=errors, text=True
+    ) as pip:
         for line in pip.stdout or ():
             match line.split():
                 case ["Downloading", file, *size] if file.endswith(".whl"):
-                    package = file.rpartition("/")[2].split("-")[:2]
-                    print_progress(" ".join([" ", *package, *size]))
+                    package, version = file.rpartition("/")[2].split("-")[:2]
+                    if package not in printed:
+                        print_progress(" ".join([" ", package, version, *size]))
+                    printed.add(package)
     return pip.returncode

@@ -4,9 +4,7 @@ from copy import deepcopy
 from pathlib import Path
 
 from etcd_cluster.operations.commands.init.members import Keys
-from etcd_cluster.operations.commands.init.software import BUNDLED
-
-RELEASES = Path("releases")
+from etcd_cluster.operations.commands.init.software import BUNDLED, PROJECT_RELEASES
 
 
 def with_copied_releases(config: Keys) -> tuple[Keys, dict[Path, bytes]]:
@@ -17,7 +15,7 @@ def with_copied_releases(config: Keys) -> tuple[Keys, dict[Path, bytes]]:
         archive = Path(source.get("archive", ""))
         if not (archive.is_relative_to(Path.home()) or archive.is_relative_to(BUNDLED)):
             continue
-        copy = RELEASES / archive.name
+        copy = PROJECT_RELEASES / archive.name
         content = archive.read_bytes()
         if not copy.exists():
             missing[copy] = content

@@ -140,6 +140,7 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
         yield "sudo", f"with a password; {result.folder.stack_file} has an encrypted copy"
     yield "state", _backend_text(result.folder.backend_url)
     yield "team", f"{manual_page('team')} shows how to share the project and its state"
+    yield "output", "'pulumi up --suppress-outputs' leaves out the long list of outputs"
     yield "written", ", ".join(result.folder.new_names)
 
 

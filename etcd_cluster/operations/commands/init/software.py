@@ -13,6 +13,7 @@ from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 from etcd_cluster.config.files import CHECKSUMS, LocalFiles, checksum_beside, parse_checksums
+from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.rules.releases import BINARIES
 from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
 from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION, version_numbers
@@ -20,6 +21,7 @@ from etcd_cluster.operations.commands.bundle.install import RELEASES
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.downloads import DownloadError, open_url
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.stack.project import read_yaml_mapping
 
 ETCD_VERSION = str(DURABLE_DEFRAGMENTATION["3.6"])
 RESTIC_VERSION = "0.18.0"
@@ -31,6 +33,7 @@ ELF_MACHINE = slice(18, 20)  # in the header of a program
 LONGEST_CHECKSUMS = 1024**2  # bytes
 # It has a folder for each program, if a bundle has installed this one.
 BUNDLED = Path(sys.prefix, RELEASES)
+PROJECT_RELEASES = Path("releases")  # an earlier `init` has copied its releases there
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -120,7 +123,7 @@ def find_file(publisher: Publisher, typed: str | None, architecture: str) -> Key
 
 
 def _local_folders(publisher: Publisher) -> list[Path]:
-    return [Path(), BUNDLED / publisher.program]
+    return [Path(), PROJECT_RELEASES, BUNDLED / publisher.program]
 
 
 def _newest_local_file(publisher: Publisher, architecture: str) -> str:
@@ -206,7 +209,7 @@ def _file_in(publisher: Publisher, place: str, names: Iterable[str], architectur
 
 def _local_source(publisher: Publisher, file: Path, architecture: str) -> Keys:
     _require_architecture(publisher, file.name, architecture)
-    published = checksum_beside(str(file), LocalFiles())
+    published = checksum_beside(str(file), LocalFiles()) or _configured_checksum(file)
     if published is None:
         folder = publisher.folder.format(version=_version_in(file.name) or "VERSION")
         raise RefusalError(
@@ -216,6 +219,18 @@ def _local_source(publisher: Publisher, file: Path, architecture: str) -> Keys:
         )
     _require_checksum(file, published)
     return {"archive": _project_path(file), "sha256": published}
+
+
+def _configured_checksum(file: Path) -> str | None:
+    """The checksum that another stack of this project has for the file."""
+    for stack_file in sorted(Path().glob("Pulumi.*.y*ml")):
+        with suppress(AttributeError):  # `pulumi up` reports what is wrong with that stack
+            config = read_yaml_mapping(stack_file).get("config", {})
+            restic = config.get(f"{NAMESPACE}:backup", {}).get("restic", {})
+            for source in (config.get(f"{NAMESPACE}:release", {}), restic):
+                if source.get("archive") == _project_path(file) and "sha256" in source:
+                    return str(source["sha256"]).lower()
+    return None
 
 
 def _binaries_source(directory: Path, architecture: str) -> Keys:

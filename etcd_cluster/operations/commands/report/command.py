@@ -3,6 +3,7 @@
 import asyncio
 import json
 import platform
+import re
 from argparse import ArgumentParser
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -36,6 +37,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.version import VERSION
 
+HEADING = re.compile(r"(?:\A|\n\n)## (.+)\n")
 NO_CONFIGURATION = (
     "'pulumi config' has failed. Its error is left out, because it can quote a value."
 )
@@ -139,7 +141,15 @@ def _recorded_texts(desired: Desired, accounts: Accounts) -> Iterator[str]:
 
 
 async def _show_report(options: ReportOptions, desired: Desired, hosts: Hosts) -> Answer:
-    return Answer(await report_text(options.stack, options.lines, desired, hosts))
+    text = await report_text(options.stack, options.lines, desired, hosts)
+    return Answer(_report_json(text) if options.json else text)
+
+
+def _report_json(text: str) -> str:
+    """The parts by their titles. The stand-ins of names are the same in all of them."""
+    _, *pieces = HEADING.split(text)
+    parts = zip(pieces[::2], map(str.strip, pieces[1::2]), strict=True)
+    return json.dumps(dict(parts), indent=2)
 
 
 COMMAND = Subcommand(

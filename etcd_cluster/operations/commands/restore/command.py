@@ -35,7 +35,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     StackOption,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.inputs import read_input
+from etcd_cluster.operations.commands.shared.inputs import print_place, read_input
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
@@ -65,6 +65,7 @@ Result = TypeVar("Result")
 def restore_under_lock(options: RestoreOptions, stdin: str) -> Answer:
     """Keeps the lock of the stack also while a person reads the question."""
     options, recorded = read_input(options, stdin)
+    print_place(options, recorded)
     restore = partial(restore_cluster, options, read_roster(recorded))
     return change_under_lock(lock_name(recorded), options.command, 0, restore)
 

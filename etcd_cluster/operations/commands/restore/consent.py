@@ -3,9 +3,18 @@
 import os
 import sys
 from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 from etcd_cluster.operations.errors import RefusalError, StoppedError
 from etcd_cluster.operations.state.fixes import Again, way
+
+
+class Question(NamedTuple):
+    """A question, and the names to type."""
+
+    text: str
+    expected: Sequence[str]
+    piped: Sequence[str] = ()  # what scripts for releases before 0.5.0 answer
 
 
 def no_terminal_refusal() -> RefusalError:
@@ -23,9 +32,9 @@ def is_unattended() -> bool:
     return os.fstat(sys.stdin.fileno()).st_rdev == os.stat(os.devnull).st_rdev
 
 
-def ask_for_consent(questions: Iterable[tuple[str, Sequence[str]]]) -> None:
+def ask_for_consent(questions: Iterable[Question]) -> None:
     """Asks for the names that belong to each question; StoppedError after another answer."""
-    for question, expected in questions:
+    for question, expected, piped in questions:
         sys.stderr.write(question)
         sys.stderr.flush()
         try:
@@ -36,7 +45,9 @@ def ask_for_consent(questions: Iterable[tuple[str, Sequence[str]]]) -> None:
         if not typed:
             sys.stderr.write("\n")
             raise no_terminal_refusal()
-        if set(typed.replace(",", " ").split()) != set(expected):
+        names = set(typed.replace(",", " ").split())
+        is_of_script = bool(piped) and names == set(piped) and not sys.stdin.isatty()
+        if names != set(expected) and not is_of_script:
             raise StoppedError(
                 f"'{typed.strip()}' is not {', '.join(expected)}, so nothing was changed"
             )

@@ -112,6 +112,8 @@ async def prepare_restore(
     auth_limits = tuple(describe_limits(accounts, desired)) if accounts else None
     proposal = Proposal(
         cluster=desired.cluster,
+        stack=desired.stack.rpartition("/")[2],
+        addresses={member.name: member.address for member in desired.members},
         snapshot=snapshot,
         revision=revision,
         member_revisions=member_revisions,

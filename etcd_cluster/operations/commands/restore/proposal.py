@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from etcd_cluster.operations.commands.restore.client_hosts import OTHER_COMPONENTS, DeclaredServers
+from etcd_cluster.operations.commands.restore.consent import Question
 from etcd_cluster.operations.commands.restore.result import PREVIOUS_DATA, RESTART_KUBERNETES
 from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.operations.plan.restore.steps import Snapshot
@@ -15,6 +16,8 @@ class Proposal:
     """What will be lost, which hosts change, and what Kubernetes needs."""
 
     cluster: str
+    stack: str
+    addresses: Mapping[str, str]  # of the hosts, by member
     snapshot: Snapshot
     revision: int  # of the snapshot
     member_revisions: Mapping[str, int]  # of the members that answer
@@ -49,7 +52,7 @@ class Proposal:
     def __str__(self) -> str:
         """The text for the user."""
         lines = [
-            f"Restore of {self.cluster} from {self.snapshot.source}.",
+            f"Restore of {self.cluster} in the stack {self.stack} from {self.snapshot.source}.",
             self._loss_line(),
             *self._other_backup_lines(),
             *self._shared_store_lines(),
@@ -62,16 +65,14 @@ class Proposal:
         return "\n".join(["", *lines, ""])
 
     @property
-    def questions(self) -> list[tuple[str, tuple[str, ...]]]:
-        """The questions to the user, each with the names to type."""
-        cluster = (
-            f"Type the name of the cluster ({self.cluster}) to restore it: ",
-            (self.cluster,),
-        )
+    def questions(self) -> list[Question]:
+        """A rehearsal has the name of production's cluster, so only the stack tells them apart."""
+        text = f"Type the name of the stack ({self.stack}) to restore it: "
+        stack = Question(text, (self.stack,), piped=(self.cluster,))
         if not self.lost:
-            return [cluster]
-        lost = (f"Type the names of the lost members ({', '.join(self.lost)}): ", self.lost)
-        return [lost, cluster]
+            return [stack]
+        text = f"Type the names of the lost members ({', '.join(self.lost)}): "
+        return [Question(text, self.lost), stack]
 
     def _loss_line(self) -> str:
         line = f"What is lost: all changes after revision {self.revision}. {self._extent_of_loss()}"
@@ -178,8 +179,9 @@ class Proposal:
             yield f"Authentication: it is on, with the users of the snapshot: {rights}."
 
     def _hosts_line(self) -> str:
+        hosts = [f"{name} ({self.addresses[name]})" for name in self.members]
         line = (
-            f"Hosts: etcd stops on {', '.join(self.members)}, and starts with the data of the "
+            f"Hosts: etcd stops on {', '.join(hosts)}, and starts with the data of the "
             "snapshot. Data that a host has now are not deleted. "
             f"They stay in {PREVIOUS_DATA}{self.snapshot.token}."
         )

@@ -93,19 +93,27 @@ def _add_stack_option(parser: ArgumentParser, option: StackOption) -> None:
     )
 
 
+def _command_name(typed: str) -> str:
+    if typed not in MODULES:
+        raise ArgumentTypeError(f"there is no command {typed!r}. '{PROGRAM} --help' lists them")
+    return typed
+
+
 class ProgramParser(ArgumentParser):
     """The parser for the first argument. Only its help imports the commands."""
 
     def __init__(self) -> None:
         super().__init__(PROGRAM, usage="%(prog)s [-h] [--version] COMMAND [OPTIONS]")
         self.add_argument("--version", action="version", version=f"{PROGRAM} {VERSION}")
-        self.add_argument("command", choices=MODULES, metavar="COMMAND")
+        self.add_argument("command", type=_command_name, metavar="COMMAND")
 
     def format_help(self) -> str:
-        """All commands, grouped by task."""
+        """The commands for people, grouped by task."""
         commands = [load_command(name) for name in MODULES]
         sections = [self.format_usage().rstrip(), DESCRIPTION]
         for group in CommandGroup:
+            if group is CommandGroup.PULUMI:
+                continue
             entries = [_help_entry(command) for command in commands if command.group is group]
             sections.append("\n".join([f"{group.value}:", *entries]))
         return "\n\n".join([*sections, EXIT_CODES]) + "\n"

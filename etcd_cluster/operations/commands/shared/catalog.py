@@ -10,6 +10,7 @@ MODULES = {  # in the order of --help
     "init": "init.command",
     "bundle": "bundle.command",
     "status": "status.command",
+    "preview": "preview",
     "plan": "plan",
     "logs": "logs",
     "preflight": "preflight.command",

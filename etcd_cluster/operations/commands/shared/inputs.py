@@ -3,9 +3,10 @@
 from functools import partial
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.commands.shared.declaration import Options
+from etcd_cluster.operations.commands.shared.declaration import CommandOptions, Options
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import SUBJECT
+from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.previous_output import previous_output
 from etcd_cluster.operations.stack.recorded import RolloutOutput
@@ -30,6 +31,13 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
         _check_cluster(desired, options.cluster)
     SUBJECT.set(cluster_to_name(desired, has_neighbours=has_neighbours))
     return options.with_member_names(partial(_member_name, desired)), desired
+
+
+def print_place(options: CommandOptions, desired: Desired) -> None:
+    """Before a typed command changes members. Two stacks can have the same names for them."""
+    if options.stack:
+        hosts = ", ".join(f"{member.name} ({member.address})" for member in desired.members)
+        print_progress(f"stack {options.stack}, cluster {desired.cluster}: {hosts}")
 
 
 def _parse_stdin(stdin: str) -> Desired:

@@ -14,7 +14,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Options,
 )
 from etcd_cluster.operations.commands.shared.diagnostics import show_step
-from etcd_cluster.operations.commands.shared.inputs import read_input
+from etcd_cluster.operations.commands.shared.inputs import print_place, read_input
 from etcd_cluster.operations.progress import STEP_DISPLAYS
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -50,6 +50,7 @@ class HostsAction(ABC, Generic[Options]):
 
         if not self.locks_stack or options.dry_run:
             return run_work()
+        print_place(options, desired)
         seconds = _seconds_to_wait(options, desired)
         return change_under_lock(lock_name(desired), options.command, seconds, run_work)
 

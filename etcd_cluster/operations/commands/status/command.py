@@ -4,16 +4,15 @@ import asyncio
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
     CommandOptions,
     Subcommand,
 )
+from etcd_cluster.operations.commands.shared.edits import read_edits
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
-from etcd_cluster.operations.commands.status.edits import read_edits
-from etcd_cluster.operations.commands.status.model import read_status
+from etcd_cluster.operations.commands.status.model import read_status, with_edits
 from etcd_cluster.operations.commands.status.page import write_page
 from etcd_cluster.operations.commands.status.table import status_table, wide_table
 from etcd_cluster.operations.commands.status.watch import watch_status
@@ -50,7 +49,7 @@ async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) ->
     status, edits = await asyncio.gather(
         read_status(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
     )
-    status = copy_with(status, edits=edits)
+    status = with_edits(status, edits)
     if options.html:
         write_page(options.html, status)
     code = 0 if status.as_desired else NOT_AS_DESIRED

@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 from pydantic import Field
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.commands.shared.edits import WaitingEdits
 from etcd_cluster.operations.commands.status.accounts import (
     AuthenticationStatus,
     authentication_status,
@@ -36,7 +37,7 @@ from etcd_cluster.operations.state.backups.reports import BackupSummary
 from etcd_cluster.operations.state.client_copies import ExpiryWarning, expiry_warnings
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.finding import ClusterFinding
-from etcd_cluster.operations.state.fixes import UP, Fix, Repair, way
+from etcd_cluster.operations.state.fixes import UP, Fix, Repair, RevertKeys, Way, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_outdated
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.member_list import (
@@ -97,6 +98,7 @@ class ClusterStatus(Record):
     preview: Preview = Field(serialization_alias="verdict")
     # Keys whose edits wait for `pulumi up`. All other fields compare the hosts with the last run.
     edits: tuple[str, ...] = Field(default=(), exclude_if=not_)
+    configuration_errors: str = Field(default="", exclude_if=not_)
     members: tuple[MemberStatus, ...]
     findings: tuple[ClusterFinding, ...] = ()
     broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
@@ -165,6 +167,20 @@ def build_status(seen: Observation, desired: Desired) -> ClusterStatus:
         renewal=desired.renewal,
         backups=seen.backups,
     )
+
+
+def with_edits(status: ClusterStatus, edits: WaitingEdits) -> ClusterStatus:
+    """The status with what waits in the configuration. With errors there, no `pulumi up` starts."""
+    planned = status.preview
+    if edits.errors:
+        planned = copy_with(planned, fix=tuple(map(_after_correction, planned.fix)))
+    return copy_with(status, preview=planned, edits=edits.keys, configuration_errors=edits.errors)
+
+
+def _after_correction(advice: Way) -> Way:
+    if UP not in advice.actions:
+        return advice
+    return copy_with(advice, actions=(RevertKeys(), *advice.actions))
 
 
 def _first_line(seen: Observation, desired: Desired) -> str:

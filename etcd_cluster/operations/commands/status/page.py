@@ -19,7 +19,7 @@ BAD = "A member is not healthy, or does not match the configuration."
 
 def status_page(status: ClusterStatus, now: datetime) -> str:
     """The table of `status` and the lines below it, in HTML."""
-    good = EDITED if status.edits else GOOD
+    good = EDITED if status.edits or status.configuration_errors else GOOD
     mood, summary = ("good", good) if status.as_desired else ("bad", BAD)
     columns = [f'<th scope="col">{escape(column)}</th>' for column in COLUMNS]
     rows = [_row_html(member_row(member)) for member in status.members]

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
+from etcd_cluster.operations.commands.shared.edits import WaitingEdits
 from etcd_cluster.operations.commands.shared.tables import draw_table, table_width
 from etcd_cluster.operations.commands.shared.wrapping import wrap_text
 from etcd_cluster.operations.commands.status.accounts import authentication_notes
@@ -153,13 +154,12 @@ def _backup_notes(status: ClusterStatus) -> Iterator[str]:
 
 
 def _plan_and_edit_notes(status: ClusterStatus) -> Iterator[str]:
-    if status.edits and status.preview.steps == NOTHING_TO_CHANGE:
+    edits = WaitingEdits(keys=status.edits, errors=status.configuration_errors).lines
+    if edits and status.preview.steps == NOTHING_TO_CHANGE:
         yield from status.preview.advice.splitlines()
     else:
         yield from _plan_notes(status.preview)
-    if status.edits:
-        yield f"edits of the configuration wait: {', '.join(status.edits)}"
-        yield "'pulumi preview' shows their plan, and 'pulumi up' applies them."
+    yield from edits
 
 
 def _plan_notes(preview: Preview) -> Iterator[str]:

@@ -9,8 +9,8 @@ from datetime import datetime
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
-from etcd_cluster.operations.commands.status.edits import read_edits
-from etcd_cluster.operations.commands.status.model import build_status
+from etcd_cluster.operations.commands.shared.edits import WaitingEdits, read_edits
+from etcd_cluster.operations.commands.status.model import build_status, with_edits
 from etcd_cluster.operations.commands.status.table import WIDTH, status_table, wide_table
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
@@ -60,7 +60,7 @@ class StatusView:
         self.table = ""
         self._stack = stack
         self._wide = wide
-        self._edits: tuple[str, ...] = ()
+        self._edits = WaitingEdits()
         self._inspected = Observation(hosts=())  # the last observation with inspections
 
     async def refresh_until_other_hosts(self, hosts: Hosts) -> None:
@@ -88,7 +88,7 @@ class StatusView:
             rejected=self._inspected.rejected,
             authentication=self._inspected.authentication,
         )
-        status = copy_with(build_status(seen, self.desired), edits=self._edits)
+        status = with_edits(build_status(seen, self.desired), self._edits)
         columns, lines = shutil.get_terminal_size()
         self.table = wide_table(status) if self._wide else status_table(status, min(columns, WIDTH))
         _write_now(frame(self.table, columns, lines))

@@ -67,7 +67,8 @@ def _backup_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFin
     backups = seen.backups
     if backups and backups.warnings:
         heading = f"the backups of {desired.cluster} need attention:"
-        yield ClusterFinding(kind="backups", words="\n".join([heading, *backups.warnings]))
+        lines = [f"  {warning}" for warning in backups.warnings]
+        yield ClusterFinding(kind="backups", words="\n".join([heading, *lines]))
 
 
 def _client_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:

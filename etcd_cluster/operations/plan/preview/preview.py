@@ -1,6 +1,6 @@
 """Describes a running cluster before a change: its state, and the plan or the refusal. Pure."""
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 
 from pydantic import Field
 
@@ -18,12 +18,21 @@ from etcd_cluster.operations.plan.preview.plan_lines import with_first_files
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
+    stops_service,
     ways_to_unpause,
 )
 from etcd_cluster.operations.plan.questions import with_only
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore, restore_command
-from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, RemoveMember, Roll, Step
+from etcd_cluster.operations.plan.steps import (
+    Pause,
+    Plan,
+    Refusal,
+    RemoveMember,
+    ReplaceMember,
+    Roll,
+    Step,
+)
 from etcd_cluster.operations.plan.unreachable import (
     can_leave_out,
     issues_blocking_quorum,
@@ -41,12 +50,15 @@ from etcd_cluster.operations.state.member_list import listed_entry, matches_entr
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
 
+Explain = Callable[[Step], Step]
+
 
 class Preview(Record):
     """The state of the cluster as text, and one of the other three texts."""
 
     state: str
     steps: str = ""  # in their order, or "nothing to change"
+    stops_service: bool = Field(default=False, exclude=True)
     refusal: str = ""
     blind: str = ""  # the unreachable hosts, and then `steps` has only those that go on
     blind_problem: str = Field(default="these hosts are unreachable", exclude=True)
@@ -60,11 +72,13 @@ def preview(
     desired: Desired,
     recreated: Collection[str] = (),
     joining: Collection[str] = (),
+    explain: Explain = lambda step: step,
 ) -> Preview:
     """The state of the cluster, and what `pulumi up` does with it.
 
     Pulumi creates the machines of the `recreated` members, so these machines need not answer.
     The `joining` members join. If they are members already, they leave first.
+    `explain` gives a step its reason.
     """
     if members_to_take_over(seen, desired):
         return _preview_adoption(seen, desired)
@@ -72,7 +86,7 @@ def preview(
     if refusal := refuse_departed(seen, desired):
         return Preview(state=state, refusal=refusal.words, fix=refusal.fix)
     if unreachable := sorted(set(desired.names) - {*seen.reached, *recreated}):
-        return _preview_unreachable(seen, desired, state, unreachable)
+        return _preview_unreachable(seen, desired, state, unreachable, explain)
     if recreated and not seen.has_member_files:
         if desired.known_cluster:
             blind = seen.unreachable_text or "their machines are recreated"
@@ -90,14 +104,17 @@ def preview(
         return Preview(state=state, refusal=planned.words, fix=planned.fix)
     steps = _without_steps_of_pulumi(planned, seen, desired, recreated, joining)
     replacements = _describe_replacements(seen, desired, recreated, joining)
-    text = describe_steps((*replacements, *steps), len(desired.members))
+    explained = map(explain, (*replacements, *steps))
+    size = len(desired.members)
+    text = describe_steps((*describe_leaving(seen, desired, joining), *explained), size)
+    result = Preview(state=state, steps=text, stops_service=stops_service(steps, size))
     if issues := _issues_for_a_person(seen, desired, {*recreated, *joining}):
         advice = _describe_fixes(issues).rstrip()
-        return Preview(state=state, steps=text, advice=advice, fix=(way(repair_action(issues)),))
+        return copy_with(result, advice=advice, fix=(way(repair_action(issues)),))
     fix = _ways_to_continue(steps, seen, desired) or _way_for_clients(seen, desired)
     if not fix and seen.broken_links:  # the warning about them has the text
         fix = (way(repair_links_action(seen.broken_links)),)
-    return Preview(state=state, steps=text, fix=fix)
+    return copy_with(result, fix=fix)
 
 
 def _way_for_clients(seen: Observation, desired: Desired) -> Fix:
@@ -117,7 +134,7 @@ def _preview_adoption(seen: Observation, desired: Desired) -> Preview:
 
 
 def _preview_unreachable(
-    seen: Observation, desired: Desired, state: str, unreachable: Sequence[str]
+    seen: Observation, desired: Desired, state: str, unreachable: Sequence[str], explain: Explain
 ) -> Preview:
     issues = issues_blocking_quorum(seen, desired)
     if refusal := refuse_during_restore(seen, desired):
@@ -131,7 +148,7 @@ def _preview_unreachable(
     planned = plan(seen, desired)
     steps = ""
     if not isinstance(planned, Refusal) and can_leave_out(seen, desired):
-        steps = describe_steps(planned, len(desired.members))
+        steps = describe_steps(tuple(map(explain, planned)), len(desired.members))
     return Preview(
         state=state,
         steps=steps,
@@ -195,22 +212,21 @@ def _without_steps_of_pulumi(
 
 def _describe_replacements(
     seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
-) -> list[str]:
+) -> list[Step]:
     """What Pulumi does before the plan starts, one member at a time."""
     moving = sorted(_moving_members(seen, desired, joining).values())
-    texts = describe_leaving(seen, desired, joining)
-    texts += [f"{name} leaves its previous host" for name in moving]
+    changes = [(name, "leaves its previous host") for name in moving]
     for name in sorted({*recreated, *joining}):
         entry = listed_entry(seen, desired, name)
         if name not in joining:
-            texts.append(f"{name} stops, and starts again when its machine is created")
+            changes.append((name, "stops, and starts again when its machine is created"))
         elif name in recreated and entry:
-            texts.append(f"{name} is replaced when its machine is created")
+            changes.append((name, "is replaced when its machine is created"))
         elif name in recreated:
-            texts.append(f"{name} joins when its machine is created")
+            changes.append((name, "joins when its machine is created"))
         elif entry and name in seen.reached and matches_entry(seen[name], entry):
-            texts.append(f"{name} leaves, and joins again without data")
-    return texts
+            changes.append((name, "leaves, and joins again without data"))
+    return [ReplaceMember(members=(name,), words=words) for name, words in changes]
 
 
 def _moving_members(

@@ -100,6 +100,11 @@ def describe_steps(steps: tuple[Step | str, ...], size: int) -> str:
     return line
 
 
+def stops_service(steps: Sequence[Step], size: int) -> bool:
+    """Whether the cluster has no quorum during one of these steps."""
+    return size - 1 < quorum_of(size) and any(map(_is_restart, steps))
+
+
 def _is_restart(step: Step | str) -> bool:
     return isinstance(step, TakeOver) or (isinstance(step, Roll) and step.restarted)
 

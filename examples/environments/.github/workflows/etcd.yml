@@ -21,4 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: pulumi install
-      - run: ./deploy ${{ github.event_name == 'pull_request' && 'preview' || 'up' }}
+      - if: github.event_name == 'pull_request'
+        run: ./deploy review >>"$GITHUB_STEP_SUMMARY"
+      - if: github.event_name != 'pull_request'
+        run: ./deploy up

@@ -11,12 +11,13 @@ import pytest
 
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.values import configured_values
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.commands.shared.edits import edited_keys
 from etcd_cluster.operations.commands.status import watch
-from etcd_cluster.operations.commands.status.edits import edited_keys
 from etcd_cluster.operations.environments.edits import APPLIED, configuration_record
 from etcd_cluster.operations.stack import current_config, export
-from etcd_cluster.operations.stack.recorded import SECRET, SIGNATURE
+from etcd_cluster.operations.stack.recorded import SECRET, SIGNATURE, LastRun
 from etcd_cluster.operations.state.desired import Desired
 from tests.components.stacks import RELEASE, S3, VIRTUAL, existing
 from tests.config.fixtures import changed
@@ -36,6 +37,10 @@ WAIT = "edits of the configuration wait: members.m4"
 
 def spec(change: dict[str, Any]) -> ClusterSpec:
     return parse(changed(CONFIG, change), secrets=["backup"])
+
+
+def last_run(applied: ClusterSpec) -> LastRun:
+    return LastRun(applied_configuration=configuration_record(configured_values(applied)))
 
 
 def recorded() -> Desired:
@@ -58,17 +63,18 @@ def recorded() -> Desired:
     ],
 )
 def test_only_keys_with_another_meaning_are_edits(change: dict[str, Any], keys: tuple[str, ...]) -> None:
-    assert edited_keys(spec(change), configuration_record(spec({})), recorded(), {}) == keys
+    assert edited_keys(spec(change), last_run(spec({})), recorded()) == keys
 
 
 @pytest.mark.parametrize("record", ["", json.dumps({"version": "0.0.1", "digests": {"ssh": "other"}})])
 def test_after_a_run_of_another_version_only_what_every_version_records_is_compared(record: str) -> None:
     history = {"release": {THEN: "3.6.16-ab"}, "settings.quota": {THEN: "3GiB"}}
     same = spec({"settings": {"quota": "3GiB"}, "profile": "kubernetes"})
-    assert edited_keys(same, record, recorded(), history) == edited_keys(same, record, recorded(), {}) == ()
+    last = LastRun(applied_configuration=record, healthy_since=history)
+    assert edited_keys(same, last, recorded()) == edited_keys(same, replace(last, healthy_since={}), recorded()) == ()
     release = {key: value.replace("3.6.16", "3.6.18") for key, value in RELEASE.items()}
     edited = spec({"members": existing("m1", "m2", "m3"), "release": release})
-    assert edited_keys(edited, record, recorded(), history) == ("members.m2", "members.m3", "release", "settings.quota")
+    assert edited_keys(edited, last, recorded()) == ("members.m2", "members.m3", "release", "settings.quota")
 
 
 def test_keys_of_other_providers_do_not_hide_the_configuration() -> None:
@@ -83,7 +89,10 @@ def test_the_program_records_as_a_secret_what_another_process_finds_unedited() -
     config = VIRTUAL | {"members": existing("m1", "m2") | {"m3": vm}, "probe": False}
     config |= {"clients": {"app": {}}, "preflight": {"skip": ["clock", "memory"]}}
     output = run(config)["c component"].outputs[APPLIED]
-    assert output == {SIGNATURE: SECRET, "value": configuration_record(replace(parse(config), profile="kubernetes"))}
+    assert output == {
+        SIGNATURE: SECRET,
+        "value": last_run(replace(parse(config), profile="kubernetes")).applied_configuration,
+    }
 
 
 @pytest.fixture
@@ -122,3 +131,17 @@ def test_the_first_table_of_watch_has_the_edits(monkeypatch: pytest.MonkeyPatch)
     with pytest.raises(EOFError):
         asyncio.run(view.refresh_until_other_hosts(Connections(edges.runs[-1], view.desired.members)))
     assert WAIT in view.table
+
+
+def test_plan_does_not_say_nothing_to_change_while_an_edit_waits(edited: World) -> None:
+    printed = command(edited, "plan").words
+    assert (WAIT in printed, "nothing to change" in printed) == (True, False)
+    assert json.loads(run_command("plan", "--json", "--stack", "s").text)["edits"] == ["members.m4"]
+
+
+def test_status_names_a_mistyped_key_before_it_advises_up(edited: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(current_config, "read_valid_spec", lambda *_: spec({"settings": {"qouta": "4GiB"}}))
+    assert "settings.qouta" in command(edited, "status").words
+    edited.machines["m3"].stop()
+    [advice] = json.loads(run_command(*STATUS, "--stack", "s").text)["verdict"]["fix"]
+    assert advice["actions"][0]["action"] == "revert_keys"

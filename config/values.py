@@ -1,0 +1,110 @@
+"""The values of a configuration as text, by their places. Pure.
+
+All that compares configurations begins with this one walk of the schema. It reads parsed values,
+so another spelling gives the same text.
+"""
+
+import hashlib
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from pydantic import BaseModel, SecretStr
+from pydantic.fields import FieldInfo
+
+from etcd_cluster.config.late import LateValue
+from etcd_cluster.config.schema_walk import Place, kind_of
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.copies import copy_with
+
+ORDERED_LISTS = {"cipher_suites", "nameservers", "servers"}
+
+
+@dataclass(frozen=True, kw_only=True)
+class ConfiguredValue:
+    """One value, or the mark of a mapping that has further keys, such as a member."""
+
+    text: str = ""  # empty: it is not set. A secret of the schema has its digest here
+    is_default: bool = False
+    is_secret: bool = False
+    is_group: bool = False
+    is_unknown: bool = False  # an Output that only `pulumi up` knows
+
+
+Values = Mapping[Place, ConfiguredValue]
+UNSET = ConfiguredValue(is_default=True)
+GROUP = ConfiguredValue(text="set", is_group=True)
+
+
+def configured_values(spec: ClusterSpec) -> dict[Place, ConfiguredValue]:
+    """The effective values: with defaults, the profile, and the checksums of local files."""
+    effective = copy_with(
+        spec.configuration, settings=spec.etcd_settings, profile=spec.profile or "etcd"
+    )
+    values = dict(model_values(effective, ()))
+    for place, text in _texts_from_files(spec).items():
+        if text:
+            values[place] = ConfiguredValue(text=text)
+    return values
+
+
+def _texts_from_files(spec: ClusterSpec) -> dict[Place, str | None]:
+    files_digest = spec.release.store.rpartition("-")[2]
+    texts: dict[Place, str | None] = {("release", "sha256"): spec.release.sha256 or files_digest}
+    if image := spec.image:
+        texts["image", "sha256"] = image.checksum
+        texts["image", "kernel_sha256"] = image.kernel_checksum
+        texts["image", "initrd_sha256"] = image.initrd_checksum
+    if backup := spec.backup:
+        texts["backup", "restic", "sha256"] = backup.restic.sha256
+        texts["backup", "ca"] = backup.ca and _digest(backup.ca)
+    return texts
+
+
+def model_values(model: BaseModel, place: Place) -> Iterator[tuple[Place, ConfiguredValue]]:
+    """All values below this place. Attributes that a draft does not have are left out."""
+    for name, field in type(model).model_fields.items():
+        if hasattr(model, name):
+            yield from _values_at((*place, field.alias or name), getattr(model, name), field)
+
+
+def _values_at(
+    place: Place, value: object, field: FieldInfo | None
+) -> Iterator[tuple[Place, ConfiguredValue]]:
+    """An entry of a mapping or of a list has no `field`."""
+    if isinstance(value, BaseModel):
+        if field is None or field.get_default() is None:
+            yield place, GROUP
+        yield from model_values(value, place)
+    elif isinstance(value, Mapping):
+        for key, entry in value.items():
+            yield from _values_at((*place, key), entry, None)
+    elif isinstance(value, tuple) and any(isinstance(entry, BaseModel) for entry in value):
+        for index, entry in enumerate(value):
+            yield from _values_at((*place, index), entry, None)
+    else:
+        yield place, _single_value(place, value, field)
+
+
+def _single_value(place: Place, value: object, field: FieldInfo | None) -> ConfiguredValue:
+    if isinstance(value, LateValue):
+        return ConfiguredValue(is_unknown=True)
+    if isinstance(value, SecretStr):
+        return ConfiguredValue(text=_digest(value.get_secret_value()), is_secret=True)
+    is_default = field is not None and value == field.get_default()
+    return ConfiguredValue(text=_value_text(place, value, field), is_default=is_default)
+
+
+def _value_text(place: Place, value: object, field: FieldInfo | None) -> str:
+    if value is None:
+        return ""
+    if isinstance(value, tuple):
+        entries = list(map(str, value))
+        return ", ".join(entries if place[-1] in ORDERED_LISTS else sorted(set(entries)))
+    if isinstance(value, bool):
+        return str(value).lower()
+    kind = kind_of(field) if field else None
+    return kind.write(value) if kind else str(value)
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()

@@ -1,0 +1,147 @@
+"""`preview`: the changes and the plan of `pulumi preview`, for a pull request or a program."""
+
+import json
+import tempfile
+from argparse import ArgumentParser
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    StackOption,
+    Subcommand,
+)
+from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.review.review import (
+    FOLDER_VARIABLE,
+    Review,
+    markdown_block,
+    markdown_text,
+)
+from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
+from etcd_cluster.operations.state.names import known_spelling
+
+
+@dataclass(frozen=True, kw_only=True)
+class PreviewOptions(CommandOptions):
+    """The options of `preview`."""
+
+    markdown: bool
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares --markdown."""
+        parser.add_argument("--markdown", action="store_true", help="print Markdown")
+
+    @property
+    def conflict(self) -> str:
+        """There is one form of output."""
+        return "write either --json or --markdown" if self.json and self.markdown else ""
+
+
+@dataclass(frozen=True, kw_only=True)
+class StackReview:
+    """The reviews of the clusters of a stack, and what else Pulumi reports."""
+
+    stack: str
+    reviews: Sequence[Review]
+    warnings: Sequence[str]
+    errors: Sequence[str]
+    resources: Mapping[str, int]  # their number for each operation
+
+    @property
+    def text(self) -> str:
+        """For a terminal."""
+        parts = [f"warning: {warning}" for warning in self.warnings]
+        parts += [review.text for review in self.reviews]
+        parts += [review.caution_text for review in self.reviews if review.cautions]
+        parts += [f"error: {error}" for error in self.errors]
+        return "\n\n".join(parts) or f"the stack {self.stack} has no cluster"
+
+    @property
+    def as_json(self) -> str:
+        """For a program."""
+        values = {
+            "stack": self.stack,
+            "clusters": [review.as_json for review in self.reviews],
+            "warnings": self.warnings,
+            "errors": self.errors,
+            "resources": self.resources,
+        }
+        return json.dumps(values, indent=2)
+
+    @property
+    def markdown(self) -> str:
+        """For a pull request."""
+        parts = [f"### Stack {markdown_text(self.stack)}"]
+        if self.warnings:
+            parts += ["**Warnings**", *map(markdown_block, self.warnings)]
+        if counts := ", ".join(f"{count} {kind}" for kind, count in self.resources.items()):
+            parts.append(f"Resources of Pulumi: {counts}")
+        parts += [review.markdown for review in self.reviews]
+        if self.errors:
+            parts += ["**The preview has failed**", *map(markdown_block, self.errors)]
+        return "\n\n".join(parts) + "\n"
+
+
+def preview_stack(options: PreviewOptions, _stdin: str) -> Answer:
+    """Runs `pulumi preview`, and prints its result in the form of the options."""
+    print_progress(f"running 'pulumi preview' for {options.stack}")
+    with tempfile.TemporaryDirectory() as folder:
+        variables = {FOLDER_VARIABLE: folder, "PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "false"}
+        process = run_pulumi("preview", "--json", stack=options.stack, variables=variables)
+        reviews = [Review.parse(file.read_text()) for file in sorted(Path(folder).iterdir())]
+    try:
+        printed = json.loads(process.stdout)
+    except ValueError:
+        raise OperationError(process.stderr.strip().removeprefix("error: ")) from None
+    diagnostics = printed.get("diagnostics", ())
+    errors = _messages(diagnostics, "error")
+    if process.returncode != 0 and not errors:
+        errors = [process.stderr.strip().removeprefix("error: ")]
+    result = StackReview(
+        stack=options.stack,
+        reviews=reviews if errors else _chosen(reviews, options),
+        warnings=_messages(diagnostics, "warning"),
+        errors=errors,
+        resources=printed.get("changeSummary", {}),
+    )
+    code = 0
+    if process.returncode != 0:
+        is_refused = any(review.refusal for review in reviews)
+        code = RefusalError.exit_code if is_refused else OperationError.exit_code
+    if options.json:
+        return Answer(result.as_json, code)
+    return Answer(result.markdown if options.markdown else result.text, code)
+
+
+def _messages(diagnostics: Sequence[Mapping[str, str]], severity: str) -> list[str]:
+    messages = [one.get("message", "") for one in diagnostics if one.get("severity") == severity]
+    return list(dict.fromkeys(text.strip().removeprefix(f"{severity}: ") for text in messages))
+
+
+def _chosen(reviews: Sequence[Review], options: PreviewOptions) -> Sequence[Review]:
+    if not options.cluster:
+        return reviews
+    names = [review.cluster for review in reviews]
+    name = known_spelling(options.cluster, names)
+    if name not in names:
+        raise InvalidInputError(
+            f"{options.stack} has no cluster {name}. Use one of these names: {', '.join(names)}"
+        )
+    return [reviews[names.index(name)]]
+
+
+COMMAND = Subcommand(
+    name="preview",
+    group=CommandGroup.LOOK,
+    summary="show only the changes and the plan of `pulumi preview`, also as Markdown or JSON",
+    example="--markdown --stack production",
+    options=PreviewOptions,
+    action=preview_stack,
+    stack_option=StackOption(allows_stdin=False),
+)

@@ -1,0 +1,81 @@
+"""Compares the file of the stack with what its last run has recorded."""
+
+from dataclasses import dataclass, replace
+
+from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.values import configured_values
+from etcd_cluster.operations.environments.edits import (
+    Edit,
+    applied_values,
+    find_edits,
+    with_rollout_values,
+)
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.stack import current_config, export
+from etcd_cluster.operations.stack.default_profile import default_profile
+from etcd_cluster.operations.stack.recorded import LastRun, RecordedInput
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.subject import is_in_program
+
+# These keys only steer a run, or name another source of the same files.
+WITHOUT_EFFECT = (
+    *((key,) for key in ("promotion", "probe", "adopt", "adopt_without", "restored_cluster")),
+    *((key,) for key in ("allow", "profile")),
+    *(("release", key) for key in ("directory", "archive", "url", "delivery")),
+)
+NAMED_ENTRIES = ("members", "clients")
+
+
+@dataclass(frozen=True, kw_only=True)
+class WaitingEdits:
+    """What the next `pulumi up` finds in the configuration."""
+
+    keys: tuple[str, ...] = ()
+    errors: str = ""
+
+    @property
+    def lines(self) -> list[str]:
+        """For the end of a command that compares the hosts with the last run."""
+        if self.errors:
+            return [self.errors, "'pulumi up' cannot start until the configuration is corrected."]
+        if not self.keys:
+            return []
+        return [
+            f"edits of the configuration wait: {', '.join(self.keys)}",
+            "'pulumi preview' shows their plan, and 'pulumi up' applies them.",
+        ]
+
+
+def read_edits(stack: str, desired: Desired) -> WaitingEdits:
+    """The edits that wait for `pulumi up`; none if that cannot be found out."""
+    if not stack or is_in_program(desired):
+        return WaitingEdits()
+    try:
+        spec = current_config.read_valid_spec(stack, desired.cluster)
+        if spec is None:
+            return WaitingEdits()
+        cluster = export.read_cluster(stack, desired.cluster)
+        recorded = export.require_desired(stack, cluster)
+    except InvalidConfigError as error:
+        return WaitingEdits(errors=str(error))
+    except OperationError:
+        return WaitingEdits()
+    spec = replace(spec, profile=spec.profile or default_profile(cluster.memory))
+    return WaitingEdits(keys=edited_keys(spec, cluster.memory, recorded))
+
+
+def edited_keys(spec: ClusterSpec, last: LastRun, desired: Desired) -> tuple[str, ...]:
+    """The keys that differ from the last run that has ended, or from a later one. Pure."""
+    now = configured_values(spec)
+    rollout = RecordedInput.parse(desired.model_dump_json())
+    edits = find_edits(applied_values(last, rollout, now), now)
+    edits += find_edits(with_rollout_values(now, rollout), now)
+    return tuple(sorted({_short_key(edit) for edit in edits if not edit.is_below(*WITHOUT_EFFECT)}))
+
+
+def _short_key(edit: Edit) -> str:
+    first = str(edit.place[0])
+    if first in NAMED_ENTRIES:
+        return f"{first}.{edit.place[1]}"
+    return edit.key if first == "settings" else first

@@ -1,0 +1,183 @@
+"""What a run changes, in the words of the configuration."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.values import UNSET, ConfiguredValue, Values
+from etcd_cluster.operations.environments.edits import Edit, outer_edits
+from etcd_cluster.operations.invocation import PROGRAM
+from etcd_cluster.version import VERSION
+
+UNKNOWN = "(not known yet)"
+EMPTY: Mapping[Place, str] = {("client_networks",): "(all)", ("metrics_networks",): "(none)"}
+URL_SECRETS = re.compile(r"(?<=://)[^/@\s]*:[^/@\s]*@|(?<=\?)\S*=\S*")  # a login, or a token
+DIGEST = re.compile(r"\b([0-9a-f]{12})[0-9a-f]{52}\b")
+HOST_KEY = re.compile(r"\bAAAA[A-Za-z0-9+/]{40,}([A-Za-z0-9+/]{12}=*)")
+NOT_COMPARED = (
+    "The last run was one of an earlier release. So only the members, their addresses, the "
+    "release, the networks and the recorded settings are compared. The next preview compares all."
+)
+SHORTEST_PART = 6  # a shorter secret can be in any text by chance
+
+
+@dataclass(frozen=True, kw_only=True)
+class ChangeRow:
+    """One line of the changes."""
+
+    key: str
+    text: str
+    before: str | None = None  # None: a secret, or no single value
+    after: str | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class Changes:
+    """How this run differs from the last one that has ended."""
+
+    values: Values = field(default_factory=dict)
+    edits: Sequence[Edit] = ()
+    is_first_run: bool = False
+    is_whole: bool = True  # the last run has recorded all its values
+    previous_version: str = VERSION
+    # Only a preview has the other fields.
+    file_sets: Mapping[str, Mapping[str, str]] = field(default_factory=dict)  # of the last rollout
+    rotation: str = ""  # the phase of this run
+    renewed_clients: Sequence[str] = ()
+    restored: tuple[str, str] | None = None  # the recorded ID of the cluster, and the new one
+
+    def text(self, *place: str | int) -> str:
+        """The configured value, also if it is a secret."""
+        return self.values.get(place, UNSET).text
+
+    def shown(self, *place: str | int) -> str:
+        """The configured value for a person."""
+        return shown_text(place, self.values.get(place, UNSET))
+
+    def names(self, key: str) -> list[str]:
+        """The names of the members, or of the clients."""
+        return sorted({str(place[1]) for place in self.values if place[0] == key})
+
+    def keys_below(self, *patterns: Place) -> list[str]:
+        """The edited keys at or below these places."""
+        return [edit.key for edit in outer_edits(self.edits) if edit.is_below(*patterns)]
+
+
+def with_secrets(values: Values, secrets: set[str]) -> dict[Place, ConfiguredValue]:
+    """The values, of which those that have one of these texts are secrets."""
+    parts = {secret.strip().casefold() for secret in secrets} - {""}
+
+    def has_secret(text: str) -> bool:
+        entries = {text, *text.split(", ")}
+        long_parts = (part for part in parts if min(len(part), len(text)) >= SHORTEST_PART)
+        return bool(entries & parts) or any(part in text or text in part for part in long_parts)
+
+    marked = dict(values)
+    for place, value in values.items():
+        if not (value.is_default or value.is_group) and has_secret(value.text.casefold()):
+            marked[place] = replace(value, is_secret=True)
+    return marked
+
+
+def change_rows(changes: Changes) -> tuple[ChangeRow, ...]:
+    """A row for each edit, and for each other change that has no step."""
+    if changes.is_first_run:
+        return tuple(_summary_rows(changes))
+    edited = [_edit_row(edit, changes) for edit in outer_edits(changes.edits)]
+    return (*edited, *_other_rows(changes))
+
+
+def shown_text(place: Place, value: ConfiguredValue) -> str:
+    """The value without secrets."""
+    if value.is_unknown:
+        return UNKNOWN
+    if value.is_secret:
+        return "(secret)"
+    return URL_SECRETS.sub("...", value.text) or EMPTY.get(place, "(not set)")
+
+
+def _short_text(text: str) -> str:
+    return HOST_KEY.sub(r"...\1", DIGEST.sub(r"\1...", text))
+
+
+def _edit_row(edit: Edit, changes: Changes) -> ChangeRow:
+    if edit.after.is_group:
+        return ChangeRow(key=edit.key, text=", ".join(["added", *_details(edit.place, changes)]))
+    if edit.before.is_group:
+        return ChangeRow(key=edit.key, text="removed")
+    before, after = shown_text(edit.place, edit.before), shown_text(edit.place, edit.after)
+    if edit.is_secret or before == after:
+        return ChangeRow(key=edit.key, text=_secret_change(edit))
+    text = _short_text(f"{before} -> {after}")
+    return ChangeRow(key=edit.key, text=text, before=before, after=after)
+
+
+def _secret_change(edit: Edit) -> str:
+    if edit.after.is_unknown:
+        return UNKNOWN
+    if not edit.before.text:
+        return "set"
+    return "changed" if edit.after.text else "removed"
+
+
+def _details(group: Place, changes: Changes) -> Iterator[str]:
+    """The values of a new mapping that are not its defaults."""
+    access = (*group[:2], "access")
+    if group[0] == "clients" and group == access[: len(group)]:
+        yield _rights(str(group[1]), changes)
+    for edit in changes.edits:
+        if edit.is_below(group) and not (edit.after.is_group or edit.is_below(access)):
+            key = key_path(edit.place[len(group) :])
+            yield f"{key} {_short_text(shown_text(edit.place, edit.after))}"
+
+
+def _rights(client: str, changes: Changes) -> str:
+    access = ("clients", client, "access")
+    if changes.text("authentication") != "true" or changes.text(*access, "all") == "true":
+        return "may read and write all keys"
+    rights = []
+    for key, verb in (("read", "read"), ("write", "read and write")):
+        if changes.text(*access, key):
+            rights.append(f"may {verb} {changes.shown(*access, key)}")
+    return ", ".join(rights) or "may read and write all keys"
+
+
+def _other_rows(changes: Changes) -> Iterator[ChangeRow]:
+    if changes.previous_version != VERSION:
+        before = changes.previous_version
+        yield ChangeRow(key=PROGRAM, text=f"{before} -> {VERSION}", before=before, after=VERSION)
+    if changes.rotation:
+        yield ChangeRow(key="certificates.authority", text=f"rotation: {changes.rotation}")
+    has_other_cause = changes.rotation or changes.keys_below(("certificates",))
+    for client in changes.renewed_clients:
+        is_due = not (has_other_cause or changes.keys_below(("clients", client)))
+        reason = ", because its renewal is due" if is_due else ""
+        text = f'gets a new certificate{reason}. Pulumi shows this as "replace"'
+        yield ChangeRow(key=key_path(("clients", client)), text=text)
+    if changes.restored:
+        before, after = changes.restored
+        text = (
+            f'{before} -> {after}, after a restore. Pulumi shows this as a "replace" of '
+            f"{changes.shown('name')}-founded, which only stores the ID"
+        )
+        yield ChangeRow(key="cluster_id", text=text, before=before, after=after)
+
+
+def _summary_rows(changes: Changes) -> Iterator[ChangeRow]:
+    origin = "adopted" if changes.text("adopt") else "new"
+    version = changes.shown("release", "version")
+    yield ChangeRow(key="cluster", text=f"{origin}, with etcd {version}")
+    members = [
+        f"{name} ({changes.shown('members', name, 'address')})" for name in changes.names("members")
+    ]
+    yield ChangeRow(key="members", text=", ".join(members))
+    listed = changes.text("certificates", "clients").split(", ")
+    clients = sorted({"admin", *listed, *changes.names("clients")} - {""})
+    rights = "with their own rights" if changes.text("authentication") == "true" else "for all keys"
+    networks = changes.shown("client_networks") if changes.text("client_networks") else "anywhere"
+    yield ChangeRow(key="clients", text=f"{', '.join(clients)}; {rights}, from {networks}")
+    backups = "none"
+    if changes.text("backup"):
+        backups = f"every {changes.shown('backup', 'every')}, in {changes.shown('backup', 'store')}"
+    yield ChangeRow(key="backup", text=backups)

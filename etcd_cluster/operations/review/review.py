@@ -1,0 +1,142 @@
+"""The preview of one cluster: as text, as JSON and as Markdown."""
+
+import json
+import re
+import textwrap
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict, dataclass, replace
+from typing import Any, Self
+
+from etcd_cluster.operations.plan.preview.plan_lines import BREAK, plan_lines
+from etcd_cluster.operations.review.changes import NOT_COMPARED, ChangeRow, Changes, change_rows
+
+# `etcd-cluster preview` sets it. Each cluster then writes its review there, and prints none.
+FOLDER_VARIABLE = "ETCD_CLUSTER_REVIEWS"
+WIDTH = 96  # Pulumi indents a message by four columns
+LABEL = "changes: "
+WIDEST_KEY = 36
+MARKDOWN_SIGNS = re.compile(r"[\\`*_\[\]<>|&~#@]")
+
+
+@dataclass(frozen=True, kw_only=True)
+class Review:
+    """All that a reviewer signs."""
+
+    cluster: str
+    state: str  # it begins with the name of the cluster
+    changes: Sequence[ChangeRow] = ()
+    remarks: Sequence[str] = ()
+    steps: str = ""  # in one line; empty if there is no plan
+    refusal: str = ""
+    cautions: Sequence[str] = ()
+    is_warning: bool = False  # the plan is not sure
+
+    def with_changes(self, changes: Changes, cautions: Sequence[str]) -> Self:
+        """The review with these changes."""
+        remarks = self.remarks if changes.is_whole else (NOT_COMPARED, *self.remarks)
+        return replace(self, changes=change_rows(changes), remarks=remarks, cautions=cautions)
+
+    @property
+    def text(self) -> str:
+        """All but the cautions. The plan comes last, where people look for it."""
+        remarks = [
+            textwrap.fill(remark, WIDTH) if remark == NOT_COMPARED else remark
+            for remark in self.remarks
+        ]
+        lines = [self.state, *_change_lines(self.changes), *remarks]
+        if self.refusal:
+            lines.append(f"refused: {self.refusal}")
+        elif self.steps:
+            lines += plan_lines(self.steps)
+        return "\n".join(filter(None, lines))
+
+    @property
+    def caution_text(self) -> str:
+        """Empty if there are no cautions."""
+        if not self.cautions:
+            return ""
+        indents: dict[str, Any] = {"initial_indent": "! ", "subsequent_indent": "  "}
+        lines = [textwrap.fill(caution, WIDTH, **indents) for caution in self.cautions]
+        return "\n".join([f"check this before you change {self.cluster}:", *lines])
+
+    @property
+    def plan(self) -> list[str]:
+        """One step in each text, and at the end how the restarts affect the cluster."""
+        return [step.removeprefix("then ") for step in BREAK.split(self.steps) if step]
+
+    @property
+    def as_json(self) -> dict[str, Any]:
+        """For programs."""
+        return {
+            "cluster": self.cluster,
+            "state": self.state,
+            "changes": [asdict(row) for row in self.changes],
+            "remarks": list(filter(None, self.remarks)),
+            "plan": self.plan,
+            "refusal": self.refusal,
+            "cautions": self.cautions,
+        }
+
+    def stored(self) -> str:
+        """The text that `parse` reads."""
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def parse(cls, stored: str) -> Self:
+        """The review that was stored."""
+        fields = json.loads(stored)
+        return cls(**fields | {"changes": [ChangeRow(**row) for row in fields["changes"]]})
+
+    @property
+    def markdown(self) -> str:
+        """For a pull request."""
+        parts = [markdown_text(self.state)]
+        if self.changes:
+            rows = [f"| {_code_cell(row.key)} | {_code_cell(row.text)} |" for row in self.changes]
+            parts.append("\n".join(["| key | change |", "| --- | --- |", *rows]))
+        parts += [markdown_block(remark) for remark in self.remarks if remark]
+        if self.refusal:
+            parts += ["**Refused**", markdown_block(self.refusal)]
+        elif self.steps:
+            parts += ["**Plan**", "\n".join(f"- {markdown_text(step)}" for step in self.plan)]
+        if self.cautions:
+            lines = [f"> - {markdown_text(caution)}" for caution in self.cautions]
+            parts.append("\n".join(["> [!CAUTION]", *lines]))
+        return "\n\n".join(parts)
+
+
+def _change_lines(rows: Sequence[ChangeRow]) -> Iterator[str]:
+    column = max((len(row.key) for row in rows if len(row.key) <= WIDEST_KEY), default=0) + 3
+    for number, row in enumerate(rows):
+        label = " " * len(LABEL) if number else LABEL
+        yield textwrap.fill(
+            row.text,
+            WIDTH,
+            initial_indent=f"{label}{row.key + '  ':{column}}",
+            subsequent_indent=" " * (len(LABEL) + column),
+            break_long_words=False,
+            break_on_hyphens=False,
+        )
+
+
+def markdown_text(text: str) -> str:
+    """The text in one line, in which no sign has a meaning."""
+    return MARKDOWN_SIGNS.sub(r"\\\g<0>", " ".join(text.split()))
+
+
+def markdown_block(text: str) -> str:
+    """The text as it is."""
+    fence = _fence(text, 3)
+    return f"{fence}\n{text}\n{fence}"
+
+
+def _code_cell(text: str) -> str:
+    fence = _fence(text, 1)
+    blank = " " if "`" in text else ""
+    one_line = " ".join(text.split()).replace("|", r"\|")
+    return f"{fence}{blank}{one_line}{blank}{fence}"
+
+
+def _fence(text: str, shortest: int) -> str:
+    longest = max(map(len, re.findall("`+", text)), default=0)
+    return "`" * max(shortest, longest + 1)
