@@ -103,7 +103,7 @@ soak: venv ## walk random histories on container machines, and follow the advice
 soak-scenarios: venv ## run the tests on container machines and VMs that are too long for CI (root)
 	code=0; $(ENGINE_TESTS) -m "engine and soak" || code=1; MAKEFLAGS= $(BIN)/pytest -m "soak and not engine" && exit $$code
 
-ONLY ?= dev hosts roll large restore members machines
+ONLY ?= dev hosts roll large restore keys members machines
 bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks
 	code=0; for name in $(ONLY); do $(BIN)/python -m bench.$$name || code=1; done; exit $$code
 

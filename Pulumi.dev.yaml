@@ -45,6 +45,7 @@ config:
     heartbeat_interval: 500ms
     election_timeout: 5s
     watch_progress_notify_interval: 5s # for Kubernetes, as kubeadm sets it
+  etcd-cluster:allow: [no_backups, one_hypervisor]
   etcd-cluster:limits: # emulated machines are slow
     connect: 60s
     observe: 120s

@@ -290,10 +290,13 @@ class ResticArgs(TypedDict, total=False):
 
 
 class KeepArgs(TypedDict, total=False):
-    """Which backups stay in the store. A backup is removed only if neither key keeps it."""
+    """Which backups stay in the store. A backup is removed only if no key keeps it."""
 
     last: int
     within: Duration
+    hourly: int
+    daily: int
+    weekly: int
 
 
 class BackupArgs(TypedDict, total=False):
@@ -345,7 +348,7 @@ class OptionalArgs(TypedDict, total=False):
     adopt: str | None
     adopt_without: Sequence[str]
     adopted_certificates: Literal["keep", "replace"]
-    allow: Sequence[Literal["even_size", "many_members", "large_quota", "small_memory"]]
+    allow: Sequence[Literal["even_size", "many_members", "large_quota", "small_memory", "no_backups", "one_hypervisor"]]
 
 
 MemberArgs = SshMemberArgs | LibvirtMemberArgs

@@ -43,6 +43,7 @@ from etcd_cluster.components.stack import neighbours, protection
 from etcd_cluster.components.stack.default_profile import with_default_profile
 from etcd_cluster.components.stack.memory import Memory, read_memory
 from etcd_cluster.config.rules.compaction import compaction_warnings
+from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack.recorded import COMPONENT
 from etcd_cluster.operations.state.authorities import RotationPhases
@@ -207,7 +208,7 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
     late.spec = spec = accounts.with_root_tools(spec, memory)
     warn_of_known_faults(spec)
     accounts.print_warnings(spec, memory)
-    for warning in compaction_warnings(spec):
+    for warning in (*compaction_warnings(spec), *risk_warnings(spec)):
         pulumi.log.warn(warning)
     promotion.check_changes(spec, memory)
     adoption = Adoption(late, memory)

@@ -35,6 +35,7 @@ MEMBER_DIRECTORY = "/opt/etcd"
 MINUTE = timedelta(minutes=1)
 HOUR = timedelta(hours=1)
 SHORTEST_PASSWORD = 16
+THINNING = "For so many {} that have backups, the newest backup of each stays. Needs `within`."
 
 
 def parse_store(text: str) -> str:
@@ -147,12 +148,21 @@ class Restic(Strict):
 
 
 class Keep(Strict):
-    """Which backups stay in the store. A backup is removed only if neither key keeps it."""
+    """Which backups stay in the store. A backup is removed only if no key keeps it."""
 
     last: int = Field(default=12, ge=3, description="The number of newest backups that stay.")
     within: Annotated[Duration, AfterValidator(parse_whole_hours)] = Field(
         default=timedelta(days=30), description="The age up to which all backups stay."
     )
+    hourly: int = Field(default=0, ge=0, description=THINNING.format("hours"), examples=[48])
+    daily: int = Field(default=0, ge=0, description=THINNING.format("days"), examples=[14])
+    weekly: int = Field(default=0, ge=0, description=THINNING.format("weeks"), examples=[8])
+
+    @property
+    def thinning(self) -> dict[str, int]:
+        """Those of `hourly`, `daily` and `weekly` that are set."""
+        counts = {"hourly": self.hourly, "daily": self.daily, "weekly": self.weekly}
+        return {key: count for key, count in counts.items() if count}
 
 
 class BackupConfig(Strict):

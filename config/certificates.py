@@ -56,7 +56,9 @@ class LeafLifetime(Lifetime):
     """Certificates of members and clients."""
 
     validity: Days = Field(
-        default=timedelta(days=365), description="How long a new certificate is valid."
+        default=timedelta(days=365),
+        description="How long a new certificate is valid: "
+        "at most as long as an authority. `init` writes 3650d.",
     )
     renew: Days = Field(
         default=timedelta(days=60),

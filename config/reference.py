@@ -63,6 +63,8 @@ CONSENTS = {
     "many_members": "more than seven members",
     "large_quota": "a quota above 8GiB",
     "small_memory": "VMs with less memory than the quota",
+    "no_backups": "a cluster without `backup`, without a warning",
+    "one_hypervisor": "a quorum that ends with one hypervisor, without a warning",
 }
 TABLE_HEAD = "| key | type | default | description |\n| --- | --- | --- | --- |"
 TYPE_NAMES: dict[object, str] = {str: "text", int: "number", bool: "boolean"}

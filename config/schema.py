@@ -28,7 +28,9 @@ from etcd_cluster.config.types import (
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.settings import Settings
 
-Consent = Literal["even_size", "many_members", "large_quota", "small_memory"]
+Consent = Literal[
+    "even_size", "many_members", "large_quota", "small_memory", "no_backups", "one_hypervisor"
+]
 
 
 class PortsConfig(Strict):
@@ -200,6 +202,6 @@ class Configuration(Strict):
     )
     allow: tuple[Consent, ...] = Field(
         default=(),
-        description="Exceptions: each entry allows something that is an error otherwise.",
+        description="Exceptions: each entry accepts what is an error or a warning otherwise.",
         examples=[["even_size"]],
     )

@@ -27,6 +27,7 @@ from etcd_cluster.components.operation_input import (
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.applied import read_changes
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.invocation import command_line as typed_line
@@ -132,6 +133,7 @@ class RunningCluster(Component):
             status = f"status --cluster {spec.name}" if spec.by_name else "status"
             changes = await read_changes(self._late, self._memory) if is_applied else Changes()
             run = self._check.finish_run(rollout)
+            run = replace(run, warnings=(run.warnings or 0) + len(risk_warnings(spec)))
             lines = result_lines(spec.name, changes, run, typed_line(status, pulumi.get_stack()))
             pulumi.log.info("\n".join([f"the result for {spec.name}:", *lines]))
             return lines

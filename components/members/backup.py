@@ -123,6 +123,8 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         "KEEP_WITHIN": f"{backup.keep.within // timedelta(hours=1)}h",
         "FIRST": "yes" if member.name == min(spec.members) else "no",
     }
+    for key, count in backup.keep.thinning.items():
+        settings[f"KEEP_{key.upper()}"] = str(count)
     if backup.read_only:
         settings["READ_ONLY"] = "yes"
     return _private_files(

@@ -17,6 +17,7 @@ from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.applied import applied_outputs
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
+from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.environments import history
 
@@ -63,6 +64,8 @@ class ClusterParts:
             "name": memory.cluster,
             "cluster_id": self.running.cluster_id,
             "ca_certificate": self.pki.issuers.client.trusted,
+            "risks": risk_warnings(late.spec),
+            "authority_renew_days": late.spec.certificates.authority.renew_days,
             **origin,
             **applied_outputs(late, memory, self.running.applied),
             **memory.outputs,

@@ -62,24 +62,15 @@ def check_renewal_windows(draft: Draft) -> Iterator[Violation]:
 
 
 def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
-    """No certificate expires after the authority that signed it."""
+    """A certificate ends with its authority, whatever date it has."""
     if draft.certificates is None:
         return
     leaf = draft.certificates.leaf
     authority = draft.certificates.authority
-    if leaf.validity > authority.validity:
-        limit = format_duration(authority.validity)
-        problem = f"is longer than the validity of the authority, {limit}"
-        fix = "write a shorter time, or raise certificates.authority.validity"
-    elif leaf.validity > authority.renew:
-        limit = format_duration(authority.renew)
-        problem = (
-            f"is longer than certificates.authority.renew, {limit}: "
-            "certificates could expire after their authority"
-        )
-        fix = "write a shorter time, or raise certificates.authority.renew"
-    else:
+    if leaf.validity <= authority.validity:
         return
+    problem = f"is longer than the validity of the authority, {format_duration(authority.validity)}"
+    fix = "write a shorter time, or raise certificates.authority.validity"
     value = format_duration(leaf.validity)
     yield Violation(key="certificates.leaf.validity", value=value, problem=problem, fix=fix)
 

@@ -122,6 +122,18 @@ def check_restic(draft: Draft) -> Iterator[Violation]:
     yield from check_download("backup.restic", restic)
 
 
+def check_thinning(draft: Draft) -> Iterator[Violation]:
+    """The default of `within` would keep all backups of a month beside the thinned ones."""
+    keep = draft.backup.keep if draft.backup else None
+    if keep and keep.thinning and "within" not in keep.model_fields_set:
+        yield Violation(
+            key="backup.keep.within",
+            value=None,
+            problem=f"is missing, so {min(keep.thinning)} would remove no backup of 30 days",
+            fix="write the age up to which all backups stay, for example 6h",
+        )
+
+
 def read_certificates(text_or_path: str, files: Files) -> str:
     """The certificates in this text, or in the file with this name; empty if there are none."""
     text = text_or_path if "-----BEGIN" in text_or_path else files.text(text_or_path)
@@ -133,4 +145,11 @@ def _store_kind(backup: BackupConfig) -> str:
     return next(kind for kind in STORE_KINDS if backup.store.startswith(kind))
 
 
-RULES = (check_login_keys, check_credentials, check_password, check_authority, check_restic)
+RULES = (
+    check_login_keys,
+    check_credentials,
+    check_password,
+    check_authority,
+    check_restic,
+    check_thinning,
+)

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Shared by the drill and by the rescue of a member: runs a script as a unit of systemd that has no
-# network. The files of a sandbox are in RUN_DIRECTORY.
+# For the drill, single keys and the rescue of a member: runs a script as a unit of systemd that has
+# no network. The files of a sandbox are in RUN_DIRECTORY.
 #
 # `systemd-run --wait` and `--pipe` need D-Bus, which some hosts do not have, and SELinux refuses
 # the descriptors that `--pipe` passes. So the unit has the type oneshot, whose start lasts until
@@ -81,3 +81,16 @@ run_sandbox() ( # UNIT SECONDS SCRIPT PROPERTY... -- ARGUMENTS < INPUT
   esac
   exit 1
 )
+
+# The same for a copy of the data, with the programs of the current release and without the files of
+# the member. It gets only the CPU time, disk time and memory that the member does not need.
+run_beside_member() { # UNIT SECONDS SIZE_OF_THE_DATA SCRIPT ARGUMENTS... < INPUT
+  local root
+  root=$(realpath "$ROOT")
+  run_sandbox "$1" "$2" "$4" DynamicUser=yes WorkingDirectory=/var/tmp \
+    "TemporaryFileSystem=$root:ro" "BindReadOnlyPaths=$(realpath "$ROOT/current/bin"):$root/bin" \
+    "Environment=PATH=$root/bin:/usr/bin:/bin" \
+    "MemoryMax=$(awk '/^MemAvailable:/ { print int($2 / 2) }' /proc/meminfo)K" MemorySwapMax=0 OOMScoreAdjust=1000 \
+    CPUQuota=100% CPUWeight=1 Nice=19 IOSchedulingClass=idle IOWeight=1 TasksMax=512 \
+    "LimitFSIZE=$(($3 + (256 << 20)))" -- "${@:5}"
+}

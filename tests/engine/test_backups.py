@@ -14,9 +14,11 @@ import pytest
 import yaml
 
 from tests.engine.conftest import Machines, lab, made
+from tests.engine.members import processes
 from tests.engine.restores import lose_and_restore_everything, on_all
 from tests.engine.sftp_store import CREATE_USER, STORE
 from tests.engine.stack import PROJECT, Stack
+from tests.engine.writes import writing
 
 MEMBERS = ("m1", "m2", "m3")
 # `systemctl start` would wait until systemd repeats a run that failed before the cluster existed.
@@ -211,11 +213,27 @@ def test_failed_backups_are_warnings_in_status_and_up_and_change_nothing(stack: 
     machines.run(STORE, "mv /home/keeper/.ssh /home/keeper/away")
     machines.run("m2", "! /opt/etcd/backup/bin/backup")
     status = stack.attempt_operation("status")
-    assert status.returncode == 0
+    assert (status.returncode, stack.attempt_operation("status", "--strict").returncode) == (0, 4)
     assert re.search(r"need attention:\s+m2.*: the last backup failed", status.stdout), status.stdout
     for command in (("preview",), ("up", "--yes", "--skip-preview")):
         assert re.search("m2.*: the last backup failed", stack.pulumi(*command, "--expect-no-changes"))
     machines.run(STORE, "mv /home/keeper/away /home/keeper/.ssh")
+
+
+def test_a_deleted_prefix_comes_back_while_a_client_writes(stack: Stack, machines: Machines) -> None:
+    machines.run("m1", "for n in 1 2 3; do head -c 300000 /dev/urandom | etcdctl put /shop/$n; done")
+    read = "etcdctl get --prefix /shop/ | sha256sum"
+    before = machines.run("m1", read), processes(machines, *MEMBERS)
+    machines.run("m2", "/opt/etcd/backup/bin/backup now")
+    machines.run("m1", "etcdctl del /shop/1 /shop/3")
+    with writing(stack) as writer:
+        done = stack.operation("restore-keys", "--from", "latest", "/shop/", "--yes")
+        assert writer.finish().everyone.failed == 0
+    assert "2 keys were written, and read back" in done.stdout
+    assert (machines.run("m1", read), processes(machines, *MEMBERS)) == before
+    gone = "while [ -e /opt/etcd/key-source ] || ls -d /run/etcd-keys-sandbox; do sleep 0.2; done"
+    for member in MEMBERS:
+        machines.run(member, f"timeout 30 sh -c '{gone}'")
 
 
 def test_a_preview_says_what_changes_and_the_run_ends_with_its_result(stack: Stack, machines: Machines) -> None:
@@ -237,7 +255,6 @@ def test_a_preview_says_what_changes_and_the_run_ends_with_its_result(stack: Sta
         assert [key for key in secrets if key.splitlines()[2] in printed] == []
     assert max(map(len, previews[0].partition("    changes:")[2].splitlines())) <= 100
     done = stack.up()
-    (PROJECT / ".lab/review.txt").write_text(f"{previews[0]}\n{previews[2]}\n{done}")
     end = "\n".join(done.splitlines()[-15:])
     assert re.search(r"(?s)Changed: .*settings.quota.*Done: .*restart m1.*Now: 3 of 3 members healthy", end), end
     [cluster] = json.loads(stack.operation("preview", "--json").stdout)["clusters"]

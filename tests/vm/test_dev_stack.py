@@ -199,10 +199,14 @@ def refresh_without_a_change() -> None:
     pulumi("preview", "--refresh", "--expect-no-changes")
 
 
-def test_the_cluster_keeps_its_data_while_its_vms_are_replaced(copied_image: Path, first: dict[str, str]) -> None:
+def test_the_cluster_keeps_its_data_while_a_vm_is_replaced() -> None:
     replace_a_deleted_vm_and_protect_the_data()
     refuse_to_destroy_protected_data()
     mount_an_unmounted_data_volume_and_keep_the_member()
+
+
+@pytest.mark.soak
+def test_the_cluster_keeps_its_members_while_its_vms_are_resized(copied_image: Path, first: dict[str, str]) -> None:
     resize_vms_and_keep_their_members(copied_image, first)
     refresh_without_a_change()
 

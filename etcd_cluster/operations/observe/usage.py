@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.keys import key_prefix, printable_key
 
 PAGE = 250  # keys of one request
 ENOUGH = 5000  # keys of one prefix that are read. The others are only counted
@@ -42,20 +43,6 @@ class Usage:
     unread: int  # keys that belong to no share
 
 
-def key_prefix(key: bytes) -> bytes:
-    """The first two folders of the key.
-
-    For custom resources of Kubernetes three, because the second folder is their group.
-    """
-    folders = key.split(b"/")[:-1]
-    count = 2
-    if key.startswith(b"/"):  # the split begins with an empty name
-        count += 1
-    if key.startswith(b"/registry/") and b"." in b"".join(folders[2:3]):
-        count += 1
-    return b"".join(folder + b"/" for folder in folders[:count])
-
-
 async def read_usage(name: str, endpoint: str, hosts: Hosts) -> Usage:
     """The keys that this member has; raises UnreachableError or ScriptError."""
     shares: defaultdict[bytes, Share] = defaultdict(Share)
@@ -78,7 +65,7 @@ async def read_usage(name: str, endpoint: str, hosts: Hosts) -> Usage:
         else:
             page, unread = await _read_page(last_key + b"\0", name, endpoint, hosts)
     largest_first = sorted(shares.items(), key=lambda item: -item[1].size)
-    return Usage({_printable_key(prefix): share for prefix, share in largest_first}, unread)
+    return Usage({printable_key(prefix): share for prefix, share in largest_first}, unread)
 
 
 async def _read_page(
@@ -92,12 +79,3 @@ async def _read_page(
     lengths = {b64decode(key): int(length) for key, length in map(str.split, lines)}
     page = {key: length for key, length in lengths.items() if key >= first_key}
     return page, int(count) - len(lines)
-
-
-def _printable_key(key: bytes) -> str:
-    """Keys can have any bytes, also commands for a terminal."""
-    return "".join(map(_printable_character, key.decode(errors="backslashreplace")))
-
-
-def _printable_character(character: str) -> str:
-    return character if character.isprintable() else repr(character)[1:-1]

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.schema_walk import Place, key_path
 from etcd_cluster.config.values import UNSET, ConfiguredValue, Values
 from etcd_cluster.operations.environments.edits import Edit, outer_edits
@@ -59,9 +60,32 @@ class Changes:
         """The names of the members, or of the clients."""
         return sorted({str(place[1]) for place in self.values if place[0] == key})
 
+    @property
+    def clients(self) -> list[str]:
+        """The names of all clients."""
+        listed = self.text("certificates", "clients").split(", ")
+        return sorted({ADMIN, *listed, *self.names("clients")} - {""})
+
     def keys_below(self, *patterns: Place) -> list[str]:
         """The edited keys at or below these places."""
         return [edit.key for edit in outer_edits(self.edits) if edit.is_below(*patterns)]
+
+
+def removal_note(changes: Changes) -> str:
+    """Empty if no member and no client is removed."""
+    removed = set()
+    for edit in changes.edits:
+        if edit.place[:-1] in {("members",), ("clients",)} and edit.before.is_group:
+            removed.add(str(edit.place[-1]))
+        elif edit.place == ("certificates", "clients"):
+            removed.update(edit.before.text.split(", "))
+    remaining = {*changes.names("members"), *changes.clients, ""}
+    if not removed - remaining:
+        return ""
+    return (
+        f"The keys of {', '.join(sorted(removed - remaining))} work until the next rotation. "
+        "To rotate, raise certificates.authority.generation, then run 'pulumi up'."
+    )
 
 
 def with_secrets(values: Values, secrets: set[str]) -> dict[Place, ConfiguredValue]:
@@ -172,11 +196,9 @@ def _summary_rows(changes: Changes) -> Iterator[ChangeRow]:
         f"{name} ({changes.shown('members', name, 'address')})" for name in changes.names("members")
     ]
     yield ChangeRow(key="members", text=", ".join(members))
-    listed = changes.text("certificates", "clients").split(", ")
-    clients = sorted({"admin", *listed, *changes.names("clients")} - {""})
     rights = "with their own rights" if changes.text("authentication") == "true" else "for all keys"
     networks = changes.shown("client_networks") if changes.text("client_networks") else "anywhere"
-    yield ChangeRow(key="clients", text=f"{', '.join(clients)}; {rights}, from {networks}")
+    yield ChangeRow(key="clients", text=f"{', '.join(changes.clients)}; {rights}, from {networks}")
     backups = "none"
     if changes.text("backup"):
         backups = f"every {changes.shown('backup', 'every')}, in {changes.shown('backup', 'store')}"

@@ -4,7 +4,7 @@ import textwrap
 from collections.abc import Sequence
 
 from etcd_cluster.operations.environments.edits import outer_edits
-from etcd_cluster.operations.review.changes import Changes
+from etcd_cluster.operations.review.changes import Changes, removal_note
 from etcd_cluster.operations.stack.recorded import RolloutOutput
 
 WIDTH = 80  # Pulumi indents the entries of an output, and numbers them
@@ -20,6 +20,7 @@ def result_lines(cluster: str, changes: Changes, run: RolloutOutput, status: str
         lines += _listed("Changed", [edit.key for edit in outer_edits(changes.edits)])
         lines += _listed("Done", run.done or ())
     lines = lines or ["Done: no key has changed, and no member needed a step"]
+    lines += textwrap.wrap(removal_note(changes), WIDTH)
     if run.waiting:
         lines.append(f"Paused: {', '.join(run.waiting)} wait for pause_after")
     if run.state is None:

@@ -8,7 +8,13 @@ from dataclasses import asdict, dataclass, replace
 from typing import Any, Self
 
 from etcd_cluster.operations.plan.preview.plan_lines import BREAK, plan_lines
-from etcd_cluster.operations.review.changes import NOT_COMPARED, ChangeRow, Changes, change_rows
+from etcd_cluster.operations.review.changes import (
+    NOT_COMPARED,
+    ChangeRow,
+    Changes,
+    change_rows,
+    removal_note,
+)
 
 # `etcd-cluster preview` sets it. Each cluster then writes its review there, and prints none.
 FOLDER_VARIABLE = "ETCD_CLUSTER_REVIEWS"
@@ -33,17 +39,14 @@ class Review:
 
     def with_changes(self, changes: Changes, cautions: Sequence[str]) -> Self:
         """The review with these changes."""
-        remarks = self.remarks if changes.is_whole else (NOT_COMPARED, *self.remarks)
+        notes = filter(None, ("" if changes.is_whole else NOT_COMPARED, removal_note(changes)))
+        remarks = (*(textwrap.fill(note, WIDTH) for note in notes), *self.remarks)
         return replace(self, changes=change_rows(changes), remarks=remarks, cautions=cautions)
 
     @property
     def text(self) -> str:
         """All but the cautions. The plan comes last, where people look for it."""
-        remarks = [
-            textwrap.fill(remark, WIDTH) if remark == NOT_COMPARED else remark
-            for remark in self.remarks
-        ]
-        lines = [self.state, *_change_lines(self.changes), *remarks]
+        lines = [self.state, *_change_lines(self.changes), *self.remarks]
         if self.refusal:
             lines.append(f"refused: {self.refusal}")
         elif self.steps:

@@ -109,6 +109,8 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
         clients=_client_expiries(desired.cluster, certificates),
         client_copies=_copy_expiries(cluster.memory),
         renew_clients=_renewal_window(certificates),
+        renew_authorities=timedelta(days=cluster.memory.authority_renew_days),
+        risks=tuple(cluster.memory.risks),
     )
 
 

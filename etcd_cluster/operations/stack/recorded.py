@@ -139,6 +139,8 @@ class LastRun:
     from_arguments: bool = False  # a program describes this stack cluster
     applied_configuration: str = ""  # a secret
     features: Mapping[str, str] | None = None  # what `compare` shows, and no promotion copies
+    risks: Sequence[str] = ()
+    authority_renew_days: float = 365  # releases before 0.5.0 have not recorded it
     etcd_cluster_version: str = ""
     etcd_cluster_profile: Profile | None = None
     healthy_since: Mapping[str, Mapping[str, str]] | None = None  # a `History`

@@ -240,6 +240,8 @@ class Desired(Record):
     client_copies: Mapping[str, datetime] = Field(default={})
     # `pulumi up` renews these certificates so long before they expire.
     renew_clients: timedelta = timedelta(0)
+    renew_authorities: timedelta = timedelta(0)  # so long before their end, they are due
+    risks: tuple[str, ...] = ()  # the warnings of the last run about its configuration
     declared: tuple[DesiredClient, ...] = ()  # the clients that have hosts
     # The digests of all authorities that clients of this stack may trust, with blanks between.
     client_authorities: tuple[str, ...] = ()

@@ -124,6 +124,10 @@ SENTENCES = {
         "the checksum of the new snapshot is wrong",
         f"Check the disk and the memory of this host, {_AGAIN}",
     ),
+    "sandbox_failed": Sentence(
+        "etcd does not start with this snapshot: {output}",
+        "Choose a source whose minor version of etcd is not later than that of the cluster",
+    ),
     # A snapshot of a copy of its data
     "etcd_may_serve": Sentence(
         "etcd on {member} runs and may still serve clients, so it is not stopped",

@@ -24,6 +24,8 @@ Notice = Literal[
     "rejected_client",
     "authentication",
     "expiring",
+    "due",
+    "risk",
     "kubeadm_reset",
     "backups",
     "space",

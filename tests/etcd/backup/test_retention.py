@@ -1,6 +1,6 @@
 """Which backups are removed, with a stand-in for restic."""
 
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -100,3 +100,19 @@ def test_a_backup_that_somebody_deleted_is_not_reported_any_more(host: Host) -> 
     host.has(stored(2, INTERVAL / 2, cluster=7))
     host.run("backup")
     assert host.state()["backup"]["newest"] is None
+
+
+def test_thinning_keeps_the_newest_backup_of_each_hour_day_and_week(host: Host) -> None:
+    backups = regular(45)
+    times = [datetime.now(UTC), *(datetime.fromisoformat(backup["time"]) for backup in backups)]
+
+    def newest_of(count: int, period: str) -> set[int]:
+        first = {}
+        for number, made in enumerate(times):
+            first.setdefault(made.astimezone(UTC).strftime(period), number)
+        return set(list(first.values())[:count])
+
+    host.settings(KEEP_LAST="3", KEEP_WITHIN="1h", KEEP_HOURLY="5", KEEP_DAILY="6", KEEP_WEEKLY="3")
+    kept = set(range(1, 46)) - set(removed(host, *backups))
+    assert kept >= newest_of(5, "%F %H") - {0} | newest_of(6, "%F") - {0} | newest_of(3, "%G %V") - {0}
+    assert len(kept) <= 5 + 6 + 3 - 2

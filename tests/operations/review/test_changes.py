@@ -139,6 +139,7 @@ def test_a_member_is_one_row_and_a_key_of_a_newer_program_is_none() -> None:
     found = rows(edited({"members": members}))
     assert (list(found), found["members.m3"]) == (["members.m4", "members.m3"], "removed")
     assert found["members.m4"].startswith("added, kind ssh, address 192.0.2.24, host_key ssh-ed25519 ...")
+    assert "The keys of m3 work until the next rotation" in review(edited({"members": members})).text
     older = {place: value for place, value in values({}).items() if place != ("defrag",)}
     assert rows(between(older, values({}))) == {}
 
@@ -175,7 +176,7 @@ def test_of_an_earlier_release_only_what_it_has_recorded_is_compared() -> None:
     edits = find_edits(applied_values(last, RecordedInput(members=members), now), now)
     changes = Changes(values=now, edits=edits, is_whole=False, previous_version="0.4.0")
     assert set(rows(changes)) == {"client_networks", "settings.quota", "settings.log_level", "etcd-cluster"}
-    assert review(changes).remarks == (NOT_COMPARED,)
+    assert [remark.split() for remark in review(changes).remarks] == [NOT_COMPARED.split()]
 
 
 def test_a_first_run_has_a_summary() -> None:

@@ -26,7 +26,11 @@ from etcd_cluster.operations.commands.init.members import Keys, SurveyedHost
 from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination, resolve_destination
 from etcd_cluster.operations.commands.init.passwords import read_password
 from etcd_cluster.operations.commands.init.request import InitRequest
-from etcd_cluster.operations.commands.init.stack_file import KUBERNETES_SETTINGS, cluster_name
+from etcd_cluster.operations.commands.init.stack_file import (
+    KUBERNETES_SETTINGS,
+    LONG_VALIDITY,
+    cluster_name,
+)
 from etcd_cluster.operations.commands.init.survey import SECONDS, Survey, resolve_hosts
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.plan.adoption.proposal import adoption_keys
@@ -92,6 +96,7 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
             config["backup"]["host_key"] = survey.trusted[store_host]
     if request.open_firewall:
         config["open_firewall"] = True
+    config["certificates"] = LONG_VALIDITY
     config["settings"] = KUBERNETES_SETTINGS
     if cluster:
         config = _for_adoption(config, cluster)
@@ -128,7 +133,8 @@ def _members(
 def _for_adoption(config: Keys, cluster: FoundCluster) -> Keys:
     """With the names and the settings of the cluster. Only the user writes the key `adopt`."""
     keys = adoption_keys(cluster.answering, config["members"])
-    keys["settings"] = config["settings"] | keys.get("settings", {})
+    for key in ("certificates", "settings"):
+        keys[key] = config[key] | keys.get(key, {})
     if backups := cluster.state.backups:
         keys["name"] = backups.cluster
     return config | keys

@@ -7,13 +7,19 @@ from collections.abc import Mapping
 
 import yaml
 
+from etcd_cluster.config.certificates import AuthorityLifetime
 from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.invocation import manual_page
 
 HEADING = f"# After each edit, run 'pulumi up'. {manual_page('configuration')} has every key.\n"
 KUBERNETES_SETTINGS = {"watch_progress_notify_interval": "5s"}
-SETTINGS_COMMENT = "watch_progress_notify_interval is for Kubernetes: kubeadm sets 5s."
+LONG_VALIDITY = {"leaf": {"validity": format_duration(AuthorityLifetime().validity)}}
+COMMENTS = {
+    "certificates": "As long as the authorities, so a cluster that nobody touches does not expire.",
+    "settings": "watch_progress_notify_interval is for Kubernetes: kubeadm sets 5s.",
+}
 LONGEST_NAME = 32
 
 
@@ -29,8 +35,8 @@ def stack_text(config: Mapping[str, object]) -> str:
     """The whole file. `config` has the keys without their namespace, and no secrets."""
     parts = [HEADING, "config:\n"]
     for key, value in config.items():
-        if key == "settings":
-            parts.append(f"  # {SETTINGS_COMMENT}\n")
+        if key in COMMENTS:
+            parts.append(f"  # {COMMENTS[key]}\n")
         parts.append(_indented_yaml({f"{NAMESPACE}:{key}": value}, "  "))
     return "".join(parts)
 

@@ -21,7 +21,7 @@ def no_terminal_refusal() -> RefusalError:
     """The refusal if nobody can answer."""
     agreed = way(Again(add=("--yes",)), when="you agree beforehand", loses_data=True)
     return RefusalError(
-        "restore asks before it changes anything, but nobody can answer here.", agreed
+        "this command asks before it changes anything, but nobody can answer here.", agreed
     )
 
 

@@ -90,10 +90,12 @@ async def choose_source(
     return _from_file(_find_file(typed, desired), _size_limit(seen), no_checksum=no_checksum)
 
 
-async def deliver_snapshot(source: SnapshotSource, names: Iterable[str], hosts: Hosts) -> None:
+async def deliver_snapshot(
+    source: SnapshotSource, names: Iterable[str], hosts: Hosts, path: str = RESTORED
+) -> None:
     """Puts the snapshot on all these hosts. After the first error, the other hosts stop too."""
     print_progress(f"copying to the hosts: {source.words}")
-    tasks = [asyncio.create_task(_deliver_to_host(source, name, hosts)) for name in names]
+    tasks = [asyncio.create_task(_deliver_to_host(source, name, path, hosts)) for name in names]
     try:
         await asyncio.gather(*tasks)
     finally:
@@ -120,11 +122,11 @@ def _find_file(typed: str, desired: Desired) -> Path:
     )
 
 
-async def _deliver_to_host(source: SnapshotSource, name: str, hosts: Hosts) -> None:
+async def _deliver_to_host(source: SnapshotSource, name: str, path: str, hosts: Hosts) -> None:
     if source.file:
-        await send_snapshot(source.file.content, source.sha256, name, hosts)
+        await send_snapshot(source.file.content, source.sha256, name, hosts, path)
         return
-    arguments = (source.backup, RESTORED, source.sha256, str(source.size))
+    arguments = (source.backup, path, source.sha256, str(source.size))
     result = await run_program(name, "fetch", hosts, *arguments, login=source.login)
     if result.code:
         raise OperationError(f"{name}: {result.cause}", *_CORRECT_OR_CHOOSE)

@@ -35,7 +35,7 @@ exit codes:
   2    the command line, or the desired state, is not valid
   3    refused: the message has the reason and the fix
   4    `status`: a member is not healthy, or does not match the last `pulumi up`,
-       or a link or a client has a problem; `compare`: the stacks differ;
+       or something else is not well (--strict: any warning); `compare`: the stacks differ;
        `init`: the stack is written, but a host or an adoption has errors
   130  interrupted: run the command again"""
 
@@ -45,7 +45,7 @@ def parse_arguments(arguments: Sequence[str]) -> tuple[Subcommand[Any], CommandO
     name = ProgramParser().parse_args(arguments[:1]).command
     command = load_command(name)
     parser = command_parser(command)
-    values = vars(parser.parse_args(arguments[1:]))
+    values = vars(parser.parse_intermixed_args(arguments[1:]))
     if values.get("stack") == "" and is_terminal():
         # For example, a variable is not set. The selected stack may be the wrong one.
         parser.error("the name of the stack is empty")

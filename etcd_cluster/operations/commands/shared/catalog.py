@@ -24,6 +24,8 @@ MODULES = {  # in the order of --help
     "backup": "backups.backup",
     "drill": "backups.drill",
     "restore": "restore.command",
+    "keys": "keys.listing",
+    "restore-keys": "keys.restore",
     "compare": "compare",
     "promote": "promote",
     "help": "help",

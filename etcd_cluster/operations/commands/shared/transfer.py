@@ -55,14 +55,16 @@ def _save_script(host: ObservedHost, desired: Desired) -> Script:
     return Script("snapshot", values)
 
 
-async def send_snapshot(file: IO[bytes], sha256: str, name: str, hosts: Hosts) -> None:
+async def send_snapshot(
+    file: IO[bytes], sha256: str, name: str, hosts: Hosts, path: str = RESTORED
+) -> None:
     """Copies this file to the host of the member, unless it is there.
 
     Other hosts can get it at the same time.
     """
     size = os.fstat(file.fileno()).st_size
     values = {
-        "FILE": RESTORED,
+        "FILE": path,
         "SIZE": str(size),
         "SHA256": sha256,
         "SILENCE": str(HEARTBEAT_TIMEOUT),

@@ -27,14 +27,17 @@ class StatusOptions(CommandOptions):
     """The options of `status`."""
 
     wide: bool
+    strict: bool
     watch: bool
     html: str | None
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the other views: --wide, and --watch or --html."""
+        """Declares --strict, and the other views: --wide, and --watch or --html."""
         wide = "also show the unit, the term, the lag and the file set, and break no line"
         parser.add_argument("--wide", action="store_true", help=wide)
+        strict = "end with 4 on any warning too, for cron and CI"
+        parser.add_argument("--strict", action="store_true", help=strict)
         views = parser.add_mutually_exclusive_group()
         watch = "keep the table up to date until Ctrl-C"
         views.add_argument("--watch", action="store_true", help=watch)
@@ -52,7 +55,8 @@ async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) ->
     status = with_edits(status, edits)
     if options.html:
         write_page(options.html, status)
-    code = 0 if status.as_desired else NOT_AS_DESIRED
+    has_warning = bool(status.findings or status.configuration_errors)
+    code = 0 if status.as_desired and not (options.strict and has_warning) else NOT_AS_DESIRED
     if options.json:
         return Answer(status.model_dump_json(indent=2, by_alias=True), code)
     return Answer(wide_table(status) if options.wide else status_table(status), code)

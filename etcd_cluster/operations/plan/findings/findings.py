@@ -12,6 +12,7 @@ from etcd_cluster.operations.plan.adoption.accounts import password_warnings
 from etcd_cluster.operations.plan.adoption.kubeadm import reset_warnings
 from etcd_cluster.operations.plan.client_hosts.warnings import client_warnings
 from etcd_cluster.operations.plan.findings.access import access_findings
+from etcd_cluster.operations.plan.findings.certificates import due_certificates
 from etcd_cluster.operations.plan.findings.next_boot import boot_findings, changed_files
 from etcd_cluster.operations.state.client_copies import expiry_warnings
 from etcd_cluster.operations.state.desired import Desired
@@ -42,6 +43,8 @@ def findings(seen: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
         *_backup_findings(seen, desired),
         *_notices("space", space_warnings(seen, desired)),
         *_client_findings(seen, desired),
+        *due_certificates(own, desired),
+        *_notices("risk", desired.risks),
     )
 
 

@@ -21,7 +21,7 @@ remove_unit() { # FILE
 
 archive_or_delete_data() {
   # Data with these names and snapshots were always created by this program.
-  rm -rf "$ROOT"/data/{restored-*,rescue} # copies of other data
+  rm -rf "$ROOT"/data/{restored-*,rescue} "$ROOT/key-source" # copies of other data
   if [[ "$DATA" == delete ]]; then rm -rf "$ROOT"/data/{left,before}-* "$ROOT/snapshots"; fi
   # Without one of these files, the data were not created by this program.
   [[ -e "$ROOT/initial.yml" || -e "$ROOT/identity.json" ]] || return 0

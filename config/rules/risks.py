@@ -1,0 +1,35 @@
+"""Risks of a valid configuration. An entry of `allow` accepts each."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from urllib.parse import urlsplit
+
+from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+
+
+def risk_warnings(spec: ClusterSpec) -> list[str]:
+    """The risks that the configuration does not accept."""
+    risks = dict(_risks(spec))
+    return [
+        f"{words}. To accept this risk, add {consent} to the list `allow`"
+        for consent, words in risks.items()
+        if consent not in spec.configuration.allow
+    ]
+
+
+def _risks(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
+    if spec.backup is None:
+        yield "no_backups", f"{spec.name} has no backups, so deleted data are lost. Set `backup`"
+    members_by_machine = defaultdict(list)
+    for name, member in sorted(spec.members.items()):
+        if isinstance(member, LibvirtMember):
+            machine = urlsplit(spec.hypervisors[member.hypervisor].uri).hostname
+            members_by_machine[machine or "localhost"].append(name)
+    survived = (len(spec.members) - 1) // 2
+    for machine, names in members_by_machine.items():
+        if len(names) > survived > 0:
+            words = (
+                f"{spec.name} loses its quorum if the hypervisor {machine} fails, because it runs "
+                f"{', '.join(names)}. Put at most {survived} of the members on each hypervisor"
+            )
+            yield "one_hypervisor", words

@@ -1,0 +1,49 @@
+"""`keys`: which keys of a backup, a file or a revision are missing or changed in the cluster."""
+
+import json
+
+from etcd_cluster.operations.commands.keys.comparison import compare_keys, summary_table
+from etcd_cluster.operations.commands.keys.options import KeyOptions
+from etcd_cluster.operations.commands.keys.source import open_source
+from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.plan.keys.differences import STATES, KeyComparison
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.keys import printable_key
+
+
+async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """The differences, without any value."""
+    async with open_source(options, desired, hosts) as source:
+        comparison = await compare_keys(options, source, desired)
+    if options.json:
+        return Answer(_comparison_json(source.words, comparison))
+    lines = [f"{one.state}  {printable_key(one.key)}" for one in comparison.differences]
+    lines.append(summary_table(f"{desired.cluster}, compared with {source.words}:", comparison))
+    totals = comparison.totals
+    lines.append(
+        f"Of {sum(totals.values())} keys, {totals['missing']} are missing, {totals['changed']} "
+        f"changed and {totals['same']} the same. {totals['leased']} have leases, and are left out."
+    )
+    return Answer("\n".join(lines))
+
+
+def _comparison_json(source: str, comparison: KeyComparison) -> str:
+    groups = [
+        group._asdict() | {state: counts[state] for state in STATES}
+        for group, counts in comparison.differing_groups.items()
+    ]
+    keys = [{"key": printable_key(one.key), "state": one.state} for one in comparison.differences]
+    values = {"source": source, "counts": comparison.totals, "groups": groups, "keys": keys}
+    return json.dumps(values, indent=2)
+
+
+COMMAND = Subcommand(
+    name="keys",
+    group=CommandGroup.BACKUPS,
+    summary="list the keys of a backup that are missing or changed in the cluster; changes nothing",
+    example="--from latest --namespace shop --stack production",
+    options=KeyOptions,
+    action=OnHosts(list_keys),
+)

@@ -1,0 +1,34 @@
+"""Asks a person before keys are written. The host keeps the sandbox meanwhile."""
+
+import asyncio
+import sys
+from contextlib import suppress
+
+from etcd_cluster.operations.commands.keys.source import kept_open
+from etcd_cluster.operations.commands.restore.consent import Question, ask_for_consent
+from etcd_cluster.operations.ssh.interface import Session
+from etcd_cluster.operations.state.desired import Desired
+
+
+async def confirm(proposal: str, desired: Desired, session: Session, *, yes: bool) -> None:
+    """Prints the proposal; StoppedError unless the person agrees."""
+    sys.stderr.write(f"\n{proposal}\n\n")
+    if yes:
+        return
+    stack = desired.stack.rpartition("/")[2]
+    sys.stderr.write(f"Type the name of the stack ({stack}) to continue: ")
+    sys.stderr.flush()
+    async with kept_open(session):
+        await _wait_for_input()
+    ask_for_consent([Question("", (stack,))])
+
+
+async def _wait_for_input() -> None:
+    loop = asyncio.get_running_loop()
+    has_input = asyncio.Event()
+    with suppress(PermissionError):  # a file, which needs no waiting
+        loop.add_reader(sys.stdin, has_input.set)
+        try:
+            await has_input.wait()
+        finally:
+            loop.remove_reader(sys.stdin)

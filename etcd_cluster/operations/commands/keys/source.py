@@ -1,0 +1,165 @@
+"""Opens the live keys, and those of a backup, a file or an earlier revision."""
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, replace
+
+from etcd_cluster.etcd import paths
+from etcd_cluster.operations.commands.backups.store import (
+    is_corrupt,
+    is_healthy_voter,
+    members_with_backups,
+)
+from etcd_cluster.operations.commands.keys.options import KeyOptions
+from etcd_cluster.operations.commands.restore.options import LATEST
+from etcd_cluster.operations.commands.restore.sources import ID, choose_source, deliver_snapshot
+from etcd_cluster.operations.errors import InvalidInputError, RefusalError
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.keys.refusals import refuse_without_quorum
+from etcd_cluster.operations.plan.planner import refuse_foreign
+from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.snapshot.contents import read_on_host
+from etcd_cluster.operations.ssh.interface import Hosts, Session
+from etcd_cluster.operations.ssh.key_store import KeyStore, NoRevisionError
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import Again, ByHand, way
+from etcd_cluster.operations.state.names import known_spelling
+from etcd_cluster.operations.state.observed import Observation
+
+SNAPSHOT = str(paths.ROOT / "key-source/etcd.db")
+SILENCE = 120  # seconds without a request, after which the host removes the sandbox
+HEARTBEAT = 20.0
+LONGEST = 24 * 3600  # seconds of a sandbox
+
+
+@dataclass(frozen=True, kw_only=True)
+class OpenSource:
+    """Both sides of a comparison."""
+
+    words: str
+    keys: KeyStore
+    live: KeyStore
+    seen: Observation
+    is_of_other_cluster: bool = False
+
+
+async def observe_serving(desired: Desired, hosts: Hosts) -> Observation:
+    """An observation; RefusalError unless this is the stack's cluster, and it serves."""
+    seen = await observe(desired, hosts)
+    refusal = (
+        refuse_foreign(seen, desired)
+        or refuse_during_restore(seen, desired)
+        or refuse_without_quorum(seen, desired)
+    )
+    if refusal:
+        raise refusal.error()
+    return seen
+
+
+@asynccontextmanager
+async def open_live(
+    seen: Observation, desired: Desired, hosts: Hosts, snapshot: str = ""
+) -> AsyncIterator[KeyStore]:
+    """The keys of a healthy follower, or else of the leader."""
+    host = min(
+        seen.hosts_with_quorum,
+        key=lambda one: (
+            not is_healthy_voter(one),
+            is_corrupt(one),
+            not one.backups,
+            one.is_leader,
+        ),
+    )
+    values = {
+        "ENDPOINT": desired.member(host.name).loopback_client_url,
+        "FILE": snapshot,
+        "SILENCE": str(SILENCE),
+        "LONGEST": str(LONGEST),
+    }
+    session = await hosts.open_session(host.name, Script("keys", values))
+    try:
+        yield KeyStore(name=host.name, session=session, hosts=hosts)
+    finally:
+        await session.end()
+
+
+@asynccontextmanager
+async def kept_open(session: Session) -> AsyncIterator[None]:
+    """The host waits for the next request, however long this work takes."""
+
+    async def send_heartbeats() -> None:
+        while True:
+            await asyncio.sleep(HEARTBEAT)
+            session.keepalive()
+
+    heartbeats = asyncio.create_task(send_heartbeats())
+    try:
+        yield
+    finally:
+        heartbeats.cancel()
+
+
+@asynccontextmanager
+async def open_source(
+    options: KeyOptions, desired: Desired, hosts: Hosts
+) -> AsyncIterator[OpenSource]:
+    """The source that --from names; OperationError if there is none."""
+    seen = await observe_serving(desired, hosts)
+    if options.revision is not None:
+        async with open_live(seen, desired, hosts) as live:
+            keys = replace(live, revision=options.revision)
+            try:
+                await keys.at_current_revision()
+                yield OpenSource(words=f"revision {keys.revision}", keys=keys, live=live, seen=seen)
+            except NoRevisionError:
+                raise _no_revision_error(keys.revision, seen, desired) from None
+        return
+    async with open_live(seen, desired, hosts, SNAPSHOT) as live:
+        yield await _start_sandbox(options, live, seen, desired)
+
+
+async def _start_sandbox(
+    options: KeyOptions, live: KeyStore, seen: Observation, desired: Desired
+) -> OpenSource:
+    if known_spelling(options.source.strip(), desired.names) in desired.names:
+        raise InvalidInputError(
+            f"{options.source} is a member, so it has the same keys as the cluster.",
+            way(Again(add=("--from", LATEST)), when="you want the newest backup"),
+        )
+    if ID.fullmatch(options.source.strip().lower()) and not members_with_backups(seen):
+        other = ByHand(task="choose_source", words="name a file, or a revision such as rev:4711")
+        raise RefusalError(f"{desired.cluster} has no backups.", way(other))
+    hosts = live.hosts
+    async with kept_open(live.session):
+        source = await choose_source(
+            options.source, desired, seen, hosts, no_checksum=options.no_checksum
+        )
+        try:
+            await deliver_snapshot(source, [live.name], hosts, SNAPSHOT)
+        finally:
+            source.close()
+        contents = await read_on_host(live.name, SNAPSHOT, hosts)
+    print_progress(f"{live.name} opens the snapshot in a sandbox")
+    await live.session.ask(f"start\n{contents.auth_switch}", desired.limits.whole)
+    # At a later revision, the keys whose leases have ended in the sandbox are missing.
+    keys = await replace(live, place="sandbox").at_current_revision()
+    return OpenSource(
+        words=source.words,
+        keys=keys,
+        live=live,
+        seen=seen,
+        is_of_other_cluster=source.other_cluster,
+    )
+
+
+def _no_revision_error(revision: int, seen: Observation, desired: Desired) -> RefusalError:
+    newest = max(status.revision for status in seen.statuses.values())
+    problem = (
+        f"{desired.cluster} has compacted revision {revision}, so it no longer has these values."
+    )
+    if revision > newest:
+        problem = f"{desired.cluster} has no revision {revision}: its newest one is {newest}."
+    return RefusalError(problem, way(Again(add=("--from", LATEST)), when="you have backups"))

@@ -1,0 +1,95 @@
+"""The file with which `restore-keys --undo` takes back what a run has written.
+
+It has the values that were overwritten, so only its owner can read it. Each line is on the disk
+before its write begins.
+"""
+
+import base64
+import hashlib
+import json
+import os
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from etcd_cluster.operations.errors import InvalidInputError, OperationError
+from etcd_cluster.operations.stack import recovery_files
+from etcd_cluster.operations.state.keys import KeyWrite
+
+
+class UndoEntry(NamedTuple):
+    """One key that was written."""
+
+    key: bytes
+    written: str  # the digest of the value
+    previous: bytes | None  # None: the key did not exist
+
+
+def value_digest(value: bytes) -> str:
+    """Shows whether a key still has the value that was written."""
+    return hashlib.sha256(value).hexdigest()
+
+
+class UndoFile:
+    """It is created with the first write."""
+
+    def __init__(self, folder: Path, cluster_id: str) -> None:
+        self.path = recovery_files.dated_path(folder, "keys.jsonl")
+        self._cluster_id = cluster_id
+
+    def add(self, writes: Iterable[KeyWrite]) -> None:
+        """Before these writes."""
+        self._append(
+            {
+                "key": _text(write.key),
+                "written": value_digest(write.value or b""),
+                "previous": _text(write.previous.value) if write.previous else None,
+            }
+            for write in writes
+        )
+
+    def withdraw(self, writes: Iterable[KeyWrite]) -> None:
+        """After etcd has not done them: a client may have written the same value."""
+        self._append({"key": _text(write.key), "written": None} for write in writes)
+
+    def _append(self, lines: Iterable[dict[str, Any]]) -> None:
+        try:
+            if not self.path.exists():
+                recovery_files.create_private_folder(self.path.parent)
+                lines = [{"cluster_id": self._cluster_id}, *lines]
+            descriptor = os.open(self.path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
+            with os.fdopen(descriptor, "w") as file:
+                file.writelines(f"{json.dumps(line)}\n" for line in lines)
+                file.flush()
+                os.fsync(file.fileno())
+        except OSError as error:
+            problem = f"{self.path} cannot be written on this machine: {error.strerror}"
+            raise OperationError(problem) from None
+
+
+def read_undo_file(path: Path) -> tuple[str, list[UndoEntry]]:
+    """The ID of the cluster, and the keys, the last written one first."""
+    entries: dict[bytes, UndoEntry] = {}
+    try:
+        head, *lines = _whole_lines(path)
+        for line in lines:
+            key = base64.b64decode(line["key"])
+            entries.pop(key, None)
+            if line["written"]:
+                previous = None if line["previous"] is None else base64.b64decode(line["previous"])
+                entries[key] = UndoEntry(key, line["written"], previous)
+        return str(head["cluster_id"]), list(reversed(entries.values()))
+    except OSError as error:
+        raise InvalidInputError(f"{path} cannot be read: {error.strerror}") from None
+    except (ValueError, KeyError, TypeError):
+        raise InvalidInputError(f"{path} is not a file that restore-keys has written") from None
+
+
+def _whole_lines(path: Path) -> Iterator[Any]:
+    """A kill can cut the last line. Its write has not begun."""
+    with path.open() as file:
+        yield from (json.loads(line) for line in file if line.endswith("\n"))
+
+
+def _text(data: bytes) -> str:
+    return base64.b64encode(data).decode()

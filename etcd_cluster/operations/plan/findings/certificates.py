@@ -1,0 +1,46 @@
+"""Certificates of members, and authorities, that are due. Pure."""
+
+from collections.abc import Iterator
+from datetime import datetime
+
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.state.client_copies import iso_date
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.fixes import UP, RaiseKey, SetKey, way
+from etcd_cluster.operations.state.observed import Observation
+
+AUTHORITIES = ("peer-ca", "client-ca")
+LEAVES = ("peer", "server", "tools")
+
+
+def due_certificates(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    """Only a command has the times for renewal. `pulumi up` renews, and warns of authorities."""
+    replace_former = way(SetKey(key="adopted_certificates", value="replace"), UP)
+    if ends := _ends_before(seen, LEAVES, desired.renew_clients.total_seconds()):
+        yield ClusterFinding(
+            kind="due",
+            members=tuple(ends),
+            words=f"certificates of {', '.join(ends)} are due for renewal: "
+            f"the first one is valid only until {iso_date(min(ends.values()))}",
+            fix=(replace_former if desired.adopt else way(UP),),
+        )
+    ends = _ends_before(seen, AUTHORITIES, desired.renew_authorities.total_seconds())
+    if ends and not desired.renewal:
+        rotate = way(RaiseKey(key="certificates.authority.generation"), UP)
+        yield ClusterFinding(
+            kind="due",
+            words=f"a certificate authority is valid only until {iso_date(min(ends.values()))}, "
+            f"and all its certificates end with it ({manual_page('certificates')})",
+            fix=(replace_former if desired.adopt else rotate,),
+        )
+
+
+def _ends_before(seen: Observation, names: tuple[str, ...], seconds: float) -> dict[str, datetime]:
+    """For each member, its first one of these certificates that ends within this time."""
+    ends = {}
+    for member, inspection in sorted(seen.inspections.items()):
+        own = [end for name, end in inspection.certificates.items() if name in names]
+        if seconds and own and min(own).timestamp() < seen.clock + seconds:
+            ends[member] = min(own)
+    return ends

@@ -1,0 +1,173 @@
+"""Why keys cannot be compared, or must not come back. Pure."""
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.etcd.quantities import SIZES
+from etcd_cluster.operations.plan.keys import kubernetes
+from etcd_cluster.operations.plan.keys.differences import Difference, size_after
+from etcd_cluster.operations.plan.keys.kubernetes import StoredForm
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.alarms import cluster_alarms
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    Again,
+    ByHand,
+    Command,
+    SetKey,
+    Wait,
+    Way,
+    way,
+)
+from etcd_cluster.operations.state.keys import KeyValue, printable_key
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.units import size_text
+
+
+@dataclass(frozen=True, kw_only=True)
+class LiveObjects:
+    """What the cluster will have after the write."""
+
+    # The encryptions of the live values of each resource, as far as they were needed.
+    encryptions: Mapping[bytes, Collection[bytes]]
+    # The namespaces and the definitions that the keys need, if they exist or come back too.
+    containers: Mapping[bytes, KeyValue]
+
+
+def _status_way(desired: Desired) -> Way:
+    status = Command(arguments=("status",), stack=desired.stack)
+    return way(status, ByHand(task="repair_cluster", words="do what it prints"), AGAIN)
+
+
+def refuse_without_quorum(seen: Observation, desired: Desired) -> Refusal | None:
+    """Single keys come back only into a cluster that serves."""
+    if seen.has_quorum:
+        return None
+    problem = f"{desired.cluster} has no quorum, so its keys cannot be read or written."
+    return Refusal(problem=problem, fix=(_status_way(desired),))
+
+
+def refuse_full_cluster(
+    writes: Sequence[Difference], seen: Observation, desired: Desired
+) -> Refusal | None:
+    """A write above the quota would stop the writes of all clients."""
+    if alarms := cluster_alarms(seen):
+        problem = f"{desired.cluster} accepts no writes: {'; '.join(alarms)}."
+        return Refusal(problem=problem, fix=(_status_way(desired),))
+    statuses = seen.statuses.values()
+    size = max(size_after(writes, file_size=one.db_size, used=one.db_used) for one in statuses)
+    quota = desired.preflight.quota
+    if not quota or size < quota:
+        return None
+    larger = SetKey(key="settings.quota", value=f"{2 * size // SIZES['MiB'] + 1}MiB")
+    free_space = Command(arguments=("free-space",), stack=desired.stack)
+    return Refusal(
+        problem=f"with these keys, the database can grow to {size_text(size)}, "
+        f"but settings.quota is {size_text(quota)}.",
+        fix=(
+            way(larger, UP, AGAIN),
+            way(free_space, AGAIN, when="your source is no revision, which this would compact"),
+        ),
+    )
+
+
+def needed_containers(writes: Sequence[Difference]) -> set[bytes]:
+    """The keys of the namespaces and the definitions of these objects."""
+    keys = set()
+    for difference in writes:
+        if parts := kubernetes.parse_object_key(difference.key):
+            keys.add(parts.definition)
+            keys.add(parts.namespace and kubernetes.NAMESPACES + parts.namespace)
+            keys.add(difference.key if parts.resource == kubernetes.NAMESPACES else b"")
+    return keys - {b""}
+
+
+def refuse_objects(writes: Sequence[Difference], live: LiveObjects) -> Refusal | None:
+    """The first reason why Kubernetes would suffer from these keys, or would delete them again."""
+    forms = sorted({difference.form for difference in writes if difference.form})
+    refusals = (
+        *_namespace_refusals(needed_containers(writes), live),
+        *(_refuse_encryption(form, writes, live) for form in forms),
+        *(_refuse_version(form, writes, live) for form in forms),
+    )
+    return next(filter(None, refusals), None)
+
+
+def _namespace_refusals(containers: Collection[bytes], live: LiveObjects) -> Iterator[Refusal]:
+    for key in sorted(key for key in containers if key.startswith(kubernetes.NAMESPACES)):
+        name = printable_key(key.removeprefix(kubernetes.NAMESPACES))
+        if key not in live.containers:
+            create = ByHand(task="create_namespace", words=f"run 'kubectl create namespace {name}'")
+            yield Refusal(
+                problem=f"the namespace {name} does not exist, but its objects would be listed.",
+                fix=(
+                    way(Again(add=("--namespace", name))),
+                    way(create, AGAIN, when="you want only these objects"),
+                ),
+            )
+        elif kubernetes.is_terminating(live.containers[key]):
+            earlier = ByHand(task="choose_source", words="choose an earlier source with --from")
+            yield Refusal(
+                problem=f"the namespace {name} terminates, so its objects would be deleted again.",
+                fix=(
+                    way(Wait(until=f"'kubectl get namespace {name}' does not find it"), AGAIN),
+                    way(earlier, when="it is gone already"),
+                ),
+            )
+
+
+def _first_of(form: StoredForm, writes: Sequence[Difference]) -> str:
+    keys = [difference.key for difference in writes if difference.form == form]
+    others = f" and {len(keys) - 1} more" if len(keys) > 1 else ""
+    return f"{printable_key(keys[0])}{others}"
+
+
+def _without_way(form: StoredForm) -> Way:
+    option = Again(add=("--without", printable_key(form.resource)))
+    return way(option, when="you want the other keys")
+
+
+def _refuse_encryption(
+    form: StoredForm, writes: Sequence[Difference], live: LiveObjects
+) -> Refusal | None:
+    in_use = live.encryptions[form.resource]
+    if form.encryption in in_use or not (in_use or form.encryption):
+        return None
+    provider = printable_key(form.encryption).removeprefix("k8s:enc:").removesuffix(":")
+    stored = f"encrypted with {provider}" if provider else "not encrypted"
+    make_first = ByHand(
+        task="show_encryption_key",
+        words=f"make {provider or 'identity'} the first entry in the EncryptionConfiguration of "
+        "all API servers, restart them, create one object of this kind",
+    )
+    return Refusal(
+        problem=f"{_first_of(form, writes)}: the value is {stored}, but no live object of this "
+        "kind is. If the API servers cannot read it, their list of all these objects fails, "
+        "and they do not become ready after a restart.",
+        fix=(way(make_first, AGAIN), _without_way(form)),
+    )
+
+
+def _refuse_version(
+    form: StoredForm, writes: Sequence[Difference], live: LiveObjects
+) -> Refusal | None:
+    if not form.definition:
+        return None
+    key = printable_key(form.definition)
+    name = key.rpartition("/")[2]
+    if form.definition not in live.containers:
+        return Refusal(
+            problem=f"{_first_of(form, writes)}: the CustomResourceDefinition {name} is missing.",
+            fix=(way(Again(add=(key,))), _without_way(form)),
+        )
+    versions = kubernetes.defined_versions(live.containers[form.definition])
+    if not form.version or versions is None or form.version in versions:
+        return None
+    add_version = ByHand(task="add_version", words=f"add the version {form.version} to {name}")
+    return Refusal(
+        problem=f"{_first_of(form, writes)}: the version is {form.version}, which the "
+        f"CustomResourceDefinition {name} does not have. The list of these objects would fail.",
+        fix=(way(add_version, AGAIN), _without_way(form)),
+    )

@@ -1,0 +1,159 @@
+"""Reads and writes keys through the script keys.sh: those of the cluster, or of a sandbox.
+
+Each request is a transaction on the standard input of etcdctl. So a value is in no argument, and
+keys and values can have any bytes.
+"""
+
+import base64
+import json
+from collections.abc import AsyncIterator, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Literal, Self
+
+from etcd_cluster.operations.errors import RETRYABLE, DeniedError, OperationError
+from etcd_cluster.operations.ssh.interface import Hosts, Session
+from etcd_cluster.operations.state.accounts import UNLOCK, is_denial
+from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.keys import KeyRange, KeyValue, KeyWrite
+
+ANSWER = 90.0  # seconds for one request
+# etcd keeps a whole answer in memory. So a page begins small, and grows while its values are small.
+FIRST_PAGE = 16
+LARGEST_PAGE = 512
+PAGE_BYTES = 4 << 20
+READ_ATTEMPTS = 5  # for example, during an election
+ERROR = "error: "
+TOO_LARGE = ("too many operations", "request is too large", "larger than max")
+GONE = ("has been compacted", "is a future revision")
+_ESCAPES = {
+    byte: f"\\x{byte:02x}"
+    for byte in range(256)
+    if not ord(" ") <= byte <= ord("~") or chr(byte) in "\"'\\()"
+}
+
+
+class TooLargeError(OperationError):
+    """etcd accepts no transaction of this size."""
+
+
+class NoRevisionError(OperationError):
+    """etcd does not have the revision."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class KeyStore:
+    """The keys of the cluster or of the sandbox, now or at one revision."""
+
+    name: str  # of the member on whose host the script runs
+    session: Session
+    hosts: Hosts
+    place: Literal["live", "sandbox"] = "live"
+    revision: int = 0
+
+    async def at_current_revision(self) -> Self:
+        """The same keys, which no later write changes."""
+        answer = await self._read([self._get(KeyRange.only(b"\0"))])
+        return replace(self, revision=int(answer["header"]["revision"]))
+
+    async def first_key(self, keys: KeyRange) -> bytes | None:
+        """None if the range is empty."""
+        answer = await self._read([self._get(keys, "--limit=1", "--keys-only")])
+        return next((entry.key for entry in _entries(answer)), None)
+
+    async def read_range(self, keys: KeyRange) -> AsyncIterator[KeyValue]:
+        """The keys in their order. Only one page is in memory."""
+        limit = FIRST_PAGE
+        while True:
+            page = list(_entries(await self._read([self._get(keys, f"--limit={limit}")])))
+            for entry in page:
+                yield entry
+            if len(page) < limit:
+                return
+            keys = KeyRange(page[-1].key + b"\0", keys.end)
+            fitting = limit * PAGE_BYTES // sum(len(one.key) + len(one.value) for one in page)
+            limit = max(1, min(fitting, 4 * limit, LARGEST_PAGE))
+
+    async def read_keys(self, keys: Sequence[bytes]) -> dict[bytes, KeyValue]:
+        """Those of these keys that exist."""
+        if not keys:
+            return {}
+        try:
+            answer = await self._read([self._get(KeyRange.only(key)) for key in keys])
+        except TooLargeError:
+            if len(keys) == 1:
+                raise
+            middle = len(keys) // 2
+            return await self.read_keys(keys[:middle]) | await self.read_keys(keys[middle:])
+        return {entry.key: entry for entry in _entries(answer)}
+
+    async def commit(self, writes: Sequence[KeyWrite]) -> int | None:
+        """The revision of all these writes; None if a key has changed, and nothing was written.
+
+        After an error other than TooLargeError, etcd may have done them all the same.
+        """
+        answer = await self._ask(list(map(_condition, writes)), list(map(_operation, writes)))
+        return int(answer["header"]["revision"]) if answer.get("succeeded") else None
+
+    def _get(self, keys: KeyRange, *options: str) -> str:
+        words = ["get", f"--rev={self.revision}", *options, "--", *map(_quoted, keys)]
+        return " ".join(words)
+
+    async def _read(self, operations: Sequence[str]) -> Any:  # noqa: ANN401  JSON
+        for _ in range(READ_ATTEMPTS - 1):
+            try:
+                return await self._ask((), operations)
+            except OperationError as error:
+                if not any(text in error.problem for text in RETRYABLE):
+                    raise
+            await self.hosts.sleep(1)
+        return await self._ask((), operations)
+
+    async def _ask(self, conditions: Sequence[str], operations: Sequence[str]) -> Any:  # noqa: ANN401
+        lines = [*conditions, "", *operations, "", ""]
+        transaction = "\t".join(lines)
+        answer = await self.session.ask(f"{self.place}\n{transaction}", ANSWER)
+        if answer.startswith(ERROR):
+            raise self._error(answer.removeprefix(ERROR).strip())
+        return json.loads(answer)
+
+    def _error(self, reason: str) -> OperationError:
+        problem = f"{self.name}: etcd reports: {reason}."
+        if any(text in reason for text in TOO_LARGE):
+            return TooLargeError(problem)
+        if any(text in reason for text in GONE):
+            return NoRevisionError(problem)
+        if is_denial(reason):
+            return DeniedError(problem, *UNLOCK)
+        return OperationError(problem, way(AGAIN))
+
+
+def _quoted(data: bytes) -> str:
+    return f'"{data.decode("latin-1").translate(_ESCAPES)}"'
+
+
+def _condition(write: KeyWrite) -> str:
+    """A key that does not exist has the revision 0."""
+    revision = write.previous.mod_revision if write.previous else 0
+    return f'mod({_quoted(write.key)}) = "{revision}"'
+
+
+def _operation(write: KeyWrite) -> str:
+    if write.value is None:
+        return f"del -- {_quoted(write.key)}"
+    return f"put -- {_quoted(write.key)} {_quoted(write.value)}"
+
+
+def _entries(answer: object) -> Iterator[KeyValue]:
+    """The releases of etcdctl nest the answers of a transaction in different ways."""
+    if isinstance(answer, list):
+        for part in answer:
+            yield from _entries(part)
+    elif isinstance(answer, dict) and "key" in answer:
+        yield KeyValue(
+            key=base64.b64decode(answer["key"]),
+            value=base64.b64decode(answer.get("value") or ""),
+            mod_revision=int(answer.get("mod_revision", 0)),
+            lease=int(answer.get("lease", 0)),
+        )
+    elif isinstance(answer, dict):
+        yield from _entries(list(answer.values()))

@@ -1,0 +1,60 @@
+"""Warnings of risks, and the keys that accept them."""
+
+from typing import Any
+
+import pytest
+
+from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.config.parse import parse
+from etcd_cluster.config.rules.risks import risk_warnings
+from tests.components.stacks import S3, VIRTUAL, existing, virtual
+from tests.config.fixtures import changed
+
+CONFIG = VIRTUAL | {"members": existing("m1", "m2", "m3"), "backup": S3}
+VMS = virtual("m1", "m2", "m3")
+
+
+def spread(*machines: str) -> dict[str, Any]:
+    """Each VM has an entry of its own in `hypervisors`."""
+    own = VIRTUAL["hypervisors"]["hv"]
+    uris = {name: f"qemu+ssh://root@{machine}/system" for name, machine in zip(VMS, machines, strict=True)}
+    return {
+        "hypervisors": {name: own | {"uri": uri} for name, uri in uris.items()},
+        "members": {name: vm | {"hypervisor": name} for name, vm in VMS.items()},
+    }
+
+
+@pytest.mark.parametrize(
+    ("change", "accepted_by"),
+    [
+        ({}, ""),
+        ({"backup": None}, "no_backups"),
+        ({"members": VMS}, "one_hypervisor"),
+        ({"members": virtual("m1")}, ""),
+        (spread("a", "b", "c"), ""),
+        (spread("a", "b", "a"), "one_hypervisor"),
+    ],
+)
+def test_a_risk_is_a_warning_until_it_is_accepted(change: dict[str, Any], accepted_by: str) -> None:
+    config = {key: value for key, value in (CONFIG | change).items() if value is not None}
+    warnings = risk_warnings(parse(config, secrets=["backup"]))
+    assert [f"add {accepted_by} to" in warning for warning in warnings] == ([True] if accepted_by else [])
+    assert risk_warnings(parse(config | {"allow": [accepted_by or "even_size"]}, secrets=["backup"])) == []
+
+
+def test_one_key_makes_certificates_last_as_long_as_their_authority() -> None:
+    spec = parse(CONFIG | {"certificates": {"leaf": {"validity": "3650d"}}}, secrets=["backup"])
+    assert spec.certificates.leaf.validity == spec.certificates.authority.validity
+
+
+@pytest.mark.parametrize("typed", ["notAfter=Dec  3 10:00:00 2027 GMT", "Dec 3 10:00:00 2027 GMT", "2027-12-03"])
+def test_a_copied_certificate_has_its_date_as_openssl_prints_it(typed: str) -> None:
+    spec = parse(CONFIG | {"certificates": {"copied": {"apiserver": typed}}}, secrets=["backup"])
+    assert spec.certificates.copied == {"apiserver": "2027-12-03"}
+
+
+def test_thinning_needs_the_age_up_to_which_all_backups_stay() -> None:
+    with pytest.raises(InvalidConfigError, match="within"):
+        parse(changed(CONFIG, {"backup": {"keep": {"daily": 14}}}), secrets=["backup"])
+    thinned = parse(changed(CONFIG, {"backup": {"keep": {"daily": 14, "within": "30d"}}}), secrets=["backup"])
+    assert thinned.backup.keep.thinning == {"daily": 14}
