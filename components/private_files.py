@@ -1,4 +1,8 @@
-"""Files with secrets on this machine: only their owner can read them, and git ignores them."""
+"""Files with secrets on this machine: only their owner can read them, and git ignores them.
+
+They wait for the rollout if the stack has no cluster yet, or if they have other secrets now: the
+rollout may find that the hosts belong to a lost stack with the same name.
+"""
 
 import os
 import tempfile

@@ -1,4 +1,8 @@
-"""The hosts of clients in the input of operations."""
+"""The hosts of clients in the input of operations.
+
+Their files travel with the file sets, so no command has files that the members of its input do not
+accept. `leave` and `restore` change only endpoints.
+"""
 
 from collections.abc import Mapping
 

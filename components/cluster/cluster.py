@@ -1,4 +1,9 @@
-"""The running cluster: its members, and every change of them. operations/ makes all decisions."""
+"""The running cluster: its members, and every change of them. operations/ makes all decisions.
+
+In a cluster of existing hosts, the rollout adds, removes and rebuilds members, in one order with
+all repairs. `leave` acts only if Pulumi is about to uninstall or delete a machine that may still
+have the member. `join` acts only if another resource can wait for it.
+"""
 
 import shlex
 from collections.abc import Mapping, Sequence

@@ -1,6 +1,9 @@
 """Lets changes wait until another stack has run them.
 
 It also records what this stack runs, for stacks that follow it.
+
+A failed run keeps the outputs of the last successful one, so a value that never became healthy is
+not recorded.
 """
 
 from collections.abc import Mapping

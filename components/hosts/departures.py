@@ -1,4 +1,9 @@
-"""Checks the hosts that a run gives up, before any resource changes, also without a preview."""
+"""Checks the hosts that a run gives up, before any resource changes, also without a preview.
+
+If the previous host still has its member, the new host must first answer, belong to no other stack,
+and pass the preflight. A VM, and a machine whose `machine_id` is an Output, cannot exist that
+early.
+"""
 
 from dataclasses import replace
 

@@ -3,6 +3,9 @@
 Pulumi never checks a host. All three are replaced if their trigger changes. The trigger is the
 identity of the machine. Each repetition adds one to a number behind it, and later runs read this
 number from the state. So a host that has everything shows no difference.
+
+If a host with an installation does not answer, its uploads and its `install` keep their recorded
+inputs, so that the run goes on without it.
 """
 
 import asyncio

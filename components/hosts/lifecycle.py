@@ -1,4 +1,9 @@
-"""Stops a member before its machine is deleted, and waits for it after a replacement."""
+"""Stops a member before its machine is deleted, and waits for it after a replacement.
+
+`guard` and `shutdown` get only the access to their own host, so a changed setting or an added
+member does not run them. The next VM waits for this guard through `in_turn`: with the guard's
+output in its triggers, Pulumi would replace both members at once.
+"""
 
 import json
 import shlex

@@ -1,4 +1,9 @@
-"""Checks whose hosts these are before the first upload or installation, also without a preview."""
+"""Checks whose hosts these are before the first upload or installation, also without a preview.
+
+A new stack can have the name of a lost one, so the rollout would find another cluster too late.
+Every upload and `install` has a hook. The first one observes all existing hosts, and a host of
+another stack fails all hooks. A run that writes nothing runs no hook.
+"""
 
 import asyncio
 from collections.abc import Mapping

@@ -1,4 +1,9 @@
-"""An existing host: Pulumi creates no machine, and uninstalls etcd when the member leaves."""
+"""An existing host: Pulumi creates no machine, and uninstalls etcd when the member leaves.
+
+In a replacement, Pulumi first deletes the resources that use an output of the replaced one, and all
+others at the end of the run. So the identity of the host is an output of `vacate`: the member
+leaves and stops before etcd is uninstalled.
+"""
 
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,6 +1,8 @@
 """The functions of remote/commands.py for logins that pulumi-command does not know.
 
 The same script and the same file travel through the command `relay`.
+
+Neither type of resource has a `delete`, so a change of the type only installs again.
 """
 
 import json

@@ -1,4 +1,8 @@
-"""Protects a cluster against an old program, and against `pulumi destroy`."""
+"""Protects a cluster against an old program, and against `pulumi destroy`.
+
+`shutdown` and `membership` are deleted with the sentinel, so `pulumi destroy` does not run their
+`delete`. Otherwise it would remove the members one at a time.
+"""
 
 import pulumi
 

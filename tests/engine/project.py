@@ -85,3 +85,17 @@ class Project:
         done = self.run(command, stdin)
         assert done.code == 0, f"{command}\n{done.text}"
         return done.text
+
+
+def blocks(readme: Path) -> list[list[tuple[str, list[str]]]]:
+    """The console blocks of a page: the commands, each with the lines that it prints."""
+    found = []
+    for block in re.findall(r"```console\n(.*?)```", readme.read_text(), re.DOTALL):
+        commands: list[tuple[str, list[str]]] = []
+        for line in block.splitlines():
+            if line.startswith("$ "):
+                commands.append((line[2:], []))
+            else:
+                commands[-1][1].append(line)
+        found.append(commands)
+    return found

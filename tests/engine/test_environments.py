@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.engine.conftest import PROJECT, VERSION, Machines, made
-from tests.engine.project import Project
+from tests.engine.project import Project, blocks
 
 EXAMPLE = PROJECT / "examples/environments"
 PREVIEW = "pulumi preview --stack production"
@@ -63,20 +63,6 @@ def wait_in_staging(project: Project, hours: int) -> None:
         for key, times in component["outputs"]["healthy_since"].items()
     }
     project.succeed("pulumi stack import --stack staging", json.dumps(state))
-
-
-def blocks(readme: Path) -> list[list[tuple[str, list[str]]]]:
-    """The console blocks of a page: the commands, each with the lines that it prints."""
-    found = []
-    for block in re.findall(r"```console\n(.*?)```", readme.read_text(), re.DOTALL):
-        commands: list[tuple[str, list[str]]] = []
-        for line in block.splitlines():
-            if line.startswith("$ "):
-                commands.append((line[2:], []))
-            else:
-                commands[-1][1].append(line)
-        found.append(commands)
-    return found
 
 
 def lines(text: str) -> list[str]:

@@ -165,7 +165,7 @@ def test_a_rotation_follows_no_link_in_the_credentials(host: Host, script: str, 
 def test_a_link_in_the_place_of_a_certificate_is_not_read(host: Host, script: str) -> None:
     assert host.place.bootstrap("r", "s").returncode == 0
     host.shell("ln -s $CLOSED/endpoints opt/credentials/c/tools.crt", USER)
-    assert host.run(script, ENDPOINT="", SECONDS_EACH="1").returncode == 0
+    assert host.run(script, ENDPOINT="", SECONDS_EACH="1", PORTS="2379 2380", WHOLE="").returncode == 0
 
 
 def test_a_restore_moves_no_directory_that_a_link_leads_to(host: Host) -> None:

@@ -1,4 +1,12 @@
-"""A VM: its disks, its first-boot seed and its domain."""
+"""A VM: its disks, its first-boot seed and its domain.
+
+Names have a stamp from the operator key of the stack. The provider adopts an existing volume with
+the name of a new one, so without it two stacks could share a volume.
+
+Our plugin builds on the Terraform provider 0.8.3, and the official one on 0.8.1. Use only what both
+have: 0.8.1 has no interface of the kind `private`, takes no port from a `qemu+ssh` URI, refuses a
+qcow2 file for a volume of another format, and needs range requests for a URL.
+"""
 
 from dataclasses import replace
 

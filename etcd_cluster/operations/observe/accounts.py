@@ -1,4 +1,8 @@
-"""Reads whether etcd has authentication, and its users and roles."""
+"""Reads whether etcd has authentication, and its users and roles.
+
+No health check asks, because etcd writes each such question into its log. Only a login shows
+whether a password is right.
+"""
 
 import asyncio
 import base64

@@ -1,4 +1,8 @@
-"""Plans the bootstrap of a new cluster, or finishes one that was interrupted. Pure."""
+"""Plans the bootstrap of a new cluster, or finishes one that was interrupted. Pure.
+
+It needs an answer from every host of the roster, because a killed run can have left a cluster
+there.
+"""
 
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.operations.plan import refusals

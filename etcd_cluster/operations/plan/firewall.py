@@ -1,4 +1,8 @@
-"""Updates the firewall on all hosts before a member needs a connection. Pure."""
+"""Updates the firewall on all hosts before a member needs a connection. Pure.
+
+The firewall, /etc/hosts and the endpoints depend on the list of members. They are no part of a file
+set, so that a change of members restarts no other member.
+"""
 
 from dataclasses import replace
 from urllib.parse import urlsplit

@@ -1,6 +1,10 @@
 """The users of an etcd with authentication, and whom they lock out. Pure.
 
 etcd takes the common name of a client certificate as the name of the user.
+
+The tools on the hosts are `root` as soon as the configuration has the key `authentication`. etcd
+cannot have authentication without this user, so new members and foreign snapshots need none for
+them.
 """
 
 from collections.abc import Iterable, Mapping

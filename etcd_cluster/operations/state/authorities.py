@@ -1,4 +1,9 @@
-"""Which certificate authorities sign and are trusted in each phase of their rotation. Pure."""
+"""Which certificate authorities sign and are trusted in each phase of their rotation. Pure.
+
+Certificates are signed before the rollout of the same run, so one run cannot trust and sign. In
+`sign` and `check`, members send a chain to the previous client authority, so that clients which
+trust only that one can connect until `done`.
+"""
 
 from dataclasses import dataclass
 from typing import Literal

@@ -2,6 +2,10 @@
 
 All texts of advice are rendered from it. A fix has ways, the best one first.
 Take the first way that is possible, and do all its actions in their order.
+
+A way that can lose acknowledged writes comes after all others. A way that edits the configuration
+ends with `pulumi up`, because commands read what that has recorded. If a program could do an
+action, it gets a type of its own, and is no `ByHand`.
 """
 
 from collections.abc import Iterable

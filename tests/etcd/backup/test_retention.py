@@ -104,7 +104,10 @@ def test_a_backup_that_somebody_deleted_is_not_reported_any_more(host: Host) -> 
 
 def test_thinning_keeps_the_newest_backup_of_each_hour_day_and_week(host: Host) -> None:
     backups = regular(45)
-    times = [datetime.now(UTC), *(datetime.fromisoformat(backup["time"]) for backup in backups)]
+    times = [
+        datetime.now(UTC),
+        *(datetime.fromisoformat(backup["tags"][0].removeprefix("time=")) for backup in backups),
+    ]
 
     def newest_of(count: int, period: str) -> set[int]:
         first = {}

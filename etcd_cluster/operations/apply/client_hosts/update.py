@@ -1,4 +1,8 @@
-"""Changes the files of a client on one host, and restores the previous ones if its check fails."""
+"""Changes the files of a client on one host, and restores the previous ones if its check fails.
+
+The host keeps the previous files in `pending/` until the check has passed, so the next run finds a
+change that was never checked. Clients need no lock: those of the members keep other runs away.
+"""
 
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass

@@ -1,4 +1,7 @@
-"""`init` without --add: checks everything, then writes the project and the stack."""
+"""`init` without --add: checks everything, then writes the project and the stack.
+
+It logs in with the client of every later run, so what works here works in `pulumi up`.
+"""
 
 import os
 from dataclasses import replace

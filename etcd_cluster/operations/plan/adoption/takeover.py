@@ -1,4 +1,9 @@
-"""Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total."""
+"""Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total.
+
+A takeover first records its stage on the host. The next run finishes a stage `begun` or `returning`
+before anything else. The token of an adopted cluster has `-adopted-`, so that the former stack does
+not accept the cluster by its ID. Former keys never leave their host.
+"""
 
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.plan.adoption.refusals import refuse_release, takeover_refusals

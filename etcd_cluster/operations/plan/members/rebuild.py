@@ -1,4 +1,8 @@
-"""Rebuilds healthy members, after all other steps. Any other rebuild is a join. Pure."""
+"""Rebuilds healthy members, after all other steps. Any other rebuild is a join. Pure.
+
+The trigger of a membership keeps the `rebuild` with which it was created. A member that gets its
+data with another number has that in /opt/etcd/rebuild.
+"""
 
 from etcd_cluster.operations.plan.members.join import REBUILT, rejoin_steps
 from etcd_cluster.operations.plan.refusals import refusal

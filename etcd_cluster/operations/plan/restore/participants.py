@@ -1,4 +1,7 @@
-"""Decides which members have a part in a restore, and refuses if others could return. Pure."""
+"""Decides which members have a part in a restore, and refuses if others could return. Pure.
+
+Two hosts with the previous data are a quorum of the previous cluster.
+"""
 
 from collections.abc import Collection, Iterable
 

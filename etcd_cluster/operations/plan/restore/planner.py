@@ -3,6 +3,11 @@
 A restore loses writes. So only the command `restore` plans one, after a person has agreed, and
 every other command refuses to change a cluster whose restore has begun. Until the first client port
 opens, a restore can be given up.
+
+The snapshot is restored beside the data of the running member. After the question, each host saves
+what it needs to go back, closes the client port and stops etcd. Then the data change places, and
+identity.json is written last, so that a member without its data does not start. Meanwhile only
+127.0.0.1 reaches the client port, because an API server can run on the same host.
 """
 
 from collections.abc import Collection

@@ -1,4 +1,8 @@
-"""The hosts of clients: what they must have, and what they have. Pure."""
+"""The hosts of clients: what they must have, and what they have. Pure.
+
+Whose client it is follows from the authorities that it trusts, because a new, empty cluster can
+have the addresses of a lost one. An unreachable host has what the last rollout has recorded.
+"""
 
 import hashlib
 from collections.abc import Iterable, Mapping

@@ -1,0 +1,82 @@
+"""docs/tutorial.md, word for word, from an installed wheel. The lab has no internet, so the folder has the releases."""
+
+import bz2
+import hashlib
+import re
+import shlex
+import tarfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.engine.conftest import PROJECT, VERSION, Machines, lab, made
+from tests.engine.project import Project, blocks
+
+pytestmark = pytest.mark.soak
+
+HOSTS = ("db1", "db2", "db3", "db4", "stage1")
+LOST_HOST, PASTE = 3, 5  # the numbers of the blocks before which the reader does something
+ENDS_WITH_4 = {(LOST_HOST, "status"), (6, "compare")}
+
+
+@pytest.fixture
+def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
+    with made("tutorial", len(HOSTS)) as those:
+        for name, machine in zip(HOSTS, those.machines, strict=True):
+            share = "mkdir -p /srv/shared/backups /mnt/backups && mount --bind /srv/shared/backups /mnt/backups"
+            those.run(machine["name"], f"hostname {name} && {share}")
+        yield those
+
+
+def prepare_home(home: Path, machines: Machines) -> None:
+    (home / ".ssh").mkdir()
+    (home / ".ssh/id_ed25519").write_text(machines.key)
+    (home / ".ssh/id_ed25519").chmod(0o600)
+    hosts = zip(HOSTS, machines.machines, strict=True)
+    config = "".join(f"Host {name}\n  HostName {machine['address']}\n" for name, machine in hosts)
+    (home / ".ssh/config").write_text(f"{config}Host *\n  IdentityFile {home}/.ssh/id_ed25519\n")
+    (home / ".ssh/known_hosts").write_text(
+        "".join(f"{one['address']} {one['host_key']}\n" for one in machines.machines)
+    )
+    for name in ("etcd", "state"):
+        (home / name).mkdir()
+    etcd, restic = (
+        home / "etcd" / name for name in (f"etcd-v{VERSION}-linux-amd64.tar.gz", "restic_0.18.0_linux_amd64.bz2")
+    )
+    with tarfile.open(etcd, "w:gz", compresslevel=1) as archive:
+        archive.add(PROJECT / ".cache/release" / VERSION, etcd.name.removesuffix(".tar.gz"))
+    restic.write_bytes(bz2.compress(Path(lab("restic", "13").strip()).read_bytes(), 1))
+    sums = [f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n" for file in (etcd, restic)]
+    (home / "etcd/SHA256SUMS").write_text("".join(sums))
+
+
+def comparable(line: str) -> str:
+    """Without what differs in each run: numbers, IDs, keys, which member leads, and the width of columns."""
+    line = re.sub(r"AAAA\S+|\b[0-9a-f]{8}\b| \(leader\)|─+", "", line)
+    return " ".join(re.sub(r"\d+ (s|min)\b|\d+", "0", line).split())
+
+
+def test_each_command_prints_what_the_page_shows(machines: Machines, tmp_path: Path) -> None:
+    installation = Project(tmp_path / "installation")
+    installation.folder.mkdir()
+    installation.install()
+    prepare_home(tmp_path, machines)
+    home = shlex.quote(str(tmp_path))
+    variables = f"HOME={home} PULUMI_BACKEND_URL=file://{home}/state?metadata=skip PULUMI_SKIP_CONFIRMATIONS=true"
+    printed, missing = "", []
+    for number, commands in enumerate(blocks(PROJECT / "docs/tutorial.md")):
+        if number == LOST_HOST:
+            lab("machines", "kill", "m3", "--set", machines.name)
+        if number == PASTE:
+            file = tmp_path / "etcd/Pulumi.production.yaml"
+            lines = printed[printed.index("    db4:\n") :]
+            file.write_text(file.read_text().replace("  etcd-cluster:members:\n", f"  etcd-cluster:members:\n{lines}"))
+        for command, expected in commands:
+            done = installation.run(f"export {variables} && cd {home}/etcd && {command}")
+            printed = done.text
+            print(f"$ {command}\n{printed}")  # noqa: T201  `pytest -s` gives the text for the page
+            assert done.code == (4 if (number, command.split()[1]) in ENDS_WITH_4 else 0), printed
+            shown = set(map(comparable, printed.splitlines()))
+            missing += [line for line in expected if comparable(line) not in {*shown, "...", ""}]
+    assert missing == []
