@@ -66,6 +66,7 @@ def assert_only_their_rights(stack: Stack, machines: Machines) -> None:
     assert found == wanted
 
 
+@pytest.mark.soak
 def test_no_client_gets_more_than_its_rights_after_a_creation_an_adoption_and_a_restore(
     machines: Machines, tmp_path: Path
 ) -> None:

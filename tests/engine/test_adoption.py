@@ -21,6 +21,23 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
         yield those
 
 
+def test_a_cluster_by_hand_is_adopted_with_what_init_writes(machines: Machines, tmp_path: Path) -> None:
+    former.set_up_by_hand(machines)
+    cluster_id, members = former.former_members(machines)
+    _, written = former.init(machines, tmp_path / "init", "m2")
+    stack = former.new_stack("adoption", machines, tmp_path)
+    stack.configure(written | {"adopt": cluster_id, "adopt_without": ["gateway"], "limits": {"quiet": "4s"}})
+    with former.writing_as_before(machines) as writer:
+        assert "verified snapshot" in stack.up()
+        client = writer.finish().everyone
+    assert client.failed + client.unknown <= MOST_FAILED
+    assert (stack.output("cluster_id"), listed(machines)) == (cluster_id, members)
+    assert former.on_all(machines, "ps -o user= -C etcd") == ["etcd\n"] * 4
+    stack.pulumi("preview", "--expect-no-changes")
+    stack.forget()
+
+
+@pytest.mark.soak
 def test_a_cluster_by_hand_is_adopted_from_init_to_its_own_certificates_and_the_next_release(
     machines: Machines, tmp_path: Path
 ) -> None:

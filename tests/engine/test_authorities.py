@@ -199,6 +199,7 @@ def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_pat
     print(old, new)  # noqa: T201  the effect on clients
 
 
+@pytest.mark.soak
 def test_stolen_keys_are_useless_for_clients_after_the_first_run_of_this_program(
     machines: Machines, stack: Stack, released: Path
 ) -> None:

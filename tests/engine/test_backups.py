@@ -125,6 +125,7 @@ def remove_the_backups_from_the_hosts_but_not_from_the_store(stack: Stack, machi
     assert len(listed(machines, "m2")) == 1
 
 
+@pytest.mark.soak
 def test_no_change_of_the_configuration_loses_a_backup(stack: Stack, machines: Machines) -> None:
     refuse_a_wrong_login_and_keep_the_previous_one(stack, machines)
     change_the_schedule_while_the_store_is_away(stack, machines)

@@ -157,6 +157,7 @@ def destroy_with_an_unreachable_host_and_follow_the_advice(cluster: Stack, machi
     machines.run("m2", "! systemctl is-active etcd && ls /opt/etcd/data/member/wal/*.wal")
 
 
+@pytest.mark.soak
 def test_hosts_are_uninstalled_or_the_output_reports_what_remains(cluster: Stack, machines: Machines) -> None:
     remove_a_member_after_a_run_with_a_wrong_key(cluster, machines)
     destroy_with_an_unreachable_host_and_follow_the_advice(cluster, machines)

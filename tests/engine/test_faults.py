@@ -78,6 +78,7 @@ def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(c
     assert not set(cluster.starts().values()) & set(before.values())
 
 
+@pytest.mark.soak
 def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     bad = cluster.with_changed_copy(wanted, "release", "3.6.18-torn", "truncate -s 1M etcd", restarts=True)
     for name in cluster.names:  # as after a run that was killed before it recorded the file set

@@ -77,6 +77,7 @@ def ids(machines: Machines) -> dict[str, int]:
     return {one["name"]: one["ID"] for one in listed(machines)}
 
 
+@pytest.mark.soak
 def test_a_bootstrap_continues_after_each_kill(stack: Stack, machines: Machines) -> None:
     for resource in ("-m1-preflight creating", "-install creating"):
         kill_up_at(stack, resource)

@@ -155,6 +155,14 @@ def finish_a_killed_downgrade_with_the_same_member_ids(machines: Machines, clust
     assert sorted(one["header"]["member_id"] for one in statuses(machines)) == sorted(before)
 
 
+def test_an_upgrade_pauses_after_one_member_and_goes_on(machines: Machines, tmp_path: Path) -> None:
+    with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
+        pause_an_upgrade_after_the_first_member(machines, cluster)
+        upgrade_to_3_6_after_a_snapshot(machines, cluster)
+        refuse_to_undo_the_finished_upgrade(cluster)
+
+
+@pytest.mark.soak
 def test_a_cluster_is_upgraded_twice_and_downgraded(machines: Machines, tmp_path: Path) -> None:
     with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
         refuse_to_skip_a_minor_version(machines, cluster)

@@ -128,6 +128,7 @@ def company_logins(user: Operator, machines: Machines) -> None:
     (ssh / "known_hosts").write_text(f"{known}inner.inside {m4['host_key']}\n@cert-authority db-* {authority}")
 
 
+@pytest.mark.soak
 def test_each_login_works_from_init_to_destroy_with_a_changed_password(user: Operator, machines: Machines) -> None:
     company_logins(user, machines)
     user.succeed(f"{INIT} --sudo-password-file <(echo 0123) db-m1 db-m2 db-m3")

@@ -4,6 +4,8 @@ import re
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import named, set_members, voters
 from tests.engine.stack import PROJECT, Stack
@@ -30,6 +32,7 @@ def refusal(stack: Stack) -> str:
     return stack.failed_up().partition("Diagnostics:")[2]
 
 
+@pytest.mark.soak
 def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup_and_its_snapshot(
     machines: Machines, tmp_path: Path
 ) -> None:

@@ -87,6 +87,7 @@ def renew_and_free_space_while_a_host_is_off(stack: Stack, machines: Machines) -
     assert voters(machines) == list(NAMES)
 
 
+@pytest.mark.soak
 def test_a_cluster_outlives_a_failed_first_run_a_wrong_host_key_and_a_host_that_is_off(
     three: Stack, machines: Machines
 ) -> None:
