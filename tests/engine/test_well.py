@@ -152,6 +152,24 @@ def test_a_slow_disk_is_named_and_the_plan_is_not_to_wait(cluster: Stack, machin
     assert "plan: wait" not in printed
 
 
+def test_a_copy_of_the_stack_does_not_advise_deleting_the_files_of_our_client(
+    cluster: Stack, machines: Machines, tmp_path: Path
+) -> None:
+    members = machines.config("test")["members"]
+    client = {"hosts": {"web": {key: members["m1"][key] for key in ("address", "host_key")}}, "directory": "/srv/app"}
+    cluster.configure({"clients": {"app": client}})
+    cluster.up()
+    before = machines.run("m1", "cat /srv/app/*.crt")
+    staging = Stack("well-staging", tmp_path, machines.config("test", clients={"app": client}))
+    staging.configure({"members": {"m4": members["m4"]}})
+    staging.secret("ssh.private_key", machines.key)
+    assert "app on web" in staging.run("up", "--yes", "--skip-preview").text
+    assert "/srv/app" not in staging.pulumi("destroy", "--yes", "--skip-preview")
+    assert machines.run("m1", "cat /srv/app/*.crt") == before
+    staging.forget()
+    lab("machines", "wipe", "m4", "--set", machines.name)
+
+
 def replace_a_lost_host_by_a_copy(cluster: Stack, machines: Machines) -> None:
     lab("machines", "kill", "m3", "--set", machines.name)
     shared = PROJECT / ".lab/machines" / machines.name / "shared"

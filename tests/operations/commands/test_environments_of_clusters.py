@@ -49,6 +49,17 @@ def test_a_cluster_is_compared_with_that_of_its_name(stacks: dict[str, Any]) -> 
     assert releases("staging") == ["3.6.2", "3.6.8"]
 
 
+def test_authentication_is_compared_if_both_stacks_have_recorded_it(stacks: dict[str, Any]) -> None:
+    def compared(features: dict[str, str] | None) -> tuple[int, object]:
+        for name, own in {"production": {"authentication": "true"}, "staging": features}.items():
+            stacks[name] = stack(component(wanted("events"), healthy_since=history("3.6.2"), features=own))
+        answer = answer_of("compare", "--stack", "production", "--with", "staging", "--json")
+        return answer.code, json.loads(answer.text)
+
+    assert compared({"authentication": "false"}) == (4, {"authentication": {"production": "true", "staging": "false"}})
+    assert compared({"authentication": "true"}) == compared(None) == (0, {})
+
+
 def test_else_it_is_compared_with_the_only_one(stacks: dict[str, Any]) -> None:
     stacks["staging"] = stack(released(wanted("other", by_name=False)), healthy_since=history("3.6.9"))
     assert releases("staging") == ["3.6.2", "3.6.9"]

@@ -1,6 +1,7 @@
 """Releases and their checksums come from a server, or from local files."""
 
 import hashlib
+import json
 import socket
 import threading
 from collections.abc import Iterator
@@ -56,6 +57,14 @@ def test_the_checksum_is_that_of_the_file_for_the_hosts(server: str, typed: str 
 def test_a_release_in_the_folder_is_not_downloaded(typed: str | None) -> None:
     publish(Path.cwd(), ARCHIVE, ARM, "etcd-v3.6.9-linux-amd64.tar.gz")
     assert find_etcd(typed, "amd64") == {"version": "3.6.18", "archive": ARCHIVE, "sha256": sha256(ARCHIVE)}
+
+
+def test_a_second_stack_gets_the_release_and_the_checksum_of_the_first() -> None:
+    (publish(Path("releases"), ARCHIVE) / "SHA256SUMS").unlink()
+    release = {"version": "3.6.18", "archive": f"releases/{ARCHIVE}", "sha256": sha256(ARCHIVE)}
+    Path("Pulumi.broken.yaml").write_text("config: {etcd-cluster:release: text}")
+    Path("Pulumi.production.yaml").write_text(json.dumps({"config": {"etcd-cluster:release": release}}))
+    assert find_etcd(None, "amd64") == release
 
 
 def test_restic_is_found_in_the_same_way(tmp_path: Path) -> None:

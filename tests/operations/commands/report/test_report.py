@@ -13,6 +13,7 @@ from etcd_cluster.operations.commands.report.command import report_text
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import READ, Accounts, ObservedAccounts, Permission
 from etcd_cluster.operations.state.desired import DesiredUser
+from tests.operations.commands.calls import answer_on
 from tests.operations.drawn import confirmed
 from tests.operations.world import World, world
 
@@ -84,6 +85,9 @@ def test_a_report_has_versions_configuration_status_and_journals(
     assert "Pulumi v3" in text
     assert "etcd[1]: started" in text
     assert not [word for word in ("192.0.2", "m1", "production", "hello") if word in text]
+    parts = json.loads(asyncio.run(answer_on(place, place.wanted, "report", "--json")).text)
+    assert [*parts][:3] == ["Versions", "Configuration", "Status"]
+    assert "Pulumi v3" in parts["Versions"]
 
 
 @pytest.fixture
