@@ -5,6 +5,7 @@ import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
+from typing import Self
 
 import pulumi
 
@@ -32,6 +33,7 @@ from etcd_cluster.operations.review.review import Review
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
+from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
@@ -52,6 +54,11 @@ class ProbeResult:
     desired: Desired  # without `known_cluster`, which `print_preview` adds
     recreated: frozenset[str]  # members whose machines this run creates
     observation: Observation
+
+    def with_departed(self, recorded: RecordedCluster) -> Self:
+        """With the members that only the stack still has. One of them can have the only data."""
+        departed = export.departed_members(self.desired, recorded)
+        return replace(self, desired=copy_with(self.desired, departed=departed))
 
     def joining(self, leaves_first: Mapping[str, bool]) -> list[str]:
         """Of the members whose memberships are created, those that the plan alone does not show."""

@@ -91,7 +91,7 @@ FLOORS = [
 ]
 # What the SDK does not document. tests/toolchain/test_assumptions.py runs each use of it.
 INSIDE_OF_SDK = re.compile(r"from pulumi\.[\w.]+ import|noqa: SLF001|Output\.__module__|sys\.tracebacklimit")
-MAY_USE_INSIDE = ("components/engine/", ENGINE, "config/load.py", "components/plugin/server.py")
+MAY_USE_INSIDE = ("components/engine/", ENGINE, "config/load.py", "components/plugin/server.py", "toolchain/language/")
 
 
 def tracked(suffix: str) -> list[Path]:

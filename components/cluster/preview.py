@@ -22,6 +22,7 @@ from etcd_cluster.operations.plan.preview.plan_lines import with_first_files
 from etcd_cluster.operations.review.cautions import find_cautions
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.review import Review
+from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.recorded import ROLLOUT, RecordedMember, RolloutOutput
 from etcd_cluster.operations.state.desired import Desired
 
@@ -50,6 +51,7 @@ class ClusterCheck:
     ) -> None:
         self._desired = desired
         self._recorded = recorded
+        self._resources = memory.resources
         self._delivered = memory.rollout.client_hosts
         self._cluster_id = memory.cluster_id
         self._has_left_out = bool(memory.rollout.left_out)
@@ -93,6 +95,7 @@ class ClusterCheck:
         if self._probe and (result := await self.result()):
             from etcd_cluster.components.probe import print_preview  # noqa: PLC0415
 
+            result = result.with_departed(find_cluster(self._resources, self._desired.cluster))
             print_preview(result, cluster_id, result.joining(leaves_first), installing, changes)
             return
         name = self._desired.cluster

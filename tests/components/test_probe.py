@@ -90,7 +90,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
         check.finish_run(RolloutOutput())
         return capsys.readouterr().err
 
-    warning = "the backups of c need attention:\nm2: the last backup failed"
+    warning = "the backups of c need attention:\n  m2: the last backup failed"
     assert asyncio.run(up(rolled_out=False)).count(warning) == 1
     assert warning not in asyncio.run(up(rolled_out=True)), "a rollout prints the warnings itself"
 

@@ -26,16 +26,13 @@ PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
 LONGEST = {
     f"test_{name}"
     for name in (
-        "adoption",
         "backups",
-        "everyday",
-        "killed",
+        "client_hosts",
         "kubernetes_page",
-        "ladder",
         "members",
         "released",
         "repairs",
-        "restore",
+        "well",
     )
 }
 

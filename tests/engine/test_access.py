@@ -29,6 +29,7 @@ def test_authentication_is_turned_on_changed_and_turned_off_while_clients_write(
     access.turn_on_change_and_turn_off(stack, machines)
 
 
+@pytest.mark.soak
 def test_a_member_joins_and_a_restore_brings_the_users_of_the_configuration(stack: Stack, machines: Machines) -> None:
     stack.configure({"authentication": True})
     stack.up()

@@ -29,11 +29,13 @@ def up(the_lab: None) -> Iterator[str]:  # noqa: ARG001
     assert json.loads((PROJECT / ".lab/machines/machines.json").read_text()) == []
 
 
+@pytest.mark.soak
 def test_five_machines_become_five_healthy_members(up: str) -> None:  # noqa: ARG001
     shown = call("./lab/run", "sh", "-c", "$(pulumi stack output etcdctl) endpoint health --cluster -w json")
     assert [endpoint["health"] for endpoint in json.loads(shown)] == [True] * 5
 
 
+@pytest.mark.soak
 def test_a_second_up_changes_neither_the_cluster_nor_the_tracked_file(up: str) -> None:  # noqa: ARG001
     assert "unchanged" in call("./lab/stack", "up")
     written = yaml.safe_load((PROJECT / "Pulumi.hosts.yaml").read_text())

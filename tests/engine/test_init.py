@@ -200,6 +200,7 @@ def back_up_and_restore(user: User, machines: Machines) -> None:
     assert on_client(machines, "get key --print-value-only") == "saved\n"
 
 
+@pytest.mark.soak
 def test_three_systems_serve_a_client_by_name_from_init_to_destroy(user: User, machines: Machines, mirror: str) -> None:
     create_from_aliases_behind_a_jump_host(user, machines, mirror)
     add_a_client_and_change_a_setting(user, machines)

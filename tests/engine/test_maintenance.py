@@ -87,6 +87,7 @@ def start_all_timers_together(cluster, machines):
     assert "kvs" not in etcdctl(machines, "m1", "get --prefix /etcd-cluster/")
 
 
+@pytest.mark.soak
 def test_timers_wait_for_their_turn_and_defragment_one_member_at_a_time_and_the_leader_last(cluster, machines):
     wait_for_backups_runs_and_other_members(cluster, machines)
     start_all_timers_together(cluster, machines)

@@ -136,6 +136,7 @@ def refuse_to_bootstrap_a_lost_cluster_again(cluster: Stack, machines: Machines)
     assert cluster.output("cluster_id") in failed.text
 
 
+@pytest.mark.soak
 def test_a_cluster_without_quorum_or_without_data_is_not_changed(cluster: Stack, machines: Machines) -> None:
     refuse_a_change_without_quorum(cluster, machines)
     refuse_to_bootstrap_a_lost_cluster_again(cluster, machines)

@@ -112,6 +112,7 @@ def kill_restore(stack: Stack, machines: Machines, reached: str, *arguments: str
         on_all(machines, LET_GO)
 
 
+@pytest.mark.soak
 def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(stack: Stack, machines: Machines) -> None:
     on_all(machines, REFUSES)
     stack.configure({"settings": {"heartbeat_interval": "150ms"}})

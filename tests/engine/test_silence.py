@@ -42,6 +42,7 @@ def blocked(machines, name, source, rule="drop"):
         machines.run(name, "nft delete table inet other")
 
 
+@pytest.mark.soak
 def test_a_broken_link_between_followers_is_shown_and_stops_a_rollout_until_it_is_repaired(cluster, machines):
     first, second, third = leader_first(machines)
     before = processes(machines, *NAMES)

@@ -1,6 +1,7 @@
 """The output of `status`, `plan` and `logs`."""
 
 import json
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -79,11 +80,10 @@ def test_status_names_every_file_that_was_changed_on_a_host(cluster: Stack, mach
     done = cluster.attempt_operation("status")
     machines.run("m3", "tar -xPf /root/before.tar; rm /etc/systemd/system/etcd.service.d/mine.conf")
     assert done.returncode == 4
-    named = [
-        line.partition("m3: this file was changed on the host: ")[2]
-        for line in done.stdout.splitlines()
-        if "changed on" in line
-    ]
+    printed = " ".join(done.stdout.split())
+    named = re.findall(
+        r"/[^ ,]*[^ ,.]", re.search(r"m3: these files were changed on the host:((?: /\S+)+)", printed)[1]
+    )
     assert sorted(named) == sorted([*changed, "/etc/systemd/system/etcd.service.d/mine.conf"])
     cluster.operation("status")
 
@@ -99,6 +99,7 @@ def test_compact_removes_previous_values_and_can_run_twice(cluster: Stack, machi
     cluster.operation("status")
 
 
+@pytest.mark.soak
 def test_clients_that_members_reject_are_named_by_status_and_before_a_change(
     cluster: Stack, machines: Machines
 ) -> None:

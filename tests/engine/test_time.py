@@ -30,6 +30,7 @@ def sources(machines: Machines) -> list[str]:
     return [machines.run(one["name"], "chronyc -n sources") for one in machines.machines]
 
 
+@pytest.mark.soak
 def test_up_installs_chrony_and_adds_and_removes_its_time_servers(machines: Machines, stack: Stack) -> None:
     stack.configure({"allow": ["even_size"], "time": {"servers": ["192.0.2.1", "192.0.2.2"]}})
     failed = stack.run("up", "--yes", "--skip-preview")

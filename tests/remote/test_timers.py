@@ -27,7 +27,7 @@ def install(host, program="#!/bin/sh\n"):
 
 
 def test_a_program_is_installed_once_replaced_if_it_changes_and_removed_if_it_is_turned_off(host):
-    assert install(host).stdout == "enable --now --quiet --no-reload etcd-defrag.timer\n"
+    assert install(host).stdout == "enable --quiet --no-reload etcd-defrag.timer\nstart --quiet etcd-defrag.timer\n"
     assert install(host).stdout == ""
     assert "daemon-reload" in install(host, "#!/bin/bash\n").stdout
     assert (host / "opt/defrag/run").read_text() == "#!/bin/bash\n"

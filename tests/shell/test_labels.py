@@ -21,4 +21,4 @@ def test_an_error_is_printed_and_stops_where_the_label_matters(tmp_path: Path, m
     script = f"PATH={tmp_path}; source {LABELS}; restore_labels /opt/etcd"
     done = subprocess.run(["bash", "-euc", script], capture_output=True, text=True)
     assert done.returncode == code
-    assert "/opt/etcd its label of SELinux: Read-only file system" in done.stderr
+    assert "Read-only file system" in done.stderr

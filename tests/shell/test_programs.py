@@ -24,7 +24,7 @@ TOKEN = re.compile(r"\\.|\$\(|.", re.DOTALL)
 NO_COMMANDS = re.compile(r"\[\[ .*? \]\]|=\([^()]*\)|^ *[^()\n]+\)$|\$\{[^{}]*\}", re.MULTILINE)
 KEYWORD = r"if|elif|while|until|then|else|do|!|\w+=[^\s(]*"
 WRAPPER = r"(?:exec|env|nice|xargs|unshare)(?: [-\d]\S*)*|timeout(?: -\S+(?: \d+)?)*(?: \d+| Q)?"
-COMMAND = re.compile(rf"(?:^|[|&;({{]| -exec) *((?:(?:{KEYWORD}|{WRAPPER}) +)*[a-z][\w.-]*)(?=[ ;)]|$)", re.MULTILINE)
+COMMAND = re.compile(rf"(?:^|[|&;({{]| -exec ) *((?:(?:{KEYWORD}|{WRAPPER}) +)*[a-z][\w.-]*)(?=[ ;)]|$)", re.MULTILINE)
 
 
 def bash(text: str) -> str:

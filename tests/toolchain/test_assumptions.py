@@ -21,12 +21,11 @@ PROGRAM = """
     from etcd_cluster.components.engine.tracebacks import short_stack_traces
     from etcd_cluster.config.load import _read_stack_config
 
-    with short_stack_traces():
-        options = pulumi.ResourceOptions(protect=True)
-        parent = pulumi.ComponentResource("a:b:Parent", "parent", opts=options)  # this line is recorded
+    parent = pulumi.ComponentResource("a:b:Parent", "parent", opts=pulumi.ResourceOptions(protect=True))
     child = pulumi.ComponentResource("a:b:Child", "child", opts=pulumi.ResourceOptions(parent=parent))
     free = pulumi.Stash("free", input=pulumi.Output.secret("hidden"))
-    local.Command("reports", create=f"{sys.executable} command.py", logging=local.Logging.NONE)
+    with short_stack_traces():
+        local.Command("reports", create=f"{sys.executable} command.py", logging="none")  # this line is recorded
 
     try:
         stack_state.last_outputs("other")
@@ -97,7 +96,7 @@ def test_the_whole_configuration_can_be_listed_with_its_secrets(runs: Runs) -> N
 
 
 def test_a_short_stack_trace_still_has_the_line_that_creates_the_resource(runs: Runs) -> None:
-    positions = [frame.get("sourcePosition", "") for frame in runs.resources["parent"]["stackTrace"]]
+    positions = [frame.get("sourcePosition", "") for frame in runs.resources["reports"]["stackTrace"]]
     line = next(number for number, text in enumerate(PROGRAM.splitlines(), 1) if "this line is recorded" in text)
     assert [position for position in positions if re.search(rf"__main__\.py#{line}\b", position)]
 

@@ -199,6 +199,7 @@ def refresh_without_a_change() -> None:
     pulumi("preview", "--refresh", "--expect-no-changes")
 
 
+@pytest.mark.soak
 def test_the_cluster_keeps_its_data_while_a_vm_is_replaced() -> None:
     replace_a_deleted_vm_and_protect_the_data()
     refuse_to_destroy_protected_data()

@@ -136,4 +136,5 @@ COMMAND = Subcommand(
     options=EtcdctlOptions,
     action=run_etcdctl,
     stack_option=None,
+    passes_arguments_on=True,
 )

@@ -38,7 +38,7 @@ PACKAGES = (
     Package("sed", "sed", "sed"),
     Package("bsdutils", "util-linux", "renice"),
     Package("util-linux", "util-linux", "blkid fallocate findmnt flock ionice mountpoint"),
-    Package("util-linux", "util-linux", "unshare wipefs"),
+    Package("util-linux", "util-linux", "nsenter unshare wipefs"),
 )
 PROGRAMS = {program: package for package in PACKAGES for program in package.programs.split()}
 FOR_DOWNLOADS = {"bzip2", "curl", "dpkg-deb"}

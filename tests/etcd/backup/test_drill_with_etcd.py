@@ -16,7 +16,9 @@ from tests.operations.ssh.real_member import Running, running
 pytestmark = pytest.mark.engine
 
 
-@pytest.fixture(params=RELEASES)
+@pytest.fixture(
+    params=[one if one.startswith("3.6.") else pytest.param(one, marks=pytest.mark.soak) for one in RELEASES]
+)
 def member(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Running]:
     """A member after two writes, at revision 3."""
     with running(request.param, tmp_path / "member") as member:

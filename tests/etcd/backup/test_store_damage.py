@@ -11,7 +11,8 @@ import pytest
 from tests.etcd.real_store import RESTICS, RealStore, data, flip_a_bit_at
 
 pytestmark = pytest.mark.engine
-with_both_versions = pytest.mark.parametrize("version", RESTICS)
+OLDEST, NEWEST = RESTICS
+with_both_versions = pytest.mark.parametrize("version", [pytest.param(OLDEST, marks=pytest.mark.soak), NEWEST])
 
 PAGES = data(1, 3)
 OTHER = data(2, 1)
@@ -84,6 +85,7 @@ def test_a_repair_keeps_the_whole_data_of_a_changed_file(host: RealStore) -> Non
 
 
 @pytest.mark.parametrize(("version", "place"), [("0.14", 1), ("0.18", 0)], ids=["directories", "data"])
+@pytest.mark.soak
 def test_a_backup_that_lacks_data_is_named_with_a_way_out_but_not_deleted(host: RealStore, place: int) -> None:
     previous = host.back_up(PAGES)
     host.files("data")[place].unlink()
@@ -167,6 +169,7 @@ def test_a_full_store_gets_free_with_a_smaller_keep(small: RealStore) -> None:
     assert (small.ids(), small.reason()) == ([new, previous[4], previous[3]], "")
 
 
+@pytest.mark.soak
 def test_a_full_store_keeps_the_last_backup_that_can_be_read(small: RealStore) -> None:
     whole = [small.back_up(data(seed, 1)) for seed in range(2)][-1]
     before = small.files("data")

@@ -126,7 +126,8 @@ class Up:
 
     def preview(self) -> None:
         self._check_departures()
-        seen = self.look()
+        cluster = find_cluster(exported_resources(self.stack.exported()), "c")
+        seen = self.look().with_departed(cluster)
         recorded = {name for name, resources in self.stack.members.items() if resources.membership}
         created = [
             one.name for one in self.configuration.members if one.name not in recorded or self._leaves_first(one)
@@ -138,7 +139,7 @@ class Up:
                 probe.print_preview(seen, self.stack.cluster_id, joining, installing)
         except pulumi.RunError:
             raise previews[-1] from None
-        if newest_desired(find_cluster(exported_resources(self.stack.exported()), "c")) is None:
+        if newest_desired(cluster) is None:
             self.warning = self._advice(seen.observation)
 
     def _advice(self, seen: Observation) -> Fix:

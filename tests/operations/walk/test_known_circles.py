@@ -32,7 +32,6 @@ def reinstall(world: World, name: str) -> None:
     world.configuration = world.configuration.with_member(Declared(name, key=key))
 
 
-@circle("a member can join before all first members are recorded")
 def test_the_advice_leads_out_when_the_only_recorded_member_breaks_during_a_join() -> None:
     world = killed_when(lambda later: later.machines["m1"].identity, new_stack())
     add_m4(world)

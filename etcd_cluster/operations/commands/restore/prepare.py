@@ -86,7 +86,7 @@ async def prepare_restore(
         source.close()
         return await confirm_earlier_restore(options, desired, seen, hosts)
     try:
-        await deliver_snapshot(source, desired.names, hosts)
+        await deliver_snapshot(source, desired.names, hosts, RESTORED)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
         restored = await choose_file_sets(options, desired, seen, contents.minor, hosts)
         accounts = None if _starts_without_authentication(options, desired) else contents.accounts

@@ -18,7 +18,7 @@ from etcd_cluster.operations.commands.restore.snapshot_file import (
     another_source,
     open_snapshot,
 )
-from etcd_cluster.operations.commands.shared.transfer import RESTORED, send_snapshot, snapshot_parts
+from etcd_cluster.operations.commands.shared.transfer import send_snapshot, snapshot_parts
 from etcd_cluster.operations.errors import (
     InvalidInputError,
     OperationError,
@@ -91,7 +91,7 @@ async def choose_source(
 
 
 async def deliver_snapshot(
-    source: SnapshotSource, names: Iterable[str], hosts: Hosts, path: str = RESTORED
+    source: SnapshotSource, names: Iterable[str], hosts: Hosts, path: str
 ) -> None:
     """Puts the snapshot on all these hosts. After the first error, the other hosts stop too."""
     print_progress(f"copying to the hosts: {source.words}")

@@ -45,7 +45,8 @@ def parse_arguments(arguments: Sequence[str]) -> tuple[Subcommand[Any], CommandO
     name = ProgramParser().parse_args(arguments[:1]).command
     command = load_command(name)
     parser = command_parser(command)
-    values = vars(parser.parse_intermixed_args(arguments[1:]))
+    parse = parser.parse_args if command.passes_arguments_on else parser.parse_intermixed_args
+    values = vars(parse(arguments[1:]))
     if values.get("stack") == "" and is_terminal():
         # For example, a variable is not set. The selected stack may be the wrong one.
         parser.error("the name of the stack is empty")

@@ -96,4 +96,5 @@ class Subcommand(Generic[Options]):
     action: Callable[[Options, str], Answer]
     stack_option: StackOption | None = StackOption()  # noqa: RUF009  a tuple
     changes_cluster: bool = False  # so it prints the stack that it takes by default
+    passes_arguments_on: bool = False  # to another program, so its own options come first
     detaches: bool = False  # so it finishes its step if it is killed

@@ -55,9 +55,7 @@ def _save_script(host: ObservedHost, desired: Desired) -> Script:
     return Script("snapshot", values)
 
 
-async def send_snapshot(
-    file: IO[bytes], sha256: str, name: str, hosts: Hosts, path: str = RESTORED
-) -> None:
+async def send_snapshot(file: IO[bytes], sha256: str, name: str, hosts: Hosts, path: str) -> None:
     """Copies this file to the host of the member, unless it is there.
 
     Other hosts can get it at the same time.

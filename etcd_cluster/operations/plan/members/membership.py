@@ -47,7 +47,10 @@ def plan_joins(
 
 def _join_order(seen: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
     """Members that were added before come first, also if they are not among `names`."""
-    added = [name for name in sorted(seen.reached) if listed_entry(seen, desired, name)]
+    entries = {name: listed_entry(seen, desired, name) for name in seen.reached}
+    # etcd allows one learner at a time.
+    ranked = sorted((not entry.learner, name) for name, entry in entries.items() if entry)
+    added = [name for _, name in ranked]
     # Pulumi may still be installing on the host of another member.
     # That member joins with its own command.
     ready = [name for name in added if name in names or not seen[name].missing]

@@ -100,7 +100,7 @@ def checked(place: Trusting) -> dict[str, Any]:
     place.wanted = copy_with(place.wanted, renewal=Rotation(generation=2, phase="check", quiet=60))
 
     async def rollout() -> str:
-        return await with_previous_clients(await converge(place.wanted, place), place.wanted, place)
+        return (await with_previous_clients(await converge(place.wanted, place), place.wanted, place)).as_json()
 
     result: dict[str, Any] = json.loads(asyncio.run(rollout()))
     return result

@@ -37,8 +37,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
     """A cluster with a backup. Its hosts restore every snapshot. `follow` fails if a restore begins."""
     programs("list", f"echo '{json.dumps([NEW | {'sha256': 'aa'}])}'")
     programs("fetch", FETCH)
-    monkeypatch.setattr("etcd_cluster.operations.commands.shared.transfer.RESTORED", str(tmp_path / FILE))
-    monkeypatch.setattr("etcd_cluster.operations.commands.restore.sources.RESTORED", str(tmp_path / FILE))
+    monkeypatch.setattr(prepare, "RESTORED", str(tmp_path / FILE))
     known = {"backups": HostBackups(every=1), "clock": 43200}
     hosts = tuple(copy_with(one, **known) for one in confirmed()[0].hosts[:1])
     origin = Origin(former=(), sha256="aa")
@@ -97,9 +96,9 @@ def answered(*argv: str, typed: str | None = None, **changes: object) -> None:
 
 
 def test_another_name_changes_nothing_and_leaves_no_file(tmp_path: Path, capsys) -> None:
-    with pytest.raises(StoppedError, match=r"^'d' is not c, so nothing was changed$"):
+    with pytest.raises(StoppedError, match=r"^'d' is not s, so nothing was changed$"):
         answered(typed="d\n")
-    assert "Type the name of the cluster (c)" in capsys.readouterr().err
+    assert "Type the name of the stack (s)" in capsys.readouterr().err
     assert not (tmp_path / FILE).exists()
 
 
@@ -204,6 +203,8 @@ def test_the_question_names_what_is_lost(known: dict[str, int], lost: str) -> No
     )
     proposal = Proposal(
         cluster="c",
+        stack="prod",
+        addresses={"m1": "192.0.2.1", "m2": "192.0.2.2", "m3": "192.0.2.3"},
         snapshot=snapshot,
         revision=50,
         member_revisions=known,
@@ -212,7 +213,7 @@ def test_the_question_names_what_is_lost(known: dict[str, int], lost: str) -> No
         clients=(),
     )
     assert f"\nWhat is lost: all changes after revision 50. {lost}" in str(proposal)
-    assert [expected for _, expected in proposal.questions] == [("m3",), ("c",)]
+    assert [one.expected for one in proposal.questions] == [("m3",), ("prod",)]
 
 
 CLIENTS = dict.fromkeys(("admin", "monitor"), datetime(2030, 1, 1, tzinfo=UTC))

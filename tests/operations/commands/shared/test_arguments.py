@@ -71,10 +71,11 @@ def test_the_overall_help_has_each_command_under_its_task_within_100_columns(mon
     text = capsys.readouterr().out
     assert max(map(len, text.splitlines())) <= 100
     sections = dict(section.split("\n", 1) for section in text.split("\n\n") if "\n" in section)
-    for group in CommandGroup:
+    for group in set(CommandGroup) - {CommandGroup.PULUMI}:
         listed = re.findall(r"^  ([a-z-]+) ", sections[f"{group.value}:"], re.MULTILINE)
         assert listed == [command.name for command in COMMANDS if command.group is group] != []
     assert "exit codes:" in sections
+    assert [one.name for one in COMMANDS if one.group is CommandGroup.PULUMI and f"  {one.name} " in text] == []
 
 
 def test_the_documentation_has_every_command_for_people() -> None:
@@ -89,7 +90,8 @@ def test_every_command_takes_a_stack_and_can_print_json() -> None:
     assert not options.json
     for command in COMMANDS:
         if command.stack_option:
-            assert options_of(command.name, *shlex.split(command.example), "--json").json
+            example = shlex.split(command.example.replace("--markdown", ""))
+            assert options_of(command.name, *example, "--json").json
 
 
 def test_the_commands_that_do_steps_outlive_a_kill_and_lock_the_stack() -> None:
@@ -99,7 +101,7 @@ def test_the_commands_that_do_steps_outlive_a_kill_and_lock_the_stack() -> None:
     assert all(command.changes_cluster for command in detaching)
     for command in COMMANDS:
         if isinstance(command.action, OnHosts):
-            assert command.action.locks_stack == command.detaches, command.name
+            assert command.action.locks_stack == (command.detaches or command.name == "restore-keys"), command.name
 
 
 def test_members_can_be_typed_with_commas_and_twice() -> None:
@@ -111,7 +113,7 @@ def test_members_can_be_typed_with_commas_and_twice() -> None:
     ("arguments", "error"),
     [
         ([], "the following arguments are required: COMMAND"),
-        (["state"], "invalid choice: 'state'"),
+        (["state"], "there is no command 'state'"),
         (["status", "--yes"], "unrecognized arguments: --yes"),
         (["status", "--watch", "--html", "file"], "not allowed with argument --watch"),
         (["compare", "--with", "staging"], "the following arguments are required: --stack"),

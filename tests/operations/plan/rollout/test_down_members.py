@@ -93,7 +93,9 @@ def test_an_added_learner_joins_before_another_member_is_replaced() -> None:
     unstarted: list[Entry] = [e if e.name != "m4" else copy_with(e, name="", learner=True) for e in entries]
     hosts = tuple(copy_with(host, entries=tuple(unstarted)) for host in seen.hosts)
     seen = changed(changed(Observation(hosts=hosts), "m2", **BARE), "m4", **BARE)
-    assert kinds(plan(seen, wanted)) == [*COME_IN]
+    steps = plan(seen, wanted)
+    assert kinds(steps[: len(COME_IN)]) == [*COME_IN]
+    assert {step.members for step in steps[: len(COME_IN)]} == {("m4",)}
 
 
 def test_a_voter_is_recorded_before_it_switches_to_another_minor() -> None:

@@ -79,10 +79,10 @@ def test_a_change_pauses_until_pause_after_is_removed() -> None:
         return [machine.running for machine in place.machines.values()].count(file_set(release="3.6.16").id)
 
     for _ in range(2):
-        assert '"waiting": ["m1", "m3"]' in asyncio.run(converge(paused, place))
+        assert [*asyncio.run(converge(paused, place)).waiting] == ["m1", "m3"]
         assert running() == 1
     asyncio.run(converge(copy_with(desired(3, file_set(release="3.6.14")), pause_after=1), place))
     assert running() == 0, "a return to the previous file set does not pause"
     asyncio.run(converge(paused, place))
-    assert '"waiting": []' in asyncio.run(converge(copy_with(paused, pause_after=0), place))
+    assert not asyncio.run(converge(copy_with(paused, pause_after=0), place)).waiting
     assert running() == 3

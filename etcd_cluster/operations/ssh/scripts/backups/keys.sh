@@ -50,7 +50,7 @@ start_sandbox() { # AUTH_SWITCH
   size=$(stat -c %s "$FILE")
   needed=$(doubled_beside_data $((2 * size + (256 << 20))) /var/tmp)
   has_space "$needed" /var/tmp ||
-    fault 66 no_space_for_snapshot needed="$needed" path=/var/tmp free="$FREE"
+    fault 66 no_space_for_snapshot needed="$needed" path="/var/tmp" free="$FREE"
   ((!$1)) || printf '\0' | dd of="$FILE" bs=1 seek="$1" conv=notrunc status=none
   run_beside_member "$sandbox" "$LONGEST" "$size" "$(declare -f serve_snapshot); serve_snapshot" \
     <"$FILE" >"$directory/output" 2>&1 3<&- 5<&- &

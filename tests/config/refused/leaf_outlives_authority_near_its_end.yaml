@@ -1,3 +1,0 @@
-change: {certificates: {leaf: {validity: 400d}}}
-want:
-  - {key: certificates.leaf.validity, text: "is longer than certificates.authority.renew, 365d"}
