@@ -7,8 +7,9 @@ print_unreadable_files() {
   {
     "${as_etcd[@]}" "$ROOT"/{cfg/etcd.yml,ssl/{{client,peer}-ca.crt,{server,peer}.{crt,key}}} ! -readable "${found[@]}"
     "${as_etcd[@]}" "$ROOT"/current/{bin/etcd,settings/guard} ! -executable "${found[@]}"
+    # -writable would blame the files for a read-only disk.
     "${as_etcd[@]}" "$ROOT"/data/member{,/snap{,/db},/wal{,/*.wal}} -maxdepth 0 \
-      \( ! -readable -o ! -writable \) "${found[@]}"
+      \( ! -readable -o ! -user etcd -o ! -perm -u+w \) "${found[@]}"
   } 2>/dev/null || true
 }
 

@@ -85,11 +85,11 @@ run_sandbox() ( # UNIT SECONDS SCRIPT PROPERTY... -- ARGUMENTS < INPUT
 # The same for a copy of the data, with the programs of the current release and without the files of
 # the member. It gets only the CPU time, disk time and memory that the member does not need.
 run_beside_member() { # UNIT SECONDS SIZE_OF_THE_DATA SCRIPT ARGUMENTS... < INPUT
-  local root
-  root=$(realpath "$ROOT")
+  local real
+  real=$(realpath "$ROOT")
   run_sandbox "$1" "$2" "$4" DynamicUser=yes WorkingDirectory=/var/tmp \
-    "TemporaryFileSystem=$root:ro" "BindReadOnlyPaths=$(realpath "$ROOT/current/bin"):$root/bin" \
-    "Environment=PATH=$root/bin:/usr/bin:/bin" \
+    "TemporaryFileSystem=$real:ro" "BindReadOnlyPaths=$(realpath "$ROOT/current/bin"):$real/bin" \
+    "Environment=PATH=$real/bin:/usr/bin:/bin" \
     "MemoryMax=$(awk '/^MemAvailable:/ { print int($2 / 2) }' /proc/meminfo)K" MemorySwapMax=0 OOMScoreAdjust=1000 \
     CPUQuota=100% CPUWeight=1 Nice=19 IOSchedulingClass=idle IOWeight=1 TasksMax=512 \
     "LimitFSIZE=$(($3 + (256 << 20)))" -- "${@:5}"

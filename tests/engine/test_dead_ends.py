@@ -54,7 +54,8 @@ def test_the_only_member_with_data_is_not_forgotten_while_it_is_off_and_removed(
     site.settled = deepcopy(site.config)
     assert site.client.is_served(PATIENCE)
     site.client.pause()
-    site.hosts.run("m1", f"{ETCDCTL} put kept always")
+    # Only the next write puts on the disk that an entry is committed.
+    assert site.hosts.run("m1", f"{ETCDCTL} put kept always && {ETCDCTL} put next one").returncode == 0
     site.hosts.switch_off("m1")
     for name in ("m2", "m3"):
         site.hosts.reinstall(name, new_key=True)

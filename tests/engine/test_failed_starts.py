@@ -5,6 +5,7 @@ With RECORD_JOURNALS=1, the journals are written to tests/operations/state/journ
 
 import json
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -41,7 +42,7 @@ def test_status_names_the_cause_of_each_failed_start(version: str, the_lab: None
             journals[name] = {"unit": host["unit"], "journal": host["journal"].splitlines()}
             machines.attempt("m1", "systemctl restart etcd")  # the next attempt must not begin while `status` looks
             [member] = json.loads(stack.attempt_operation("status", "--json").stdout)["members"]
-            if (start.on_host or start.in_journal) not in member["health"]:
+            if not re.search(start.on_host or start.in_journal, member["health"]):
                 wrong[name] = member["health"]
             machines.run("m1", MEND)
         stack.forget()

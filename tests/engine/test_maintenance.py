@@ -20,7 +20,9 @@ ONCE = "env ETCD_DEFRAG_PATIENCE=0 /opt/etcd/defrag/run"
 
 @pytest.fixture(scope="module")
 def cluster(machines, tmp_path_factory):
-    stack = Stack("upkeep", tmp_path_factory.mktemp("upkeep"), machines.config("upkeep", settings=SETTINGS))
+    stack = Stack(
+        "upkeep", tmp_path_factory.mktemp("upkeep"), machines.config("upkeep", settings=SETTINGS, allow=["no_backups"])
+    )
     stack.secret("ssh.private_key", machines.key)
     stack.up()
     for name in NAMES:  # otherwise, the time of day decides when members are defragmented

@@ -25,7 +25,9 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
 
 @pytest.fixture(scope="module")
 def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
-    stack = Stack("well", tmp_path_factory.mktemp("well"), machines.config("test", limits={"connect": "2s"}))
+    stack = Stack(
+        "well", tmp_path_factory.mktemp("well"), machines.config("test", limits={"connect": "2s"}, allow=["no_backups"])
+    )
     set_members(stack, machines, {name: {} for name in NAMES})
     stack.secret("ssh.private_key", machines.key)
     stack.up()

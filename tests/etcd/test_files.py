@@ -98,7 +98,8 @@ def stopped(data: Path, **environment: str) -> subprocess.CompletedProcess[str]:
 def test_etcd_is_killed_only_after_its_data_are_closed(tmp_path: Path) -> None:
     (tmp_path / "member/snap").mkdir(parents=True)
     (tmp_path / "member/snap/db").touch()
-    with subprocess.Popen(["bash", "-c", CLOSES_LATE, tmp_path], stdout=subprocess.PIPE, text=True) as etcd:
+    argv = ["env", "--default-signal=HUP", "bash", "-c", CLOSES_LATE, tmp_path]  # nohup would pass it on as ignored
+    with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as etcd:
         assert etcd.stdout
         assert etcd.stdout.readline() == "running\n"
         answer = stopped(tmp_path, MAINPID=str(etcd.pid))

@@ -36,12 +36,14 @@ DAMAGE = re.compile(
     r"|wal: (?:conflicting|slice bounds|snapshot|file (?:not found|sequence))"
     r"|failed to (?:read|repair) WAL|Was the raft log corrupted|failed to recover v3 backend"
     r"|invalid database|checksum error|file size too small|assertion failed: Page|freepages: failed"
-    r"|proto: (?:wrong wireType|illegal|\w+: (?:illegal|wiretype))"
+    r"|proto:\s(?:cannot parse|wrong wireType|illegal|\w+: (?:illegal|wiretype))"
     r").*"
 )
 START = re.compile("^Starting etcd.*$", re.MULTILINE)  # systemd prints it before each attempt
 FATAL = re.compile(
-    "^(?:fatal|panic|fatal error): .*|^etcd.service: Failed at step .*", re.MULTILINE
+    "^(?:fatal|panic|fatal error|warn: failed to verify flags): .*"
+    "|^etcd.service: Failed at step .*",
+    re.MULTILINE,
 )
 ERROR = re.compile("^(?:error|fatal|panic): .*", re.MULTILINE)
 EXIT = re.compile("^etcd.service: (?:Main|Control) process exited, .*", re.MULTILINE)

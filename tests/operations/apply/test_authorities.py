@@ -76,7 +76,7 @@ def rollout(place: Trusting, now: Rotation, cut: int | None = None) -> None:
     place.wanted = copy_with(desired(len(place.machines), wanted), renewal=copy_with(now, quiet=1))
 
     async def run() -> str:
-        return await with_previous_clients(await converge(place.wanted, place), place.wanted, place)
+        return (await with_previous_clients(await converge(place.wanted, place), place.wanted, place)).as_json()
 
     assert set(json.loads(asyncio.run(run()))["members"]) == set(place.machines)
     assert {place.trust(name) for name in place.machines} == {trust}

@@ -6,13 +6,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
+from etcd_cluster.operations.stack.recorded import RolloutOutput
 from tests.operations.runs import run
 from tests.operations.targets import desired, file_set
 from tests.operations.world import KilledError, World, world
 
 
-def assert_converged(place: World, printed: str) -> None:
-    result = json.loads(printed)
+def assert_converged(place: World, output: RolloutOutput) -> None:
+    result = json.loads(output.as_json())
     assert set(result["members"]) == set(place.machines)
     for machine in place.machines.values():
         assert machine.identity is not None

@@ -31,7 +31,7 @@ def cluster(size: int = 3) -> Restorable:
 
 def converged(place: Restorable) -> str:
     place.held = set()
-    return asyncio.run(converge(place.wanted, place))
+    return asyncio.run(converge(place.wanted, place)).as_json()
 
 
 def restore(place: Restorable, name: str = "t2", cut: int | None = None) -> None:

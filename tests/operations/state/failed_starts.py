@@ -7,11 +7,13 @@ JOURNALS = Path(__file__).with_name("journals")
 UNIT_FILE = "/run/systemd/system/etcd.service.d/fault.conf"
 OVERWRITE = "yes | dd conv=notrunc,nocreat bs=1"
 SMALL_DISK = "mount -t tmpfs -o size=$(du -sk /root/sound/data | cut -f1)k,uid=$(id -u etcd),mode=700 tmpfs data"
+# Otherwise etcd 3.5 starts, and ends when it needs its next log file.
+NO_INODES = "mount -o remount,nr_inodes=$(df --output=iused data | tr -dc 0-9) data"
 
 
 class FailedStart(NamedTuple):
     fault: str  # commands in /opt/etcd
-    in_journal: str  # a part of the cause, if only the journal is known
+    in_journal: str  # a pattern for the cause, if only the journal is known
     on_host: str = ""  # the same with the facts of the host, if that is another one
 
 
@@ -52,11 +54,11 @@ FAILED_STARTS = {
         "another program has locked its data",
     ),
     "disk full": FailedStart(
-        f"{SMALL_DISK}; cp -a /root/sound/data/member data; ! cat /dev/zero >data/ballast",
+        f"{SMALL_DISK}; cp -a /root/sound/data/member data; ! cat /dev/zero >data/ballast; {NO_INODES}",
         "the disk of /opt/etcd/data is full",
     ),
     "disk read-only": FailedStart("mount -o bind,ro data data", "/opt/etcd/data is read-only"),
-    "too few open files": FailedStart(in_unit("LimitNOFILE=12"), "too many open files"),
+    "too few open files": FailedStart(in_unit("LimitNOFILE=12"), "too many open files|file descriptor limit"),
     "too little memory": FailedStart(in_unit("LimitDATA=60M"), "too little memory"),
     "log damaged": FailedStart(f"{OVERWRITE} of=$(echo data/member/wal/*.wal) seek=24 count=64", "are damaged"),
     "database damaged": FailedStart(f"{OVERWRITE} of=data/member/snap/db count=8192", "are damaged"),

@@ -1,6 +1,7 @@
 """The journals that etcd 3.5 to 3.7 have written on machines show the cause, also without other facts."""
 
 import json
+import re
 
 import pytest
 
@@ -19,6 +20,6 @@ def test_the_cause_is_named_and_only_damaged_data_get_a_rebuild(minor: str, name
     seen, desired = confirmed()
     failed = DOWN | {"unit": Unit(**recorded["unit"]), "journal": "\n".join(recorded["journal"])}
     [issue] = health_issues(changed(seen, "m2", **failed), desired)
-    assert FAILED_STARTS[name].in_journal in issue.words
+    assert re.search(FAILED_STARTS[name].in_journal, issue.words), issue.words
     assert issue.fix
     assert any(rebuild_action("m2") in way.actions for way in issue.fix) == name.endswith("damaged")

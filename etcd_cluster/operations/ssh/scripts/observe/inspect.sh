@@ -37,6 +37,7 @@ print_changed_files() {
   done
   cat "$file_set/settings/etcd.yml" "$ROOT/initial.yml" 2>/dev/null | cmp -s - "$file_set/cfg/etcd.yml" ||
     echo "changed $file_set/cfg/etcd.yml"
+  # shellcheck disable=SC2153  # one of the PLACES of script.py
   cmp -s "$file_set/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
   find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n' 2>/dev/null || true
 }
