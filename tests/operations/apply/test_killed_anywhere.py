@@ -1,5 +1,6 @@
 import json
 from contextlib import suppress
+from dataclasses import replace
 
 import pytest
 from hypothesis import given, settings
@@ -64,7 +65,7 @@ def test_a_converged_cluster_is_not_changed() -> None:
     place = world(3)
     first = run(place)
     changes = place.changes
-    assert run(place) == first
+    assert run(place) == replace(first, done=[])
     assert place.changes == changes
 
 
