@@ -11,15 +11,14 @@ import os
 import sys
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from rich.table import Table
 
-from bench.command import ROUNDS, run_benchmark, spread, stack_on
+from bench.command import ROUNDS, run_benchmark, spread
 from bench.console import CONSOLE
-from bench.restore import forget_stack, write_values
-from tests.engine.conftest import Machines, lab, made
-from tests.engine.sftp_store import CREATE_USER, STORE
+from bench.restore import cluster_with_store, write_values
+from tests.engine.conftest import Machines
 from tests.engine.stack import Stack
 from tests.engine.writes import writing
 
@@ -73,24 +72,11 @@ def measure_rounds(stack: Stack, members: Machines, rounds: int) -> list[KeyFigu
 
 def measure_all() -> list[KeyFigures]:
     """The small backup first."""
-    lab("restic")
-    with made("keys", 4) as machines:
-        machines.run(STORE, CREATE_USER)
-        members = replace(machines, machines=machines.machines[:-1])
-        store = machines.machines[-1]
-        backups = {
-            "store": f"sftp:keeper@{store['address']}:/home/keeper/etcd",
-            "host_key": store["host_key"],
-            "restic": {"archive": ".cache/restic/restic.deb"},
-        }
-        config = members.config("keys", backup=backups)
-        with stack_on(members, "keys", config, forget_stack) as stack:
-            stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
-            stack.up()
-            members.run("m1", FILL)
-            small = measure_rounds(stack, members, 1)
-            write_values(members, LARGE_VALUES)
-            return small + measure_rounds(stack, members, ROUNDS)
+    with cluster_with_store("keys") as (stack, members):
+        members.run("m1", FILL)
+        small = measure_rounds(stack, members, 1)
+        write_values(members, LARGE_VALUES)
+        return small + measure_rounds(stack, members, ROUNDS)
 
 
 def print_table(figures: Sequence[KeyFigures]) -> None:

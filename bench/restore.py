@@ -14,8 +14,9 @@ import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
 from rich.table import Table
@@ -129,11 +130,11 @@ def print_table(figures: Sequence[RestoreFigures]) -> None:
     CONSOLE.print(GOAL)
 
 
-def measure_all() -> list[RestoreFigures]:
-    """Measures both in turns."""
+@contextmanager
+def cluster_with_store(name: str) -> Iterator[tuple[Stack, Machines]]:
+    """The stack and the machines of three members, whose backups go to a fourth over SFTP."""
     lab("restic")
-    results = []
-    with made("restore", 4) as machines:
+    with made(name, 4) as machines:
         machines.run(STORE, CREATE_USER)
         members = replace(machines, machines=machines.machines[:-1])
         store = machines.machines[-1]
@@ -142,14 +143,20 @@ def measure_all() -> list[RestoreFigures]:
             "host_key": store["host_key"],
             "restic": {"archive": ".cache/restic/restic.deb"},
         }
-        config = members.config("restore", backup=backups)
-        with stack_on(members, "restore", config, forget_stack) as stack:
+        with stack_on(members, name, members.config(name, backup=backups), forget_stack) as stack:
             stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
             stack.up()
-            backup = fill_and_back_up(members)
-            for _ in range(ROUNDS):
-                results.append(RestoreFigures(SCRIPT, time_script(members, backup)))
-                results.append(RestoreFigures(RESTORE, time_restore(stack, members, backup)))
+            yield stack, members
+
+
+def measure_all() -> list[RestoreFigures]:
+    """Measures both in turns."""
+    results = []
+    with cluster_with_store("restore") as (stack, members):
+        backup = fill_and_back_up(members)
+        for _ in range(ROUNDS):
+            results.append(RestoreFigures(SCRIPT, time_script(members, backup)))
+            results.append(RestoreFigures(RESTORE, time_restore(stack, members, backup)))
     return results
 
 

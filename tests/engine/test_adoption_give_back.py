@@ -67,6 +67,11 @@ def take_over(machines: Machines, stack: Stack) -> None:
 def fail_to_give_back(machines: Machines, stack: Stack) -> None:
     files = "cat /etc/fstab /opt/etcd/{identity.json,former/stage}; readlink /opt/etcd/{current,proved}"
     before = machines.run("m1", files)
+    machines.run("m3", "systemctl stop etcd")
+    refused = machines.attempt("m1", GIVE_BACK)
+    assert "only 1 of the 2 other members are connected" in refused.stdout + refused.stderr
+    machines.run("m3", "systemctl start etcd")
+
     machines.run("m1", "echo ETCD_HEARTBEAT_INTERVAL=never >>/etc/etcd.env")
     failed = machines.attempt("m1", GIVE_BACK)
     assert (failed.returncode, "runs with this program again" in failed.stdout) == (1, True), failed

@@ -37,6 +37,7 @@ from tests.vm.dev import (
     volumes,
 )
 
+WITHOUT_NEW_VALUES = ["sed", "--in-place", "/:allow:/d", ".lab/Pulumi.dev.yaml"]  # the first release refuses them
 pytestmark = [pytest.mark.vm, pytest.mark.usefixtures("stack")]
 
 
@@ -47,7 +48,7 @@ def first(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
         if os.environ.get("CI"):
             pytest.fail("these tests need root")
         pytest.skip("these tests need root")
-    for ready in (["make", "venv"], ["./lab/up"]):
+    for ready in (["make", "venv"], ["./lab/up"], ["./lab/run", "pulumi", "version"], WITHOUT_NEW_VALUES):
         subprocess.run(ready, cwd=PROJECT, check=True, stdout=subprocess.DEVNULL)
     released = checkout(tmp_path_factory.mktemp("released"))
     with subprocess.Popen(
@@ -59,6 +60,7 @@ def first(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     ) as killed:
         until_two_domains_run(killed)
         os.killpg(killed.pid, 9)
+    (PROJECT / "Pulumi.dev.yaml").touch()  # so the lab copies it again
     return machines()
 
 

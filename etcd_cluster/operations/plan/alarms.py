@@ -1,9 +1,12 @@
 """Refuses changes while an alarm of etcd has a cause, and disarms it afterwards. Pure."""
 
+from collections.abc import Collection
+
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.steps import DisarmAlarms, Plan, Refusal
 from etcd_cluster.operations.state.alarms import ended_alarms, lasting_alarms
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, RemoveKey, way
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -15,6 +18,19 @@ def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
     if alarms := lasting_alarms(seen, desired):
         return refusals.lasting_alarms(alarms, desired.stack)
     return None
+
+
+def refuse_pause_in_alarm(
+    seen: Observation, desired: Desired, paused: Collection[str]
+) -> Refusal | None:
+    """The refusal if the run would end before the step that lets etcd accept writes again."""
+    if not paused or not ended_alarms(seen, desired):
+        return None
+    return refusals.refusal(
+        "etcd reports an alarm, and accepts no writes until the change has reached all members. "
+        f"But with pause_after, {refusals.comma_list(paused)} would wait.",
+        way(RemoveKey(key="pause_after"), UP),
+    )
 
 
 def plan_disarm(seen: Observation, desired: Desired) -> Plan:

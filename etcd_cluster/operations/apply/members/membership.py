@@ -58,9 +58,8 @@ async def apply_membership_step(
         case PromoteLearner():
             entry = _entry_at(seen, desired.member(name).peer_url)
             through, endpoint = _promoter(seen, desired, name)
-            if (
-                seen[name].unit.restarts and not seen[name].data
-            ):  # 0.3.0 has added it in a downgrade
+            # 0.3.0 can have added it in a downgrade.
+            if seen[name].unit.restarts and not seen[name].data:
                 await cancel_unreported_downgrade(through, endpoint, hosts)
             await promote_learner(entry, name, through, endpoint, desired, hosts)
         case RecordNewMember():

@@ -32,9 +32,8 @@ class KeyWriter:
             writes = list(filter(None, (decide(key, current.get(key)) for key in keys)))
             if not writes or await self._commit(writes):
                 return
-            if (
-                len(writes) > 1 and attempt
-            ):  # so that one busy or large key does not stop the others
+            # One busy or large key must not stop the others.
+            if len(writes) > 1 and attempt:
                 keys = [write.key for write in writes]
                 await self.write(keys[: len(keys) // 2], decide)
                 await self.write(keys[len(keys) // 2 :], decide)

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.alarms import plan_disarm, refuse_alarms
+from etcd_cluster.operations.plan.alarms import plan_disarm, refuse_alarms, refuse_pause_in_alarm
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members.join import JoinRule, refuse_moved, refuse_renamed
 from etcd_cluster.operations.plan.members.membership import plan_membership, refuse_minority
@@ -114,6 +114,7 @@ def _plan_changes(seen: Observation, desired: Desired, rule: JoinRule) -> Plan |
         refuse_minority(seen, desired)
         or refuse_alarms(seen, desired)
         or _refuse_change_without_quorum(seen, desired)
+        or refuse_pause_in_alarm(seen, desired, _paused_members(seen, desired))
         # Another file set may read the data, for example after a downgrade that was not finished.
         or refuse_damaged(seen, desired, besides=outdated_members(seen, desired))
         or _plan_new_ids(seen, desired)

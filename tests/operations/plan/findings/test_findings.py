@@ -1,6 +1,7 @@
 """Each finding appears with its cause, and stays silent without it."""
 
 import json
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -148,3 +149,14 @@ def test_the_copy_of_a_disk_is_not_taken_for_a_member_that_has_moved() -> None:
     refusal = plan(Observation(hosts=(*HEALTHY.hosts, copy)), desired(4))
     assert [action.action for action in refusal.fix[0].actions] == ["on_host", "move_away", "again"]
     assert refusal.fix[0].actions[0].members == ("m4",)
+
+
+@pytest.mark.parametrize(("name", "action"), [("server", "pulumi"), ("peer-ca", "raise_key")])
+def test_a_certificate_is_due_within_its_time_for_renewal(name: str, action: str) -> None:
+    wanted = copy_with(DESIRED, renew_clients=timedelta(days=30), renew_authorities=timedelta(days=30))
+
+    def found(days: int) -> list[tuple[str, str]]:
+        seen = inspected(certificates={name: datetime.fromtimestamp(NOW, UTC) + timedelta(days=days)})
+        return [(one.kind, one.fix[0].actions[0].action) for one in findings(seen, wanted)]
+
+    assert (found(29), found(31)) == ([("due", action)], [])
