@@ -30,6 +30,12 @@ def test_a_larger_quota_is_rolled_out_to_a_full_database_and_ends_the_alarm() ->
     assert kinds(plan(full, copy_with(desired(3), **larger))) == [DisarmAlarms]
 
 
+def test_the_larger_quota_does_not_pause_while_the_database_is_full() -> None:
+    full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
+    wanted = copy_with(desired(3, file_set("larger")), preflight=DesiredPreflight(quota=4 * GIB), pause_after=1)
+    assert [str(way) for way in plan(full, wanted).fix] == ["Remove `pause_after`, then run 'pulumi up'."]
+
+
 @pytest.mark.parametrize("quota", [0, 2 * GIB])
 def test_other_changes_are_refused_while_the_database_is_full(quota: int) -> None:
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
