@@ -257,6 +257,8 @@ def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
         return ()
     if not host.data:
         return (way(UP),) if seen.has_quorum and host.identity else ()
+    if seen.has_quorum and was_removed(host):
+        return (way(UP),)
     if host.unit.has_failed and host.current == host.last_good:
         instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
         return (way(_by_hand(host, "read_journal", instruction), UP),)

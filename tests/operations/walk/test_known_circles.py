@@ -107,3 +107,10 @@ def test_the_advice_leads_out_when_one_of_three_voters_breaks_after_a_killed_reb
     world = killed_when(lambda later: "m2" in later.cluster_of("m1").entries, world)
     damage_data(world, "m4")
     assert_leads_out(world)
+
+
+def test_status_leads_out_when_a_rebuild_of_one_of_two_members_is_killed_after_the_removal() -> None:
+    world = cluster(2)
+    world.configuration = world.configuration.with_member(Declared("m2", rebuild=1))
+    world = killed_when(lambda later: "m2" not in later.cluster_of("m1").entries, world)
+    assert_leads_out(world)
