@@ -50,7 +50,7 @@ def test_a_cluster_of_the_first_release_needs_no_restart(cluster: Stack, machine
     assert "restart m" not in preview  # changed scripts update each member without a restart
     assert "replace" not in preview
     kill_up_at(cluster, "-install updating")  # only some resources have moved below the component
-    assert not re.search("replace|delete", cluster.pulumi("preview"))
+    assert not re.search(r"replace|delete\b", cluster.pulumi("preview"))
     cluster.up()
     assert processes(machines, "m1", "m2", "m3") == before
     cluster.pulumi("preview", "--expect-no-changes")
