@@ -158,7 +158,9 @@ def finish_a_killed_downgrade_with_the_same_member_ids(machines: Machines, clust
 def test_an_upgrade_pauses_after_one_member_and_goes_on(machines: Machines, tmp_path: Path) -> None:
     with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
         pause_an_upgrade_after_the_first_member(machines, cluster)
-        upgrade_to_3_6_after_a_snapshot(machines, cluster)
+        cluster.configure({"pause_after": 0})
+        assert apply_plan(cluster).count("restart m") == 2
+        assert_complete(machines, VERSION)
         refuse_to_undo_the_finished_upgrade(cluster)
 
 
