@@ -158,20 +158,15 @@ async def _with_fix_of_next_run(
     if not any(issue.fix for issue in error.issues):
         seen = await with_inspections(seen, desired, hosts, rejected=False)
         next_plan = plan(seen, desired)
-        if (
-            obstacle := next_plan
-            if isinstance(next_plan, Refusal)
-            else refuse_damaged(seen, desired)
-        ):
+        obstacle = next_plan if isinstance(next_plan, Refusal) else refuse_damaged(seen, desired)
+        if obstacle:
             refusal = obstacle.error()
             problem = f"{error.problem.rstrip()}\n{refusal.problem}"
             return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
     restore = restore_ways(seen, desired) if seen.identities else ()
-    return (
-        NotHealthyError(error.problem, *error.fix, *restore, issues=error.issues)
-        if restore
-        else error
-    )
+    if not restore:
+        return error
+    return NotHealthyError(error.problem, *error.fix, *restore, issues=error.issues)
 
 
 async def follow_plan(

@@ -15,7 +15,8 @@ def unless_disk_blocks(
     """The plan, or the refusal if it begins with such a wait."""
     if isinstance(planned, Refusal) or not planned or not isinstance(planned[0], WaitHealthy):
         return planned
-    hosts = [host for host in seen.hosts if host.name in unhealthy_members(seen, desired)]
+    unhealthy = unhealthy_members(seen, desired)
+    hosts = [host for host in seen.hosts if host.name in unhealthy]
     causes = {host.name: slow_disk_cause(host, seen) for host in hosts}
     issues = [
         issue_of(seen[name], cause).without_journal() for name, cause in causes.items() if cause

@@ -181,7 +181,7 @@ def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
     if "file already locked" in error:
         words = f"stop the program that 'lslocks' shows with a file of {DATA}"
         problem = "etcd cannot start, because another program has locked its data"
-        return _cause_with_fix(problem, _by_hand(host, "free_data", words))
+        return _cause_with_fix(problem, by_hand_on(host.name, "free_data", words))
     return None
 
 
@@ -205,7 +205,7 @@ def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
 
 def _memory_cause(host: ObservedHost, error: str) -> Cause | None:
     if host.unit.result == "oom-kill" or "out of memory" in error:
-        add_memory = _by_hand(host, "add_memory", "add memory, or stop other programs")
+        add_memory = by_hand_on(host.name, "add_memory", "add memory, or stop other programs")
         return _cause_with_fix("etcd ends, because the host has too little memory", add_memory)
     return None
 
@@ -216,10 +216,10 @@ def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
         problem = f"etcd ends, because the disk of {DATA} is full ({free} free)"
         return _cause_with_fix(problem, FreeSpace(member=host.name, path=DATA))
     if "read-only file system" in error:
-        mount = _by_hand(host, "mount_for_writing", "mount it for writing")
+        mount = by_hand_on(host.name, "mount_for_writing", "mount it for writing")
         return _cause_with_fix(f"etcd ends, because {DATA} is read-only", mount, note=KERNEL_LOG)
     if "input/output error" in error:
-        repair = _by_hand(host, "repair_disk", "repair or replace the disk")
+        repair = by_hand_on(host.name, "repair_disk", "repair or replace the disk")
         return _cause_with_fix("etcd ends, because a disk reports errors", repair, note=KERNEL_LOG)
     return None
 
@@ -227,11 +227,13 @@ def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
 def _network_cause(host: ObservedHost, error: str) -> Cause | None:
     if port := re.search(r"listen tcp \S*:(\d+): bind: address already in use", error):
         problem = f"etcd cannot start, because another program uses the port {port[1]}"
-        stop = _by_hand(host, "free_port", "stop the program that 'ss -ltnp' shows on the host")
+        stop = by_hand_on(
+            host.name, "free_port", "stop the program that 'ss -ltnp' shows on the host"
+        )
         return _cause_with_fix(problem, stop)
     if address := re.search(r"listen tcp (\S+):\d+: bind: cannot assign requested address", error):
         problem = f"etcd cannot start, because the host does not have the address {address[1]}"
-        return _cause_with_fix(problem, _by_hand(host, "add_address", "add the address"))
+        return _cause_with_fix(problem, by_hand_on(host.name, "add_address", "add the address"))
     return None
 
 
@@ -261,7 +263,7 @@ def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
         return (way(UP),)
     if host.unit.has_failed and host.current == host.last_good:
         instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
-        return (way(_by_hand(host, "read_journal", instruction), UP),)
+        return (way(by_hand_on(host.name, "read_journal", instruction), UP),)
     if host.identity and not host.unit.is_started:
         return (way(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),)
     return ()
@@ -298,8 +300,9 @@ def _last_attempt(host: ObservedHost) -> str:
     return START.split(host.journal)[-1]
 
 
-def _by_hand(host: ObservedHost, task: str, words: str) -> ByHand:
-    return ByHand(task=task, words=words, members=(host.name,))
+def by_hand_on(name: str, task: str, words: str) -> ByHand:
+    """A task for a person, on the host of this member."""
+    return ByHand(task=task, words=words, members=(name,))
 
 
 def _cause_with_fix(problem: str, *actions: Action, note: str = "") -> Cause:

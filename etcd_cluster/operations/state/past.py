@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.state.causes import KERNEL_LOG, Cause
+from etcd_cluster.operations.state.causes import KERNEL_LOG, Cause, by_hand_on
 from etcd_cluster.operations.state.finding import ClusterFinding
 from etcd_cluster.operations.state.fixes import ByHand, Way, way
 from etcd_cluster.operations.state.inspection import ProcessEnd
@@ -64,12 +64,14 @@ def _lacks_memory(end: ProcessEnd) -> bool:
 
 def _end_way(name: str, end: ProcessEnd) -> Way:
     if _lacks_memory(end):
-        return way(_by_hand(name, "add_memory", "add memory, or stop other programs"))
+        return way(by_hand_on(name, "add_memory", "add memory, or stop other programs"))
     if end.status == "KILL":
         words = "check whether 'journalctl --dmesg' on the host reports too little memory"
-        return way(_by_hand(name, "find_killer", words), note="If not, a program has killed etcd.")
+        return way(
+            by_hand_on(name, "find_killer", words), note="If not, a program has killed etcd."
+        )
     words = "remove the cause that 'journalctl -u etcd' shows on the host"
-    return way(_by_hand(name, "read_journal", words))
+    return way(by_hand_on(name, "read_journal", words))
 
 
 def slow_disk_cause(host: ObservedHost, seen: Observation) -> Cause | None:
@@ -85,7 +87,9 @@ def slow_disk_cause(host: ObservedHost, seen: Observation) -> Cause | None:
         f"its disk is slow: in the last {DISK_MINUTES} minutes, etcd has waited {sum(slow):.0f} s "
         f"for fsync, up to {max(slow):.1f} s at a time. It needs less than 10 ms"
     )
-    repair = _by_hand(host.name, "repair_disk", "take other load off the disk, or replace the disk")
+    repair = by_hand_on(
+        host.name, "repair_disk", "take other load off the disk, or replace the disk"
+    )
     return Cause(words=words, fix=(way(repair, note=KERNEL_LOG),))
 
 
@@ -104,7 +108,3 @@ def _election_findings(hosts: list[ObservedHost], seen: Observation) -> Iterator
     check = ByHand(task="check_latency", words="check the disks and the network of the members")
     note = f"See {manual_page('alerts')}."
     yield ClusterFinding(kind="elections", words=words, fix=(way(check, note=note),))
-
-
-def _by_hand(name: str, task: str, words: str) -> ByHand:
-    return ByHand(task=task, words=words, members=(name,))
