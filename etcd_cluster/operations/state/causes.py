@@ -259,7 +259,7 @@ def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
         return ()
     if not host.data:
         return (way(UP),) if seen.has_quorum and host.identity else ()
-    if seen.has_quorum and was_removed(host):
+    if seen.has_quorum and _is_unlisted(host, seen):
         return (way(UP),)
     if host.unit.has_failed and host.current == host.last_good:
         instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
@@ -267,6 +267,14 @@ def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
     if host.identity and not host.unit.is_started:
         return (way(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),)
     return ()
+
+
+def _is_unlisted(host: ObservedHost, seen: Observation) -> bool:
+    """Whether its cluster has removed this member. The journal does not always say so."""
+    own = host.identity
+    if own is None or own.cluster_id not in seen.cluster_ids:
+        return False
+    return all(entry.id != own.member_id for entry in seen.member_list)
 
 
 def last_error(host: ObservedHost) -> str:
