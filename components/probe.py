@@ -1,7 +1,6 @@
 """Checks the running cluster from within the Pulumi program."""
 
 import asyncio
-import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
@@ -42,7 +41,8 @@ from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
 
-SECONDS = 10  # for the host of each member. The rollout waits longer for a slow one
+# With the default of limits.observe. The rollout waits longer for a slow host.
+SECONDS = 10  # for the host of each member
 CLIENT_SECONDS = 8  # for the host of each client
 NO_CHANGES = Changes()
 
@@ -78,7 +78,7 @@ async def probe_hosts(
     not_checked = f"{desired.cluster} was not checked"
     try:
         seen = await observe_now(
-            copy_with(desired, members=members), host_seconds(desired.limits), inspects=True
+            copy_with(desired, members=members), SECONDS * _slowness(desired), inspects=True
         )
     except OperationError as error:
         _warn_in_preview(f"{not_checked}: {error}")
@@ -96,9 +96,9 @@ def _warn_in_preview(text: str) -> None:
         pulumi.log.warn(text)
 
 
-def host_seconds(limits: DesiredLimits) -> float:
-    """Hosts that need a higher limits.observe would otherwise run the rollout in every run."""
-    return SECONDS * math.ceil(limits.observe / DesiredLimits().observe)
+def _slowness(desired: Desired) -> float:
+    """Each limit grows with limits.observe. Else slow hosts would run the rollout in every run."""
+    return max(1, desired.limits.observe / DesiredLimits().observe)
 
 
 def _has_slow_host(seen: Observation) -> bool:
@@ -166,19 +166,11 @@ async def observe_now(
     desired: Desired, seconds: float | None = None, *, inspects: bool = False
 ) -> Observation:
     """What the hosts report now, each within `seconds`. Does not wait for a host to boot."""
-    host_limits = _with_observe_at_most(desired.limits, SECONDS)
-    # etcdctl waits for a part of limits.observe. With a high limit, a member without quorum would
-    # not answer in time.
-    etcdctl_limits = _with_observe_at_most(desired.limits, DesiredLimits().observe)
-    limited = copy_with(desired, limits=etcdctl_limits)
-    async with Connections(all_logins(desired), host_limits, patience=0) as hosts:
-        seen = await observe_with_clients(limited, hosts, CLIENT_SECONDS, seconds)
-        seen = await with_accounts(seen, limited, hosts)
-        return await with_inspections(seen, limited, hosts) if inspects else seen
-
-
-def _with_observe_at_most(limits: DesiredLimits, seconds: float) -> DesiredLimits:
-    return copy_with(limits, observe=min(seconds, limits.observe))
+    client_seconds = CLIENT_SECONDS * _slowness(desired)
+    async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
+        seen = await observe_with_clients(desired, hosts, client_seconds, seconds)
+        seen = await with_accounts(seen, desired, hosts)
+        return await with_inspections(seen, desired, hosts) if inspects else seen
 
 
 def is_repair_needed(result: ProbeResult) -> bool:

@@ -13,7 +13,7 @@ class Limits(Strict):
     observe: Seconds = Field(
         default=20.0,
         description="Time until a host reports the state of its member. "
-        "After that, the host counts as unreachable.",
+        "After that, the host counts as unreachable. A preview waits half as long, at least 10 s.",
     )
     boot: Seconds = Field(default=300.0, description="Time until a new VM answers over SSH.")
     bootstrap: Seconds = Field(default=600.0, description="Time until a new cluster is healthy.")

@@ -183,17 +183,17 @@ def test_a_host_that_hangs_is_an_issue_of_the_other_stack(monkeypatch: pytest.Mo
     assert not unread
 
 
-def test_a_high_limit_does_not_make_a_member_without_quorum_too_slow_for_the_preview(monkeypatch) -> None:
+def test_a_higher_limit_gives_etcdctl_and_the_script_more_time_in_a_preview(monkeypatch) -> None:
     seen, wanted = confirmed()
     waits = []
 
-    async def run(_, name, script, *__):
-        waits.append(int(script.values["SECONDS_EACH"]))
+    async def run(_, name, script, seconds):
+        waits.append((int(script.values["SECONDS_EACH"]), seconds))
         raise ScriptError(name, script.name, 1, "")
 
     monkeypatch.setattr(Connections, "run", run)
     asyncio.run(probe.observe_now(copy_with(wanted, limits=copy_with(wanted.limits, observe=90))))
-    assert waits == [3] * len(seen.hosts)
+    assert waits == [(15, 90)] * len(seen.hosts)
 
 
 @pytest.mark.parametrize("slow", [{"m2"}, {"m1", "m2", "m3"}])
@@ -218,6 +218,14 @@ def test_a_slow_host_discards_no_other_answer_and_is_left_to_the_rollout(monkeyp
     assert "not checked" not in printed
 
 
-@pytest.mark.parametrize(("limit", "seconds"), [(5, 10), (20, 10), (120, 60)])
-def test_a_higher_limit_gives_slow_hosts_more_time_in_a_preview(limit: float, seconds: float) -> None:
-    assert probe.host_seconds(DesiredLimits(observe=limit)) == seconds
+@pytest.mark.parametrize(("limit", "seconds"), [(5, 0.01), (20, 0.01), (120, 0.06)])
+def test_a_higher_limit_gives_slow_hosts_more_time_in_a_preview(monkeypatch, limit: float, seconds: float) -> None:
+    async def hangs(*_):
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr(Connections, "run", hangs)
+    monkeypatch.setattr(probe, "SECONDS", 0.01)
+    wanted = copy_with(desired(1), limits=DesiredLimits(observe=limit))
+    looked = asyncio.run(probe.probe_hosts(wanted, existing={"m1"}, recreated=()))
+    assert looked
+    assert looked.observation.why_unreachable == {"m1": f"it has not answered within {seconds} s"}

@@ -39,7 +39,7 @@ async def _observe_within(
         async with asyncio.timeout(seconds):
             return await _observe_host(name, desired, hosts)
     except TimeoutError:
-        return Unreachable(name=name, reason=f"it has not answered within {seconds} s", slow=True)
+        return Unreachable(name=name, reason=f"it has not answered within {seconds:g} s", slow=True)
 
 
 async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHost | Unreachable:
