@@ -74,7 +74,7 @@ def _after_target(route: Route) -> tuple[bool, str]:
 
 
 async def do_all_links_work(seen: Observation, desired: Desired, hosts: Hosts) -> bool:
-    """Whether every link works at the first try, which takes at most about a second."""
+    """Whether every link works at the first try, which has a second with the usual limits."""
     everyone, desired = await _with_departed_voters(seen, desired, hosts)
     routes = _expected_routes(everyone, desired)
     return not await _failed_routes(routes, desired, hosts, handshake=True)

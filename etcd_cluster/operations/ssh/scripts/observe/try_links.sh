@@ -8,8 +8,8 @@
 shake_hands() { # TARGET
   local address=${1%/*} ssl="$ROOT/current/ssl" own=${PLANE/client/tools}
   [[ "$address" != *:* ]] || address="[$address]"
-  timeout 1 openssl s_client -connect "$address:${1#*/}" -CAfile "$ssl/$PLANE-ca.crt" \
-    -cert "$ssl/$own.crt" -key "$ssl/$own.key"
+  timeout "$(((SECONDS_EACH + 2) / 3))" openssl s_client -connect "$address:${1#*/}" \
+    -CAfile "$ssl/$PLANE-ca.crt" -cert "$ssl/$own.crt" -key "$ssl/$own.key"
 }
 
 # The kernel of the other host answers, so its load does not matter. A lost packet is sent again.
