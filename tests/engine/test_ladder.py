@@ -12,8 +12,9 @@ import pytest
 from tests.engine.conftest import VERSION, Machines, lab, made
 from tests.engine.members import plan, voters
 from tests.engine.releases import FIRST, LAST, release
-from tests.engine.stack import Stack, kill_up_at
+from tests.engine.stack import PROJECT, Stack, kill_up_at
 from tests.engine.writes import writing
+from tests.released import THIRD, checkout
 
 STATUS = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints) endpoint status -w json"
 
@@ -207,3 +208,19 @@ def test_a_member_that_loses_its_data_in_a_downgrade_joins_again(machines: Machi
         lose_a_member_that_waits_for_its_restart(machines, FIRST)
         assert "cancel the downgrade" not in cluster.up(), "no member that is left reports it"
         assert (versions(machines), voters(machines)) == ([FIRST] * 3, ["m1", "m2", "m3"])
+
+
+@pytest.mark.soak
+def test_a_learner_that_0_3_0_has_added_in_a_downgrade_becomes_a_voter(
+    machines: Machines, stack: Stack, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    stack.program = checkout(tmp_path_factory.mktemp("third"), THIRD)
+    stack.up()
+    set_release(stack, FIRST, downgrade="3.5")
+    kill_up_at(stack, "s  move ")  # only the leader has not restarted
+    lose_a_member_that_waits_for_its_restart(machines, FIRST)
+    assert "cannot be promoted" in stack.failed_up()
+
+    stack.program = PROJECT
+    stack.up()
+    assert (versions(machines), voters(machines)) == ([FIRST] * 3, ["m1", "m2", "m3"])

@@ -112,3 +112,15 @@ def test_all_hosts_reboot_while_clients_write(cluster, machines):
     assert sorted(json.loads(done.stdout)["rebooted"]) == voters(machines) == [*NAMES]
     for name in NAMES:
         machines.run(name, "test ! -e /run/before && systemctl is-active etcd-defrag.timer etcd-firewall")
+
+
+@pytest.mark.soak
+def test_a_higher_quota_for_a_full_database_does_not_pause(cluster, machines):
+    assert "space exceeded" in machines.run("m1", f"for _ in $(seq 40); do {PUT} 2>&1 || break; done")
+    cluster.configure({"settings": SETTINGS | {"quota": "128MiB"}, "pause_after": 1})
+    before = processes(machines, *NAMES)
+    assert "accepts no writes until the change has reached all members" in " ".join(cluster.failed_up().split())
+    assert processes(machines, *NAMES) == before
+    cluster.pulumi("config", "rm", "etcd-cluster:pause_after")
+    cluster.up()
+    assert voters(machines) == [*NAMES]

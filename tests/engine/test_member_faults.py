@@ -85,6 +85,7 @@ def reject_the_data_of_a_removed_member_and_join_it_again(cluster: Stack, machin
     status = cluster.attempt_operation("status")
     assert status.returncode == 4
     assert "archive the data of m3 (this member was removed)" in " ".join(status.stdout.split())
+    assert "m3: Run 'pulumi up'." in status.stdout
     with writing(cluster):
         cluster.operation("converge")
     assert voters(machines) == ["m1", "m2", "m3", "m4"]

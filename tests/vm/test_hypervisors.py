@@ -151,9 +151,11 @@ def replace_a_lost_hypervisor(stack: Stack, home: Path) -> None:
 
 def destroy_when_all_hypervisors_run(stack: Stack) -> None:
     lab("hypervisors", "kill", "3")
+    recorded = resources()
     failed = stack.run("destroy", "--yes")
     assert failed.code != 0
-    assert "failed to connect to remote host '10.77.0.203'" in failed.text
+    assert "the hypervisor rack2 (10.77.0.203) is unreachable" in failed.text
+    assert (resources(), sorted(vms(1))) == (recorded, ["h1", "h2"])
     lab("hypervisors", "up", "3")
     stack.pulumi("destroy", "--yes", "--skip-preview")
     assert (vms(1), vms(3), volumes()) == ({}, {}, [])
