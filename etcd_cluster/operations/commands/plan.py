@@ -31,7 +31,11 @@ async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> 
     if not edits.lines:
         return answer
     if options.json:
-        waiting = {"edits": edits.keys, "configuration_errors": edits.errors}
+        waiting = {
+            "edits": edits.keys,
+            "configuration_errors": edits.errors,
+            "edits_not_checked": edits.not_checked,
+        }
         return Answer(json.dumps(json.loads(answer.text) | waiting, indent=2), answer.code)
     text = answer.text.removesuffix(f"\n{NOTHING_TO_CHANGE}")
     return Answer("\n".join([text, *edits.lines]), answer.code)

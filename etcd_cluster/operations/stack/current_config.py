@@ -20,27 +20,30 @@ def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
     """The configuration; None if it cannot be read, is not valid, or is of another cluster."""
     try:
         return read_valid_spec(stack, cluster)
-    except InvalidConfigError:
+    except (InvalidConfigError, OperationError):
         return None
 
 
 def read_valid_spec(stack: str, cluster: str) -> ClusterSpec | None:
-    """The same, but InvalidConfigError if it is not valid."""
+    """The same, but OperationError if it cannot be read, and InvalidConfigError if not valid."""
     process = run_pulumi("config", "--json", "--show-secrets", stack=stack)
     if process.returncode != 0:
-        return None
+        raise _unreadable(stack, process.stderr.strip())
     try:
         return parse_spec(process.stdout, cluster, stack)
-    except (OSError, json.JSONDecodeError):
-        return None
+    except (OSError, json.JSONDecodeError) as error:
+        raise _unreadable(stack, str(error)) from None
+
+
+def _unreadable(stack: str, reason: str) -> OperationError:
+    return OperationError(f"the configuration of {stack} cannot be read: {reason}")
 
 
 def read_without_secrets(stack: str) -> Mapping[str, object]:
     """The configuration without its secrets, which needs no passphrase; else OperationError."""
     process = run_pulumi("config", "--json", stack=stack, may_be_other_stack=True)
     if process.returncode != 0:
-        reason = process.stderr.strip()
-        raise OperationError(f"the configuration of {stack} cannot be read: {reason}")
+        raise _unreadable(stack, process.stderr.strip())
     texts = {}
     for key, entry in json.loads(process.stdout).items():
         if key.startswith(PREFIX) and entry.get("value") is not None:

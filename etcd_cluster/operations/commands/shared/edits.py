@@ -33,12 +33,15 @@ class WaitingEdits:
 
     keys: tuple[str, ...] = ()
     errors: str = ""
+    not_checked: str = ""  # the reason
 
     @property
     def lines(self) -> list[str]:
         """For the end of a command that compares the hosts with the last run."""
         if self.errors:
             return [self.errors, "'pulumi up' cannot start until the configuration is corrected."]
+        if self.not_checked:
+            return [f"waiting edits were not checked, because {self.not_checked}"]
         if not self.keys:
             return []
         return [
@@ -48,7 +51,7 @@ class WaitingEdits:
 
 
 def read_edits(stack: str, desired: Desired) -> WaitingEdits:
-    """The edits that wait for `pulumi up`; none if that cannot be found out."""
+    """The edits that wait for `pulumi up`."""
     if not stack or is_in_program(desired):
         return WaitingEdits()
     try:
@@ -59,8 +62,8 @@ def read_edits(stack: str, desired: Desired) -> WaitingEdits:
         recorded = export.require_desired(stack, cluster)
     except InvalidConfigError as error:
         return WaitingEdits(errors=str(error))
-    except OperationError:
-        return WaitingEdits()
+    except OperationError as error:
+        return WaitingEdits(not_checked=error.problem)
     spec = replace(spec, profile=spec.profile or default_profile(cluster.memory))
     return WaitingEdits(keys=edited_keys(spec, cluster.memory, recorded))
 

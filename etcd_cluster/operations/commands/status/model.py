@@ -99,6 +99,7 @@ class ClusterStatus(Record):
     # Keys whose edits wait for `pulumi up`. All other fields compare the hosts with the last run.
     edits: tuple[str, ...] = Field(default=(), exclude_if=not_)
     configuration_errors: str = Field(default="", exclude_if=not_)
+    edits_not_checked: str = Field(default="", exclude_if=not_)  # the reason
     members: tuple[MemberStatus, ...]
     findings: tuple[ClusterFinding, ...] = ()
     broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
@@ -174,7 +175,13 @@ def with_edits(status: ClusterStatus, edits: WaitingEdits) -> ClusterStatus:
     planned = status.preview
     if edits.errors:
         planned = copy_with(planned, fix=tuple(map(_after_correction, planned.fix)))
-    return copy_with(status, preview=planned, edits=edits.keys, configuration_errors=edits.errors)
+    return copy_with(
+        status,
+        preview=planned,
+        edits=edits.keys,
+        configuration_errors=edits.errors,
+        edits_not_checked=edits.not_checked,
+    )
 
 
 def _after_correction(advice: Way) -> Way:

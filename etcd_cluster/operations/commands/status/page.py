@@ -14,12 +14,15 @@ from etcd_cluster.version import VERSION
 TEMPLATE = Path(__file__).with_name("page.html")
 GOOD = "Every member is healthy and matches the configuration."
 EDITED = "Every member is healthy. Edits of the configuration wait."
+NOT_COMPARED = "Every member is healthy. The configuration cannot be read."
 BAD = "A member is not healthy, or does not match the configuration."
 
 
 def status_page(status: ClusterStatus, now: datetime) -> str:
     """The table of `status` and the lines below it, in HTML."""
     good = EDITED if status.edits or status.configuration_errors else GOOD
+    if status.edits_not_checked:
+        good = NOT_COMPARED
     mood, summary = ("good", good) if status.as_desired else ("bad", BAD)
     columns = [f'<th scope="col">{escape(column)}</th>' for column in COLUMNS]
     rows = [_row_html(member_row(member)) for member in status.members]

@@ -154,7 +154,9 @@ def _backup_notes(status: ClusterStatus) -> Iterator[str]:
 
 
 def _plan_and_edit_notes(status: ClusterStatus) -> Iterator[str]:
-    edits = WaitingEdits(keys=status.edits, errors=status.configuration_errors).lines
+    edits = WaitingEdits(
+        keys=status.edits, errors=status.configuration_errors, not_checked=status.edits_not_checked
+    ).lines
     if edits and status.preview.steps == NOTHING_TO_CHANGE:
         yield from status.preview.advice.splitlines()
     else:

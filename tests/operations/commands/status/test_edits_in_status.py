@@ -5,6 +5,7 @@ import json
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from subprocess import CompletedProcess
 from typing import Any
 
 import pytest
@@ -32,6 +33,7 @@ from tests.program import run
 
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1"), "backup": S3}
 THEN = "2026-01-01T00:00:00Z"
+READ_VALID_SPEC = current_config.read_valid_spec  # the simulated world replaces it
 WAIT = "edits of the configuration wait: members.m4"
 
 
@@ -145,3 +147,14 @@ def test_status_names_a_mistyped_key_before_it_advises_up(edited: World, monkeyp
     edited.machines["m3"].stop()
     [advice] = json.loads(run_command(*STATUS, "--stack", "s").text)["verdict"]["fix"]
     assert advice["actions"][0]["action"] == "revert_keys"
+
+
+@pytest.mark.parametrize("verb", ["status", "plan"])
+def test_a_configuration_that_cannot_be_read_is_not_taken_as_unchanged(
+    edited: World, monkeypatch: pytest.MonkeyPatch, verb: str
+) -> None:
+    monkeypatch.setattr(current_config, "read_valid_spec", READ_VALID_SPEC)
+    monkeypatch.setattr(current_config, "run_pulumi", lambda *_, **__: CompletedProcess([], 255, "", "line 7: a tab"))
+    printed = command(edited, verb).words
+    assert "edits were not checked, because the configuration of s cannot be read: line 7: a tab" in printed
+    assert "nothing to change" not in printed
