@@ -51,16 +51,15 @@ async def apply_membership_step(
         case AddLearner():
             through = _best_voter(seen, desired, besides=name)
             endpoint = desired.member(through.name).loopback_client_url
-            await cancel_unreported_downgrade(through, endpoint, hosts)
             await etcdctl.add_learner(through.name, endpoint, desired.member(name), hosts)
         case StartLearner():
+            through = _best_voter(seen, desired, besides=name)
+            endpoint = desired.member(through.name).loopback_client_url
+            await cancel_unreported_downgrade(through, endpoint, hosts)
             await hosts.run(name, _start_learner_script(seen, desired, name))
         case PromoteLearner():
             entry = _entry_at(seen, desired.member(name).peer_url)
             through, endpoint = _promoter(seen, desired, name)
-            # 0.3.0 can have added it in a downgrade.
-            if seen[name].unit.restarts and not seen[name].data:
-                await cancel_unreported_downgrade(through, endpoint, hosts)
             await promote_learner(entry, name, through, endpoint, desired, hosts)
         case RecordNewMember():
             await _check_and_record(name, seen, with_joined_members(seen, desired, name), hosts)
