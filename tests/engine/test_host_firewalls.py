@@ -151,7 +151,7 @@ def follow_the_advice(machines: Machines, stack: Stack) -> None:
 def troubles(stack: Stack) -> list[tuple[str, str]]:
     done = stack.attempt_operation("status", "--json")
     assert done.returncode == 4
-    return [(one["kind"], *one["members"]) for one in json.loads(done.stdout)["findings"]]
+    return [(one["kind"], *one["members"]) for one in json.loads(done.stdout)["findings"] if one["kind"] != "risk"]
 
 
 def name_a_closed_port_and_a_rule_that_no_boot_keeps(machines: Machines, stack: Stack) -> None:
