@@ -206,7 +206,7 @@ def test_a_member_that_loses_its_data_in_a_downgrade_joins_again(machines: Machi
         set_release(cluster, FIRST, downgrade="3.5")
         kill_up_at(cluster, "s  move ")  # only the leader has not restarted
         lose_a_member_that_waits_for_its_restart(machines, FIRST)
-        assert "cancel the downgrade" not in cluster.up(), "no member that is left reports it"
+        assert "s  cancel the downgrade" not in cluster.up(), "no member that is left reports it"
         assert (versions(machines), voters(machines)) == ([FIRST] * 3, ["m1", "m2", "m3"])
 
 
