@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.engine.conftest import VERSION, Machines, lab, made
-from tests.engine.members import plan, voters
+from tests.engine.members import plan, set_members, voters
 from tests.engine.releases import FIRST, LAST, release
 from tests.engine.stack import PROJECT, Stack, kill_up_at
 from tests.engine.writes import writing
@@ -211,16 +211,24 @@ def test_a_member_that_loses_its_data_in_a_downgrade_joins_again(machines: Machi
 
 
 @pytest.mark.soak
+@pytest.mark.usefixtures("the_lab")
 def test_a_learner_that_0_3_0_has_added_in_a_downgrade_becomes_a_voter(
-    machines: Machines, stack: Stack, tmp_path_factory: pytest.TempPathFactory
+    tmp_path_factory: pytest.TempPathFactory,
 ) -> None:
-    stack.program = checkout(tmp_path_factory.mktemp("third"), THIRD)
-    stack.up()
-    set_release(stack, FIRST, downgrade="3.5")
-    kill_up_at(stack, "s  move ")  # only the leader has not restarted
-    lose_a_member_that_waits_for_its_restart(machines, FIRST)
-    assert "cannot be promoted" in stack.failed_up()
+    lab("release", FIRST)
+    with made("ladder", 4) as machines:
+        stack = Stack("ladder", tmp_path_factory.mktemp("ladder"), machines.config("ladder", allow=["even_size"]))
+        stack.program = checkout(tmp_path_factory.mktemp("third"), THIRD)
+        stack.secret("ssh.private_key", machines.key)
+        set_members(stack, machines, {name: {} for name in ("m1", "m2", "m3")})
+        stack.up()
+        set_release(stack, FIRST, downgrade="3.5")
+        kill_up_at(stack, "s  move ")  # only the leader has not restarted
+        stack.configure({"members": machines.config("ladder")["members"]})
+        assert "m4 cannot be promoted" in stack.failed_up()
+        lose_a_member_that_waits_for_its_restart(machines, FIRST)
 
-    stack.program = PROJECT
-    stack.up()
-    assert (versions(machines), voters(machines)) == ([FIRST] * 3, ["m1", "m2", "m3"])
+        stack.program = PROJECT
+        assert "s  cancel the downgrade" not in stack.up(), "no member that is left reports it"
+        assert (versions(machines), voters(machines)) == ([FIRST] * 4, ["m1", "m2", "m3", "m4"])
+        stack.forget()
