@@ -68,7 +68,14 @@ async def virsh(uri: str, *arguments: str) -> tuple[int, str, str]:
     )
 
 
-def connection_cause(uri: str, errors: str) -> str:
+def connection_problem(name: str, uri: str, errors: str) -> str:
+    """The hypervisor and the cause of these errors of virsh; empty if they have no known one."""
+    cause, host = _connection_cause(uri, errors), urlsplit(uri).hostname
+    place = f"{name} ({host})" if host else name
+    return f"the hypervisor {place} {cause}." if cause else ""
+
+
+def _connection_cause(uri: str, errors: str) -> str:
     """The cause of these errors of virsh, with its fix; empty if they may concern only virsh."""
     place = urlsplit(uri)
     login = f"{place.username}@{place.hostname}" if place.username else place.hostname

@@ -149,16 +149,30 @@ def replace_a_lost_hypervisor(stack: Stack, home: Path) -> None:
     assert_complete()
 
 
-def destroy_when_all_hypervisors_run(stack: Stack) -> None:
-    lab("hypervisors", "kill", "3")
-    recorded = resources()
-    failed = stack.run("destroy", "--yes")
+def delete_nothing(stack: Stack, cause: str) -> None:
+    recorded = {
+        urn for urn in resources() if not urn.endswith("protect_data")
+    }  # only a mark, which Pulumi deletes first
+    failed = stack.run("destroy", "--yes", "--skip-preview")
     assert failed.code != 0
-    assert "the hypervisor rack2 (10.77.0.203) is unreachable" in failed.text
-    assert (resources(), sorted(vms(1))) == (recorded, ["h1", "h2"])
-    lab("hypervisors", "up", "3")
+    assert cause in failed.text, failed.text
+    assert recorded <= set(resources())
+
+
+def test_destroy_deletes_nothing_while_a_hypervisor_is_down(stack: Stack, home: Path) -> None:
+    """Pulumi 3.278 itself waits for each provider first. So our own check shows only if virsh alone fails."""
+    (home / ".ssh/known_hosts").write_text(host_keys(1, 2))
+    stack.pulumi("config", "rm", "--path", "etcd-cluster:members.h1")
+    stack.pulumi("config", "rm", "--path", "etcd-cluster:members.h2")
+    stack.up()
+    lab("hypervisors", "kill", "2")
+    delete_nothing(stack, "10.77.0.202")
+    lab("hypervisors", "up", "2")
+    (home / "ssh_config").write_text(f"UserKnownHostsFile /dev/null\n{SSH_CONFIG.format(home=home)}")
+    delete_nothing(stack, "the hypervisor rack2 (10.77.0.202) has an unknown SSH host key")
+    (home / "ssh_config").write_text(SSH_CONFIG.format(home=home))
     stack.pulumi("destroy", "--yes", "--skip-preview")
-    assert (vms(1), vms(3), volumes()) == ({}, {}, [])
+    assert (vms(2), volumes()) == ({}, [])
 
 
 def test_a_cluster_is_created_changed_and_destroyed_over_ssh(stack: Stack, home: Path) -> None:
@@ -166,4 +180,5 @@ def test_a_cluster_is_created_changed_and_destroyed_over_ssh(stack: Stack, home:
     create(stack, home)
     refuse_a_change_while_a_hypervisor_is_down(stack)
     replace_a_lost_hypervisor(stack, home)
-    destroy_when_all_hypervisors_run(stack)
+    stack.pulumi("destroy", "--yes", "--skip-preview")
+    assert (vms(1), vms(3), volumes()) == ({}, {}, [])

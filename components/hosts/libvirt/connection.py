@@ -5,13 +5,12 @@ prints no fix.
 """
 
 import asyncio
-from urllib.parse import urlsplit
 
 import pulumi
 
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.virsh import connection_cause, connection_errors, is_over_ssh
+from etcd_cluster.operations.virsh import connection_errors, connection_problem, is_over_ssh
 
 
 async def refuse_unreachable_hypervisors(spec: ClusterSpec) -> None:
@@ -31,8 +30,8 @@ async def _check(name: str, uri: str) -> str:
     errors = await connection_errors(uri)
     if not errors:
         return ""
-    if cause := connection_cause(uri, errors):
-        return f"the hypervisor {name} ({urlsplit(uri).hostname}) {cause}."
+    if problem := connection_problem(name, uri, errors):
+        return problem
     pulumi.log.warn(
         f"virsh cannot connect to the hypervisor {name}, so this run cannot find VMs there "
         f"that conflict with new ones ({manual_page('create')}): {errors}"

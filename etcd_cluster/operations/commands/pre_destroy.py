@@ -34,7 +34,7 @@ from etcd_cluster.operations.stack.client_directories import (
 from etcd_cluster.operations.stack.clusters import RecordedCluster, recorded_clusters
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type, rollout_output
-from etcd_cluster.operations.virsh import connection_cause, connection_errors
+from etcd_cluster.operations.virsh import connection_errors, connection_problem
 
 # `vacate` imports them only when it needs them.
 LATE_IMPORTS = ("ssh.library", "stack.current_config")
@@ -101,15 +101,13 @@ async def _require_hypervisors(cluster: RecordedCluster) -> None:
     hypervisors = [one for one in of_type(cluster.resources, HYPERVISOR) if one.urn in with_volumes]
     uris = {one.name: str(one.outputs["uri"]) for one in hypervisors if "uri" in one.outputs}
     errors = await asyncio.gather(*map(connection_errors, uris.values()))
-    lines = [
-        f"the hypervisor {name.removeprefix(f'{cluster.name}-')} {cause}."
+    problems = [
+        connection_problem(name.removeprefix(f"{cluster.name}-"), uri, printed)
         for (name, uri), printed in zip(uris.items(), errors, strict=True)
-        if printed and (cause := connection_cause(uri, printed))
     ]
-    if lines:
-        raise RefusalError(
-            "\n".join([*lines, "Nothing was deleted. Then run 'pulumi destroy' again."])
-        )
+    if lines := list(filter(None, problems)):
+        end = "Then run 'pulumi destroy' again. Nothing was deleted."
+        raise RefusalError("\n".join([*lines, end]))
 
 
 def _import_later_commands() -> None:

@@ -36,7 +36,7 @@ def destroy_with_a_hypervisor_that_is_down(folder: Path, monkeypatch: pytest.Mon
 
 
 def test_a_hypervisor_that_is_down_is_named_first(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    with pytest.raises(RefusalError, match=r"(?s)the hypervisor kvm1 is unreachable.*Nothing was deleted"):
+    with pytest.raises(RefusalError, match=r"(?s)the hypervisor kvm1 \(kvm1\) is unreachable.*Nothing was deleted"):
         destroy_with_a_hypervisor_that_is_down(tmp_path, monkeypatch, "libvirt:index/volume:Volume")
 
 
