@@ -17,6 +17,7 @@ from pulumi.runtime.settings import get_monitor
 from pulumi.runtime.sync_await import _sync_await
 
 from etcd_cluster.config.stack_names import backend_name
+from etcd_cluster.operations.stack.checkpoint import read_between_writes
 from etcd_cluster.operations.stack.recorded import (
     SECRET,
     SIGNATURE,
@@ -65,13 +66,19 @@ def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]
     monitor: Any = get_monitor()
     if monitor is None:
         raise pulumi.RunError("no Pulumi engine runs this program. Start it with 'pulumi up'")
-    try:
-        # As in the SDK, the event loop runs meanwhile. If no request has begun when the program
-        # returns, the SDK waits for all Outputs in a loop whose cost grows with their square.
-        response = _sync_await(asyncio.to_thread(monitor.Invoke, request))
-    except grpc.RpcError as error:
-        reason = str(error.details()).rpartition("returned an error: ")[2]
-        raise UnreadableStackError(name, reason) from None
+
+    def invoke() -> tuple[object, str]:
+        try:
+            return monitor.Invoke(request), ""
+        except grpc.RpcError as error:
+            return None, str(error.details()).rpartition("returned an error: ")[2]
+
+    # As in the SDK, the event loop runs meanwhile. If no request has begun when the program
+    # returns, the SDK waits for all Outputs in a loop whose cost grows with their square.
+    read = asyncio.to_thread(lambda: read_between_writes(invoke, lambda answer: answer[1]))
+    response, reason = _sync_await(read)
+    if response is None:
+        raise UnreadableStackError(name, reason)
     outputs: Mapping[str, Any] = _plain(getattr(response, "return")).get("outputs") or {}
     return outputs
 

@@ -1,6 +1,6 @@
 """What we assume of Pulumi without a promise. With a new Pulumi, these tests fail before a user's run does.
 
-The assumptions are in components/engine/, operations/stack/pulumi_run.py and config/load.py. Those of
+The assumptions are in components/engine/, operations/stack/{pulumi_run,checkpoint}.py and config/load.py. Those of
 components/plugin/server.py are tested in tests/engine/test_plugin.py, and those of saved plans in test_official.py.
 """
 
@@ -37,6 +37,22 @@ PROGRAM = """
     pulumi.export("inside", [sdk.is_inside_apply(), free.urn.apply(lambda _: sdk.is_inside_apply())])
     pulumi.export("protected", [sdk.is_protected(child), sdk.is_protected(free)])
     pulumi.export("config", list(_read_stack_config()))
+"""
+# The write of the other stack ends while its reader waits.
+DURING_A_WRITE = """
+    from pathlib import Path
+    from unittest.mock import patch
+    import pulumi
+    from etcd_cluster.components.engine import stack_state
+    from etcd_cluster.operations.stack import checkpoint, export
+
+    attributes = Path("../backend/.pulumi/stacks/test/other.json.attrs")
+    with patch.object(checkpoint, "time") as time:
+        time.sleep.side_effect = lambda _: attributes.unlink()
+        for read in (stack_state.last_outputs, lambda name: export.export_stack(name, secrets=False)):
+            attributes.write_text("")
+            read("other")
+    pulumi.export("waits", time.sleep.call_count)
 """
 COMMAND = """
 from etcd_cluster.operations.stack.pulumi_run import current_run, resource_urn
@@ -112,3 +128,11 @@ def test_a_message_for_the_built_urn_is_in_the_section_of_its_resource(runs: Run
 def test_an_invented_urn_gets_a_row_and_is_not_recorded(runs: Runs) -> None:
     assert re.search(r"etcd:cluster:Step restart m1 +begun", runs.first)
     assert "restart m1" not in runs.resources
+
+
+def test_the_program_and_a_command_can_read_a_stack_that_a_run_is_writing(binaries: Path, tmp_path: Path) -> None:
+    stack = Stack(binaries, tmp_path)
+    stack.run("stack", "init", "other", "--no-select")
+    stack.program(DURING_A_WRITE)
+    stack.up()
+    assert stack.output("waits") == "2"

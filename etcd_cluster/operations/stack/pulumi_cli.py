@@ -7,6 +7,8 @@ import os
 import subprocess
 from collections.abc import Mapping
 
+from etcd_cluster.operations.stack.checkpoint import read_between_writes
+
 Finished = subprocess.CompletedProcess[str]
 NOT_FOUND = "the program pulumi is not on PATH. Install Pulumi, or correct PATH"
 CONFIG_FILE = "PULUMI_OPTION_CONFIG_FILE"  # names the file of one stack
@@ -26,8 +28,12 @@ def run_pulumi(
     environment = {**os.environ, "PULUMI_SKIP_UPDATE_CHECK": "true", **(variables or {})}
     if may_be_other_stack:
         environment.pop(CONFIG_FILE, None)
-    try:
+
+    def run() -> Finished:
         return subprocess.run(argv, input=stdin, capture_output=True, text=True, env=environment)
+
+    try:
+        return read_between_writes(run, lambda done: done.stderr if done.returncode else "")
     except FileNotFoundError:
         return Finished(argv, 127, "", NOT_FOUND)
     except OSError as error:
