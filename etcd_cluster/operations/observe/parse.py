@@ -13,6 +13,7 @@ from etcd_cluster.etcd.firewall import files_digest, members_in
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.state.adoption.former_etcd import Takeover
 from etcd_cluster.operations.state.backups import reports as backups
+from etcd_cluster.operations.state.inventory import MISSING_USER
 from etcd_cluster.operations.state.observed import (
     EndpointStatus,
     Entry,
@@ -83,6 +84,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),
         wrong_owner_of=values["wrong_owner"],
+        lacks_user=MISSING_USER in values["missing"],
         runs_as_other=values["runs_as"] not in {"", "etcd"},
         disabled=tuple(values["disabled"].split()),
         files=files_digest(values["files"]),

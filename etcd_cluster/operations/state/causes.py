@@ -24,7 +24,7 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.inspection import Inspection
-from etcd_cluster.operations.state.inventory import INSTALL_AGAIN, MISSING_USER, describe_missing
+from etcd_cluster.operations.state.inventory import INSTALL_AGAIN, describe_missing
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.units import size_text
 
@@ -145,7 +145,7 @@ def _owner_cause(host: ObservedHost, unreadable: Sequence[str]) -> Cause | None:
         return None
     if host.has_wrong_owner:
         place = host.wrong_owner_of or "its files"
-        fault = "is missing" if MISSING_USER in host.missing else f"does not own {place}"
+        fault = "is missing" if host.lacks_user else f"does not own {place}"
         note = "This gives the files to that user with chown, and keeps the data."
         return _cause_with_fix(f"etcd cannot start, because the user etcd {fault}", note=note)
     if not unreadable and not host.unmounted and EMPTY_LOG in _last_attempt(host):

@@ -155,6 +155,7 @@ class ObservedHost(Record):
     reset_directory: str = ""  # it has the data, and `kubeadm reset` empties it
     has_wrong_owner: bool = False  # the user etcd does not own a part of its data, or its keys
     wrong_owner_of: str = Field(default="", exclude=True)  # the first such path
+    lacks_user: bool = Field(default=False, exclude=True)  # it stays if a preview empties `missing`
     runs_as_other: bool = Field(default=False, exclude=True)  # the user etcd has another ID by now
     disabled: tuple[str, ...] = Field(default=(), exclude_if=not_)  # our units that no boot starts
 
