@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 import pulumi
 
-from etcd_cluster.components.engine.saved_plans import is_bound_to_plan
+from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown_in_preview
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -29,5 +29,7 @@ class StackOutputs:
 
     async def _hidden_unless_secret(self, value: object) -> object:
         """From 3.279 on, Pulumi refuses a secret output that the plan does not have as a secret."""
+        if isinstance(value, dict):  # with a secret in it, the plan would have all of it as one
+            return unknown_in_preview(value)
         is_secret = isinstance(value, pulumi.Output) and await value.is_secret()
         return value if is_secret else self._hidden(value)
