@@ -150,9 +150,8 @@ def replace_a_lost_hypervisor(stack: Stack, home: Path) -> None:
 
 
 def delete_nothing(stack: Stack, cause: str) -> None:
-    recorded = {
-        urn for urn in resources() if not urn.endswith("protect_data")
-    }  # only a mark, which Pulumi deletes first
+    """Except for the mark of `protect_data`, which Pulumi deletes first."""
+    recorded = {urn for urn in resources() if not urn.endswith("protect_data")}
     failed = stack.run("destroy", "--yes", "--skip-preview")
     assert failed.code != 0
     assert cause in failed.text, failed.text
