@@ -15,6 +15,31 @@ MAC_FORMS = r"(..)(:..){5}|(..)(-..){5}|(....)(\.....){2}|[^.:-]{12}"
 
 def parse_address(text: object) -> Address:
     """An IP address that other hosts can reach, without its prefix length; else Malformed."""
+    address = _parse_any_address(text)
+    if address.is_loopback or not _is_of_one_host(address):
+        raise Malformed(
+            "is an address that other members cannot reach",
+            "write the address of the host in its network",
+        )
+    return address
+
+
+def parse_login_address(text: object) -> Address:
+    """An IP address for SSH; else Malformed. A tunnel or a published port is on loopback."""
+    address = _parse_any_address(text)
+    if not _is_of_one_host(address):
+        raise Malformed(
+            "is not an address for a login",
+            "write the address of the host in its network, or 127.0.0.1 for a forwarded port",
+        )
+    return address
+
+
+def _is_of_one_host(address: Address) -> bool:
+    return not (address.is_link_local or address.is_multicast or address.is_unspecified)
+
+
+def _parse_any_address(text: object) -> Address:
     written = text if isinstance(text, str) else ""
     try:
         address = ipaddress.ip_address(written.partition("/")[0])
@@ -25,12 +50,6 @@ def parse_address(text: object) -> Address:
         ) from None
     if subnet.num_addresses > 2 and address == subnet.network_address:
         raise Malformed("is a subnet", "write the address of the host in this subnet")
-    is_local = address.is_loopback or address.is_link_local
-    if is_local or address.is_multicast or address.is_unspecified:
-        raise Malformed(
-            "is an address that other members cannot reach",
-            "write the address of the host in its network",
-        )
     return address
 
 

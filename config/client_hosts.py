@@ -12,12 +12,12 @@ from etcd_cluster.config.logins import (
     PROXY_HELP,
     USER_HELP,
     Jump,
+    LoginAddress,
     LoginUser,
     ProxyCommand,
 )
 from etcd_cluster.config.types import (
     HOST_KEY_HELP,
-    HostAddress,
     HostKey,
     Label,
     Text,
@@ -77,7 +77,7 @@ ClientHostName = Annotated[
 class ClientHostConfig(Strict):
     """The SSH login to a host of a client. It uses `ssh.private_key`, or the SSH agent."""
 
-    address: HostAddress | None = Field(
+    address: LoginAddress | None = Field(
         default=None,
         description="The address of the host for SSH. A host with the name of a member needs no "
         "keys: it is the host of that member.",

@@ -11,6 +11,7 @@ from etcd_cluster.config.logins import (
     PROXY_HELP,
     USER_HELP,
     Jump,
+    LoginAddress,
     LoginUser,
     ProxyCommand,
 )
@@ -187,9 +188,10 @@ class SshMember(Strict):
         "and for SSH if `ssh_address` is not set.",
         examples=["192.0.2.22"],
     )
-    ssh_address: HostAddress | None = Field(
+    ssh_address: LoginAddress | None = Field(
         default=None,
         description="The address of the host for SSH, if SSH uses a management network. "
+        "For a [forwarded port](logins.md#forwarded-ports), it is 127.0.0.1. "
         "Only this machine, or the jump host, connects to this address. "
         "If not set, `address` applies.",
         examples=["198.51.100.22"],

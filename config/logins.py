@@ -5,7 +5,7 @@ from typing import Annotated, Protocol
 
 from pydantic import AfterValidator, Field, SecretStr
 
-from etcd_cluster.config.addresses import Address, parse_address
+from etcd_cluster.config.addresses import Address, parse_login_address
 from etcd_cluster.config.types import HOST_KEY_HELP, HostKey, Label, PrivateKey, Text, pattern_check
 from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
@@ -21,7 +21,7 @@ def parse_jump_address(text: object) -> Address | str:
     if isinstance(text, str) and re.fullmatch(r"(\w[\w-]*\.)*[A-Za-z][\w-]*\.?", text, re.ASCII):
         return text
     try:
-        return parse_address(text)
+        return parse_login_address(text)
     except Malformed as error:
         fix = "write the IP address of the jump host in its network, or its host name"
         raise Malformed(error.problem, fix) from None
@@ -38,6 +38,7 @@ def parse_sudo_password(secret: SecretStr) -> SecretStr:
     return SecretStr(text)
 
 
+LoginAddress = Annotated[Address, file_validator(parse_login_address), Kind("IP address")]
 JumpAddress = Annotated[
     Address | str, file_validator(parse_jump_address), Kind("IP address or host name")
 ]

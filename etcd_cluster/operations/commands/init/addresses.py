@@ -1,5 +1,6 @@
 """Chooses the address of each member. If a host has several, the user decides."""
 
+from collections import Counter
 from collections.abc import Collection, Sequence
 
 from etcd_cluster.config.addresses import Address
@@ -19,11 +20,14 @@ def choose_addresses(
 ) -> list[str]:
     """The address of each host. One in the subnet of other members needs no question."""
     possible = [possible_addresses(host, request.network) for host in hosts]
+    uses = Counter(address.ip for addresses in possible for address in addresses)
     settled = [*of_members]
     chosen = []
     for host, addresses in zip(hosts, possible, strict=True):
-        near = [one for one in addresses if any(other in one.network for other in settled)]
-        address = _choose_address(host, near or addresses, yes=request.yes)
+        # Vagrant gives all its VMs the same address for NAT, beside that of their common network.
+        own = [one for one in addresses if uses[one.ip] == 1] or addresses
+        near = [one for one in own if any(other in one.network for other in settled)]
+        address = _choose_address(host, near or own, yes=request.yes)
         chosen.append(str(address.ip))
         settled.append(address.ip)
     return chosen

@@ -117,6 +117,13 @@ def possible_addresses(host: SurveyedHost, network: Subnet | None) -> list[Inter
         outer = [one for one in devices if one.ip == login or not INNER_DEVICE.match(devices[one])]
         version = 4 if login.is_loopback else login.version  # a proxy command can end at ::1
         addresses = [address for address in outer if address.version == version] or outer
+    if login.is_loopback and not addresses:
+        raise RefusalError(
+            f"ssh reaches {host.destination.typed} at {login}, but 'ip address' on this host shows "
+            "no address that clients and other members can reach.\n"
+            "Connect the host to a network, or install the program ip if it is missing. "
+            "Then run the command again."
+        )
     return sorted(addresses, key=lambda address: address.ip != login) or [ip_interface(login)]
 
 
@@ -177,7 +184,7 @@ def _login_address(host: Destination, address: str) -> str:
         parsed = ip_address(address)
     except ValueError:
         return address
-    if parsed.is_loopback or parsed.is_link_local:
+    if parsed.is_link_local:
         raise RefusalError(
             f"ssh reaches {host.typed} at {address}, but a stack needs an address of a network.\n"
             "Name the host by its address in the network."

@@ -31,6 +31,7 @@ from etcd_cluster.operations.plan.preview.summary import (
     only_voters,
 )
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.adoption.urls import is_loopback
 from etcd_cluster.operations.state.alarms import reported_alarms
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.backups.reports import BackupSummary
@@ -228,6 +229,11 @@ def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview
     )
 
 
+def _host_address(target: DesiredMember) -> str:
+    """The address that names a host. That of a forwarded port is the same for all hosts."""
+    return target.address if is_loopback(target.host.address) else target.host.address
+
+
 def _member_status(
     target: DesiredMember,
     seen: Observation,
@@ -237,7 +243,7 @@ def _member_status(
     own = [one.fix for one in found if one.members == (target.name,) and is_trouble(one)]
     member = MemberStatus(
         name=target.name,
-        host=target.host.address,
+        host=_host_address(target),
         health=issue.words if issue else HEALTHY,
         fix=issue.fix if issue else next(iter(own), ()),
         wanted=target.revision.id,

@@ -1,12 +1,13 @@
 """What hosts say about themselves becomes the members."""
 
 import io
+from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
 
 from etcd_cluster.operations.commands.init import addresses, members
-from etcd_cluster.operations.commands.init.members import SurveyedHost, parse_description
+from etcd_cluster.operations.commands.init.members import SurveyedHost, SurveyedJump, parse_description
 from etcd_cluster.operations.commands.init.openssh import Destination
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from tests.operations.commands.calls import options_of
@@ -91,3 +92,31 @@ def test_behind_nat_several_addresses_need_the_network() -> None:
 def test_an_added_member_gets_its_address_in_the_network_of_the_others() -> None:
     others = [ip_address("10.1.0.1")]
     assert addresses.choose_addresses([host(4, *TWO_NETWORKS)], options_of("init", "db"), others) == ["10.1.0.4"]
+
+
+def forwarded(number: int, *devices: str) -> SurveyedHost:
+    """SSH reaches it at a port of this machine."""
+    direct = host(number, *devices, alias=f"db{number}")
+    destination = replace(direct.destination, hostname="127.0.0.1", port=2200 + number)
+    return replace(direct, destination=destination, login_address="127.0.0.1")
+
+
+def test_a_forwarded_port_is_only_the_login_of_a_member() -> None:
+    container = forwarded(1, "eth0 10.1.0.1/24")
+    keys = members.member_keys(container, *chosen([container]))
+    assert keys == {"kind": "ssh", "address": "10.1.0.1", "ssh_address": "127.0.0.1", "port": 2201, "host_key": "KEY"}
+
+
+def test_a_jump_host_can_be_at_a_forwarded_port() -> None:
+    behind = replace(host(1), jumps=[SurveyedJump(forwarded(9).destination, "127.0.0.1", "JUMP")])
+    assert members.member_keys(behind, "10.0.0.1")["jump"] == {"address": "127.0.0.1", "port": 2209, "host_key": "JUMP"}
+
+
+def test_a_host_with_only_a_forwarded_port_is_refused() -> None:
+    with pytest.raises(RefusalError, match=r"db1 at 127\.0\.0\.1, but .* no address that clients"):
+        chosen([forwarded(1)])
+
+
+def test_an_address_that_several_hosts_have_is_no_choice() -> None:
+    of_vagrant = [forwarded(number, "eth0 10.0.2.15/24", "eth1 192.168.56.{}/24") for number in (2, 3, 4)]
+    assert chosen(of_vagrant) == ["192.168.56.2", "192.168.56.3", "192.168.56.4"]

@@ -249,3 +249,11 @@ def test_the_first_line_names_a_row_that_it_does_not_count() -> None:
     seen, _ = confirmed()
     bare = copy_with(seen["m3"], **{"name": "m4", **BARE})
     assert build_status(Observation(hosts=(*seen.hosts, bare)), desired(4)).state.endswith("not in the cluster: m4")
+
+
+@pytest.mark.parametrize(("login", "shown"), [("198.51.100.1", "198.51.100.1"), ("127.0.0.1", "192.0.2.1")])
+def test_a_host_has_the_address_of_its_login_unless_that_is_a_forwarded_port(login: str, shown: str) -> None:
+    seen, wanted = confirmed()
+    first, *others = wanted.members
+    first = copy_with(first, host=copy_with(first.host, address=login))
+    assert build_status(seen, copy_with(wanted, members=(first, *others))).members[0].host == shown
