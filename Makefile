@@ -7,15 +7,19 @@ SHELL := bash
 STACK ?= dev
 export STACK
 BIN := .venv/bin
-ENGINE_TESTS := $(BIN)/pytest -n 3 --dist loadfile --no-loadscope-reorder
+# Some tests run make, which must not get the options of this one.
+PYTEST := MAKEFLAGS= $(BIN)/pytest
+ENGINE_TESTS := $(PYTEST) -n 3 --dist loadfile --no-loadscope-reorder
 # Debian's Python is an optimised build. One from pyenv needs a quarter more CPU time for this program.
 PYTHON ?= $(shell /usr/bin/python3.11 -c 'import ensurepip' 2>/dev/null && echo /usr/bin/python3.11 || echo python3)
 # Otherwise, every worker of the tests, and every command that they start, compiles the program again.
 unexport PYTHONDONTWRITEBYTECODE
-SHELL_SOURCES = $(shell git ls-files --cached --others --exclude-standard | xargs grep -lE '^\#!.*(bash|/sh)$$|^\# shellcheck shell=' 2>/dev/null)
+# Found without git, which knows nothing of an unpacked archive.
+SHELL_MARK := ^\#!.*(bash|/sh)$$|^\# shellcheck shell=
+SHELL_SOURCES = $(shell grep -rIlE --exclude-dir={.venv,venv,build} '$(SHELL_MARK)' .ci */)
 
 help: ## show this list
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
 
 .venv/.stamp: requirements-dev.txt pyproject.toml etcd_cluster/version.py
 	test -x $(BIN)/pip || $(PYTHON) -m venv .venv
@@ -55,10 +59,10 @@ generate: venv ## write docs/configuration.md and components/arguments.py from t
 	$(BIN)/python -m etcd_cluster.config.reference >docs/configuration.md
 	$(BIN)/python -m etcd_cluster.components.arguments_source >components/arguments.py
 
-lint: venv ## check format, types, shell scripts and Go
+lint: venv ## check format, types and shell scripts
 	$(BIN)/ruff format --check .
 	$(BIN)/ruff check .
-	$(MAKE) --no-print-directory --jobs 2 --output-sync lint-types lint-shell lint-go
+	$(MAKE) --no-print-directory $(if $(findstring jobserver,$(MAKEFLAGS)),,--jobs 2) lint-types lint-shell
 
 lint-types:
 	$(BIN)/mypy
@@ -67,41 +71,46 @@ lint-shell:
 	@echo shellcheck
 	@$(BIN)/shellcheck --external-sources $(SHELL_SOURCES)
 
-lint-go:
+lint-go: ## check the Go sources of the lab and the tests (Go)
 	./toolchain/check
 
+test: lint ## run `lint` and all tests without machines; needs only Python
+	$(PYTEST) -n 2 -m "not engine and not vm"
+
 test-unit: venv ## run the quick tests, in about a minute, without root, Go or network
-	$(BIN)/pytest -n 2 -m "not slow and not engine and not vm"
+	$(PYTEST) -n 2 -m "not slow and not engine and not vm"
 
 test-slow: venv ## run the other tests without machines, in some minutes
-	$(BIN)/pytest -n 2 -m "slow and not engine and not vm"
-
-without-machines: venv
-	$(BIN)/pytest -n 2 -m "not engine and not vm"
+	$(PYTEST) -n 2 -m "slow and not engine and not vm"
 
 test-engine: venv ## run the tests with real Pulumi and etcd on container machines (root)
 	$(ENGINE_TESTS) -m "engine and not soak"
 
 test-vm: venv ## run the tests of the dev stack on VMs (root)
-	MAKEFLAGS= $(BIN)/pytest -m "vm and not soak"
+	$(PYTEST) -m "vm and not soak"
 
 # This only saves time. The engine tests build what is missing, for example if the end of the lab has stopped a build.
-engine-builds: without-machines
+engine-builds: venv
 	-./lab/release 3.5.37 && ./lab/release 3.7.5 && ./tests/writer/build && ./lab/s3/build && ./lab/restic 13 && nice ./lab/image 13
 	-nice ./lab/stand-in el && nice ./lab/stand-in ubuntu && nice ./lab/kubernetes
 
-# A VM that boots uses one core, so unit tests and builds run at the same time. The tests on VMs end with `make down`.
-test: lint ## run all tests, as CI does
-	$(MAKE) --no-print-directory --jobs 2 --output-sync test-vm without-machines engine-builds
-	$(MAKE) --no-print-directory test-engine
+# The tests on VMs end with `make down`, so the engine tests must wait for them.
+test-machines: lint-go test-vm engine-builds ## run `lint-go`, `test-vm` and `test-engine` (root, Go, micromamba)
+	$(MAKE) --no-print-directory --output-sync=none test-engine
 	./lab/down
+
+# The order for `make --jobs 2 test test-machines`. A VM that boots uses one core. The other core runs `test`, then the builds.
+ifneq ($(filter test-machines,$(MAKECMDGOALS)),)
+test test-vm engine-builds: lint-go
+engine-builds: $(filter test,$(MAKECMDGOALS))
+endif
 
 soak: venv ## walk random histories on container machines, and follow the advice (root). SEED=, MINUTES=30
 	$(BIN)/python -m tests.soak $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES))
 	$(if $(SEED)$(MINUTES),,$(MAKE) --no-print-directory soak-scenarios)
 
 soak-scenarios: venv ## run the tests on container machines and VMs that are too long for CI (root)
-	code=0; $(ENGINE_TESTS) -m "engine and soak" || code=1; MAKEFLAGS= $(BIN)/pytest -m "soak and not engine" && exit $$code
+	code=0; $(ENGINE_TESTS) -m "engine and soak" || code=1; $(PYTEST) -m "soak and not engine" && exit $$code
 
 ONLY ?= dev hosts roll large restore keys members machines
 bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks
@@ -113,4 +122,4 @@ lock: venv ## write requirements*.txt: the newest versions that pyproject.toml a
 	$(LOCK) --extra dev -o requirements-dev.txt
 	$(LOCK) --resolution lowest-direct -o tests/requirements-oldest.txt
 
-.PHONY: help venv up kubernetes preview status down clean format generate lint lint-types lint-shell lint-go test-unit test-slow without-machines engine-builds test-engine test-vm test soak soak-scenarios bench lock
+.PHONY: help venv up kubernetes preview status down clean format generate lint lint-types lint-shell lint-go test-unit test-slow engine-builds test-engine test-vm test test-machines soak soak-scenarios bench lock
