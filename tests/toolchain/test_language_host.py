@@ -1,5 +1,6 @@
 """The language host runs programs and their hooks, shows their errors, and exits with the engine."""
 
+import json
 import os
 import signal
 import subprocess
@@ -22,6 +23,19 @@ def test_a_program_can_import_its_modules_and_its_output_is_shown(stack: Stack) 
     stack.program("import pulumi, neighbour; print('said', neighbour.WORD); pulumi.export('word', neighbour.WORD)")
     assert "said imported" in stack.up()
     assert stack.output("word") == "imported"
+
+
+def test_the_engine_gets_each_message_of_a_program_with_its_severity(stack: Stack) -> None:
+    stack.program("""
+        import pulumi
+        pulumi.log.info("a plan")
+        pulumi.log.warn("a risk")
+        raise pulumi.RunError("a mistake")
+    """)
+    text = stack.run("preview", "--json", succeeds=False).text
+    printed, _ = json.JSONDecoder().raw_decode(text, text.index("{\n"))
+    messages = [(one["severity"], one["message"].strip()) for one in printed["diagnostics"]]
+    assert messages[:3] == [("info", "a plan"), ("warning", "warning: a risk"), ("error", "error: a mistake")]
 
 
 def test_an_exception_is_shown_with_the_traceback_of_the_program_only(stack: Stack) -> None:

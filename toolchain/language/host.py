@@ -47,11 +47,13 @@ class LanguageHost(LanguageServer):
     def __init__(self) -> None:
         super().__init__(program=lambda: None)
         self._running = threading.Lock()
+        self._engine_address = ""
 
     def Handshake(
         self, request: messages.LanguageHandshakeRequest, context: grpc.ServicerContext
     ) -> messages.LanguageHandshakeResponse:
-        """Return an empty response: every `Run` has the address of the engine."""
+        """Keep the address of the engine for the runs."""
+        self._engine_address = request.engine_address
         return messages.LanguageHandshakeResponse()
 
     def GetPluginInfo(
@@ -101,6 +103,8 @@ class LanguageHost(LanguageServer):
         with self._running:
             entry = entry_point(request)
             self.program = lambda: run_program(entry, Path(request.pwd))
+            # The SDK looks for the engine here. Without one, `pulumi.log` prints to standard error.
+            request.args.insert(0, self._engine_address)
             try:
                 response = super().Run(request, context)  # type: ignore[no-untyped-call]
             except asyncio.InvalidStateError:
