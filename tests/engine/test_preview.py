@@ -37,6 +37,15 @@ def test_preview_reports_a_healthy_unchanged_cluster(cluster: Stack) -> None:
     assert plan(output) == "nothing to change"
 
 
+def test_a_preview_as_markdown_has_the_warnings_and_names_a_mistyped_key(cluster: Stack) -> None:
+    assert "no_backups" in cluster.operation("preview", "--markdown").stdout.partition("**Warnings**")[2]
+    cluster.set_key("settings.qouta", "1GiB")
+    failed = cluster.attempt_operation("preview", "--markdown")
+    cluster.pulumi("config", "rm", "--path", "etcd-cluster:settings.qouta")
+    assert failed.returncode == 1
+    assert "settings.qouta" in failed.stdout.partition("**The preview has failed**")[2]
+
+
 def unknown_values(saved_plan: str) -> set[str]:
     """The names of the inputs and outputs that change to a value that the plan does not know."""
     goals = [one.get("goal", {}) for one in json.loads(Path(saved_plan).read_text())["resourcePlans"].values()]

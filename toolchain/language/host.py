@@ -44,16 +44,15 @@ class LanguageHost(LanguageServer):
     One `Run` at a time.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, engine_address: str) -> None:
         super().__init__(program=lambda: None)
         self._running = threading.Lock()
-        self._engine_address = ""
+        self._engine_address = engine_address
 
     def Handshake(
         self, request: messages.LanguageHandshakeRequest, context: grpc.ServicerContext
     ) -> messages.LanguageHandshakeResponse:
-        """Keep the address of the engine for the runs."""
-        self._engine_address = request.engine_address
+        """Return an empty response: the command line has the address of the engine."""
         return messages.LanguageHandshakeResponse()
 
     def GetPluginInfo(
@@ -254,7 +253,8 @@ def main() -> None:
         signal.signal(farewell, lambda *_: leave(0))
     threading.Thread(target=leave_with_parent, args=(os.getppid(),), daemon=True).start()
     server = grpc.server(ThreadPoolExecutor(max_workers=THREADS), options=UNLIMITED)
-    language_pb2_grpc.add_LanguageRuntimeServicer_to_server(LanguageHost(), server)
+    host = LanguageHost(engine_address=sys.argv[-1])
+    language_pb2_grpc.add_LanguageRuntimeServicer_to_server(host, server)
     port = server.add_insecure_port("127.0.0.1:0")
     server.start()
     sys.stdout.write(f"{port}\n")
