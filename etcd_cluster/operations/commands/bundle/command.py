@@ -19,6 +19,7 @@ PLATFORMS = ("linux-amd64", "linux-arm64", "darwin-amd64", "darwin-arm64")
 OLDEST_PYTHON = 11  # of Python 3
 RELEASE = "VERSION|FILE|DIRECTORY|URL"
 MIRROR = "DIRECTORY|URL"
+DEFAULT_FOLDER = "etcd-cluster-bundle"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -28,12 +29,13 @@ class BundleOptions(BundleRequest):
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Declares the folder, the machines and the sources."""
-        folder = "a new folder, or that of a run to continue (default: %(default)s)"
+        # Not %(default)s: Python 3.11 hides this default while it reads options, such as --help.
+        folder = f"a new folder, or that of a run to continue (default: {DEFAULT_FOLDER})"
         parser.add_argument(
             "folder",
             nargs="?",
             type=Path,
-            default="etcd-cluster-bundle",
+            default=DEFAULT_FOLDER,
             metavar="FOLDER",
             help=folder,
         )

@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from etcd_cluster.operations.commands.shared.arguments import command_parser, parse_arguments
+from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.catalog import MODULES, PACKAGE, load_command
 from etcd_cluster.operations.commands.shared.declaration import CommandGroup
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
@@ -56,9 +56,11 @@ def test_every_module_that_declares_a_command_is_listed_under_the_name_of_this_c
 
 
 @pytest.mark.parametrize("name", MODULES)
-def test_the_help_of_a_command_has_an_example_that_is_valid(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_help_of_a_command_has_an_example_that_is_valid(name: str, monkeypatch, capsys) -> None:
     monkeypatch.setenv("COLUMNS", "200")
-    text = command_parser(load_command(name)).format_help()
+    with pytest.raises(SystemExit, match=r"^0$"):
+        parse_arguments([name, "--help"])
+    text = capsys.readouterr().out
     assert max(map(len, text.splitlines())) <= 100
     [example] = re.findall(r"^example: etcd-cluster (.+)$", text, re.MULTILINE)
     assert options_of(*shlex.split(example)).command == name
