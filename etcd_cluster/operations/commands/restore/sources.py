@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+import stat
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -108,8 +109,10 @@ def _find_file(typed: str, desired: Desired) -> Path:
     """The file of that name on this machine; InvalidInputError if there is none."""
     try:
         path = Path(typed).expanduser()
-        if path.is_file():
-            return path
+        # From Python 3.14 on, is_file() hides every error, also "Permission denied".
+        with suppress(FileNotFoundError, NotADirectoryError):
+            if stat.S_ISREG(path.stat().st_mode):
+                return path
     except (OSError, RuntimeError) as error:  # RuntimeError: ~NAME, but there is no such user
         reason = getattr(error, "strerror", error)
         raise InvalidInputError(f"{typed} cannot be read: {reason}.", another_source()) from None
