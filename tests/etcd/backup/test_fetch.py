@@ -1,5 +1,6 @@
 """The script that reads a backup from the store before a restore."""
 
+import fcntl
 import json
 import os
 import signal
@@ -55,9 +56,9 @@ def test_the_snapshot_is_read_once_and_only_root_can_read_it(host: Host) -> None
 
 
 def test_a_backup_or_drill_that_hangs_does_not_block_a_restore(host: Host) -> None:
-    with subprocess.Popen(["flock", host.root / "lock", "sleep", "60"]) as other:
+    with (host.root / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
         assert fetch(host).returncode == 0
-        other.kill()
 
 
 @pytest.mark.slow

@@ -85,7 +85,7 @@ def test_the_second_signal_interrupts_the_step(monkeypatch: pytest.MonkeyPatch) 
 
 
 DETACHED = """
-    import signal, sys, time
+    import os, signal, sys, time
     from etcd_cluster.operations.detach import detach
 
     def work():
@@ -93,11 +93,11 @@ DETACHED = """
 
         def handle(number, _):
             received.append(number)
-            print("interrupted", flush=True)
+            os.write(1, b"interrupted\\n")  # print() fails if the signal arrives during another print()
 
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, handle)
-        print("started", flush=True)
+        os.write(1, b"started\\n")
         while not received:
             time.sleep(0.05)
         time.sleep(0.2)
