@@ -4,6 +4,10 @@ import gc
 import os
 import signal
 
+import pytest
+
+from tests.needs import require_programs, require_root
+
 # The tests of the planner keep many states. With the default, 700, collections take a quarter of their time.
 gc.set_threshold(50_000)
 
@@ -13,3 +17,18 @@ os.environ["no_proxy"] = ",".join(filter(None, ["127.0.0.1,localhost", _EXCEPTIO
 
 # A shell starts `make test &` with SIGINT ignored. Children would inherit that, and tests of Ctrl-C would never end.
 signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Leaves out the tests on machines, unless a path or `-m` asks for them."""
+    if config.args_source is not pytest.Config.ArgsSource.ARGS and not config.option.markexpr:
+        config.option.markexpr = "not engine and not vm"
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Checks what the markers of a test need, before any of its fixtures runs."""
+    for marker in item.iter_markers("needs"):
+        require_programs(*marker.args)
+    if item.get_closest_marker("vm"):
+        require_root()

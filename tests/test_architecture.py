@@ -3,14 +3,15 @@
 import ast
 import graphlib
 import re
-import subprocess
 from collections import Counter
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
 
-PROJECT = Path(__file__).parents[1]
+from tests.sources import PROJECT, source_files
+
 PACKAGE = "etcd_cluster"
 LINKED = {"components", "config"}  # folders of the top level, which are imported by their links in the package
 OPERATIONS_FOLDER = PROJECT / PACKAGE / "operations"
@@ -95,18 +96,35 @@ MAY_USE_INSIDE = ("components/engine/", ENGINE, "config/load.py", "components/pl
 
 
 def tracked(suffix: str) -> list[Path]:
-    listed = subprocess.run(
-        ["git", "ls-files", "--cached", "--others", "--exclude-standard", f"*{suffix}"],
-        cwd=PROJECT,
-        capture_output=True,
-        text=True,
-        check=True,
-    )
-    return [PROJECT / name for name in listed.stdout.splitlines() if (PROJECT / name).exists()]
+    return [path for path in source_files() if path.suffix == suffix]
+
+
+@cache
+def parsed(path: Path) -> ast.Module:
+    return ast.parse(path.read_text())
+
+
+@cache
+def import_statements(tree: ast.Module) -> list[ast.Import | ast.ImportFrom]:
+    return [node for node in ast.walk(tree) if isinstance(node, ast.Import | ast.ImportFrom)]
+
+
+@cache
+def code_of(tree: ast.Module) -> str:
+    """The source without its comments and line breaks."""
+    return ast.unparse(tree)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _forget_trees() -> Iterator[None]:
+    """Frees the trees, which would slow down each garbage collection in later tests."""
+    yield
+    for cached in (parsed, import_statements, code_of):
+        cached.cache_clear()
 
 
 def modules(path: Path) -> Iterator[str]:
-    for node in ast.walk(ast.parse(path.read_text())):
+    for node in import_statements(parsed(path)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom):
@@ -206,13 +224,13 @@ def package_modules() -> dict[str, ast.Module]:
         parts = path.relative_to(PROJECT).with_suffix("").parts
         if parts[0] in {PACKAGE, *LINKED}:
             name = ".".join(parts).removeprefix(f"{PACKAGE}.").removesuffix("__init__")
-            trees[f"{PACKAGE}.{name}".rstrip(".")] = ast.parse(path.read_text())
+            trees[f"{PACKAGE}.{name}".rstrip(".")] = parsed(path)
     return trees
 
 
 def imported_from(tree: ast.Module) -> Iterator[str]:
     """Each name of a `from` import can be a module too. Imports in functions count."""
-    for node in ast.walk(tree):
+    for node in import_statements(tree):
         if isinstance(node, ast.ImportFrom):
             yield node.module
             yield from (f"{node.module}.{alias.name}" for alias in node.names)
@@ -233,7 +251,7 @@ def test_a_class_name_has_one_meaning() -> None:
 
 def test_no_file_imports_a_test_file() -> None:
     for path in tracked(".py"):
-        tests = [name for name in imported_from(ast.parse(path.read_text())) if ".test_" in name]
+        tests = [name for name in imported_from(parsed(path)) if ".test_" in name]
         assert not tests, f"{path.relative_to(PROJECT)} imports {tests}: move what it needs to a module without tests"
 
 
@@ -250,7 +268,7 @@ def test_the_name_of_a_script_finds_one_file() -> None:
 
 
 def test_changed_copies_are_made_where_mypy_checks_them() -> None:
-    unchecked = [name for name, tree in package_modules().items() if ".model_copy(" in ast.unparse(tree)]
+    unchecked = [name for name, tree in package_modules().items() if ".model_copy(" in code_of(tree)]
     assert unchecked == ["etcd_cluster.etcd.copies"]
 
 
@@ -259,15 +277,15 @@ def test_the_core_of_the_planner_imports_no_feature() -> None:
     core = {*plan.glob("*.py"), *plan.glob("members/*.py"), *plan.glob("rollout/*.py")} - {plan / "planner.py"}
     features = {path.name for path in plan.iterdir() if path.is_dir()} - {"members", "rollout"}
     for path in core:
-        names = {part for name in imported_from(ast.parse(path.read_text())) for part in name.split(".")}
+        names = {part for name in imported_from(parsed(path)) for part in name.split(".")}
         assert not names & {*features, "planner"}, path.relative_to(PROJECT)
 
 
 @pytest.mark.parametrize(("text", "module"), [("['pulumi', ", "stack.pulumi_cli"), ("build_opener(", "downloads")])
 def test_one_module_runs_pulumi_and_one_downloads(text: str, module: str) -> None:
-    found = [name for name, tree in package_modules().items() if text in ast.unparse(tree)]
+    found = [name for name, tree in package_modules().items() if text in code_of(tree)]
     assert found == [f"{PACKAGE}.operations.{module}"]
 
 
 def test_no_download_goes_around_the_trust_of_this_program() -> None:
-    assert [name for name, tree in package_modules().items() if "urlopen(" in ast.unparse(tree)] == []
+    assert [name for name, tree in package_modules().items() if "urlopen(" in code_of(tree)] == []

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.operations.commands.shared.own_package import wheel_content
+from tests.sources import PROJECT, source_files
 
-PROJECT = Path(__file__).parents[1]
 SOURCES = ("components", "config", "docs", "etcd_cluster")
 pytestmark = pytest.mark.slow
 
@@ -31,8 +31,8 @@ def build_wheel(checkout: Path) -> subprocess.CompletedProcess[str]:
 
 
 def test_the_wheel_has_every_file_of_the_program_and_the_manual(checkout: Path) -> None:
-    listed = subprocess.check_output(["git", "ls-files", *SOURCES], cwd=PROJECT, text=True).splitlines()
-    files = [name for name in listed if (PROJECT / name).is_file() and not name.endswith(".shellcheckrc")]
+    listed = [path.relative_to(PROJECT) for path in source_files() if path.is_file()]
+    files = [str(path) for path in listed if path.parts[0] in SOURCES and not path.name.startswith(".")]
     built = build_wheel(checkout)
     assert built.returncode == 0, built.stderr
     [wheel] = checkout.glob("*.whl")
@@ -57,6 +57,7 @@ def program_files(wheel) -> dict[str, bytes]:
         return {name: archive.read(name) for name in archive.namelist() if ".dist-info/" not in name}
 
 
+@pytest.mark.needs("git")
 def test_the_wheel_has_nothing_of_an_earlier_build_and_nothing_that_git_does_not_know(checkout: Path) -> None:
     subprocess.run("git init --quiet && git add .", shell=True, cwd=checkout, check=True)  # noqa: S602
     for name in ("build/lib/etcd_cluster/operations/status.py", "config/schema.py.orig", "docs/notes.md"):

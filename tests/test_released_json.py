@@ -43,6 +43,7 @@ RELEASED_MODELS = {
         "drill": "etcd_cluster.operations.state.backups:Drill",
     },
     released.FOURTH: MODELS,
+    released.FIFTH: MODELS,
 }
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
@@ -75,7 +76,7 @@ def keys(place: str, schema: dict[str, Any], definitions: dict[str, Any]) -> Ite
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("commit", RELEASED_MODELS, ids=["0.1.0", "0.2.0", "0.3.0", "0.4.0"])
+@pytest.mark.parametrize("commit", released.VERSIONS, ids=released.VERSIONS.get)
 def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path) -> None:
     previous = printed_keys(released.checkout(tmp_path, commit), RELEASED_MODELS[commit])
     assert "observe.hosts[].status.leader: string" in previous

@@ -113,6 +113,7 @@ def test_other_command_lines_need_no_installation() -> None:
 
 
 @pytest.mark.usefixtures("project")
+@pytest.mark.needs("git")
 def test_the_real_package_starts_and_git_ignores_the_note() -> None:
     subprocess.run(["git", "init", "--quiet"], check=True)
     operation.note_installation()

@@ -11,10 +11,12 @@ from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.ssh.auth import connect_options
 from etcd_cluster.operations.state.desired import SshAccess
 from tests.config.fixtures import FakeFiles, base, changed
+from tests.needs import require_programs
 
 
 def created(directory: Path, *kind: str) -> str:
     """The content of a new public key: its type, the key, and a comment."""
+    require_programs("ssh-keygen")
     subprocess.run(["ssh-keygen", "-q", "-t", *kind, "-N", "", "-f", directory / "key"], check=True)
     return (directory / "key.pub").read_text()
 

@@ -9,12 +9,14 @@ from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from tests import fido
 from tests.config.fixtures import FakeFiles, base, changed
+from tests.needs import require_programs
 
 FORMS: tuple[list[str], ...] = ([], ["-m", "PEM"], ["-m", "PKCS8"])
 
 
 def configured(directory: Path, form: list[str], passphrase: str) -> None:
     file = directory / "key"
+    require_programs("ssh-keygen")
     subprocess.run(["ssh-keygen", "-q", "-t", "ecdsa", "-N", passphrase, *form, "-f", file], check=True)
     parse(changed(base(), {"ssh": {"private_key": file.read_text()}}), secrets={"ssh"}, files=FakeFiles())
 

@@ -6,7 +6,6 @@ one test, and only the last test of a module may leave its cluster broken.
 """
 
 import json
-import os
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -18,6 +17,7 @@ from typing import Any
 import pytest
 
 from tests.engine.stack import PROJECT, Stack
+from tests.needs import require_root
 
 VERSION = "3.6.18"
 NEWER = "13"  # a second Debian release, besides the default
@@ -106,10 +106,7 @@ class Machines:
 @pytest.fixture(scope="session")
 def the_lab() -> None:
     """Starts the lab, which runs until `make down`. Without root, the tests are skipped. In CI, they fail."""
-    if os.geteuid() != 0:
-        if os.environ.get("CI"):
-            pytest.fail("these tests need root")
-        pytest.skip("these tests need root")
+    require_root()
     start_lab()
 
 

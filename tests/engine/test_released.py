@@ -13,7 +13,7 @@ from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, ids, named, processes, set_members, voters, wait_until
 from tests.engine.sshd import PROXY
 from tests.engine.stack import PROJECT, Stack, kill_up_at
-from tests.released import FOURTH, SECOND, THIRD, checkout
+from tests.released import FIFTH, FOURTH, SECOND, THIRD, checkout
 from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
@@ -201,6 +201,29 @@ def test_a_stack_of_the_fourth_release_keeps_its_logins_and_names_and_gets_its_l
     assert [host["peers"] for host in hosts] == [[*NAMES]] * 3
     stack.remove()
     assert [machines.run(name, "ls /opt/etcd") for name in NAMES] == ["data\n"] * 3
+
+
+@pytest.mark.usefixtures("the_lab")
+def test_a_stack_of_the_fifth_release_keeps_its_member_and_the_values_that_a_preview_compares(
+    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    with made("released", 1) as machines:
+        stack = Stack("released-5", tmp_path, machines.config("test", settings={"quota": "256MiB"}))
+        stack.secret("ssh.private_key", machines.key)
+        stack.program = checkout(tmp_path_factory.mktemp("fifth"), FIFTH)
+        stack.up()
+        assert stack.output("etcd_cluster_version") == "0.5.0"
+        running = processes(machines, "m1")
+
+        stack.program = PROJECT
+        stack.operation("status")
+        stack.configure({"settings": {"quota": "512MiB"}})
+        assert re.search(r"settings\.quota +256MiB -> 512MiB", stack.pulumi("preview"))
+        stack.configure({"settings": {"quota": "256MiB"}})
+        assert not re.search(r"(restart|remove) m|\d (replaced|deleted)", stack.up())
+        stack.pulumi("preview", "--expect-no-changes")
+        assert processes(machines, "m1") == running
+        stack.forget()
 
 
 @pytest.mark.soak

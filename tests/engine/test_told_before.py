@@ -11,7 +11,7 @@ from etcd_cluster.operations.environments.edits import APPLIED
 from tests.engine.conftest import Machines, made
 from tests.engine.restores import RESTORE_COMMAND, restore, run_printed
 from tests.engine.stack import PROJECT, Stack
-from tests.released import FIRST, FOURTH, SECOND, THIRD, checkout
+from tests.released import VERSIONS, checkout
 
 pytestmark = [pytest.mark.soak, pytest.mark.usefixtures("the_lab")]
 
@@ -39,7 +39,7 @@ def edits(stack: Stack) -> list[str]:
     return json.loads(stack.operation("status", "--json").stdout).get("edits", [])
 
 
-@pytest.mark.parametrize("release", [FIRST, SECOND, THIRD, FOURTH], ids=["0.1.0", "0.2.0", "0.3.0", "0.4.0"])
+@pytest.mark.parametrize("release", VERSIONS, ids=VERSIONS.get)
 def test_a_released_stack_has_edits_only_after_an_edit(
     stack: Stack, tmp_path_factory: pytest.TempPathFactory, release: str
 ) -> None:

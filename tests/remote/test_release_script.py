@@ -16,6 +16,7 @@ from etcd_cluster.components.artifacts.artifacts import (
 )
 from etcd_cluster.remote.commands import script_text
 from tests.minimal_host import path_without
+from tests.needs import require_programs
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 
@@ -167,6 +168,7 @@ def packed(built: Path, packing: str) -> Upload:
     if packing.startswith("-Z"):
         (built / "DEBIAN").mkdir(mode=0o755)
         (built / "DEBIAN/control").write_text("Package: etcd\nVersion: 1\nArchitecture: all\n")
+        require_programs("dpkg-deb")
         subprocess.run(["dpkg-deb", packing, "--build", built, file], check=True, capture_output=True)
     else:
         with tarfile.open(file, packing) as archive:
@@ -193,6 +195,7 @@ def test_without_tar_an_incomplete_archive_is_not_installed(
 
 
 @pytest.mark.parametrize(("packing", "program"), [("w:xz", "tar"), ("-Zxz", "dpkg-deb")])
+@pytest.mark.needs("curl")
 def test_a_download_that_the_host_cannot_unpack_names_both_ways(
     built: Path, store: Path, minimal: str, packing: str, program: str
 ) -> None:

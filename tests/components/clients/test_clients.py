@@ -67,6 +67,7 @@ def test_the_files_of_a_removed_client_are_deleted_but_other_files_stay(
     assert sorted(left) == ["admin/ca.crt", "admin/client.crt", "admin/client.key", "backup/notes"]
 
 
+@pytest.mark.needs("git")
 def test_git_ignores_the_files_in_a_project_without_a_gitignore(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
     subprocess.run(["git", "init", "--quiet"], check=True)

@@ -9,6 +9,7 @@ import pytest
 
 from etcd_cluster.components.pki import company
 from tests.components.stacks import RELEASE, existing
+from tests.needs import require_programs
 from tests.program import Program, run
 
 REQUEST = "tls:index/certRequest:CertRequest"
@@ -24,6 +25,7 @@ EXTENSIONS = {
 
 
 def openssl(folder: Path, command: str) -> None:
+    require_programs("openssl")
     subprocess.run(["openssl", *shlex.split(command)], cwd=folder, check=True, capture_output=True)
 
 

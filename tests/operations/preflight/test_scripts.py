@@ -24,7 +24,7 @@ exec echo "root:x:0:0::${0%/*}/home:/bin/bash"
     "systemd-run": """#!/bin/bash
 while [[ "$1" == --* ]]; do shift; done
 "$@" </dev/null &>/dev/null &
-echo $! >"$0.pid"
+echo $! >>"$0.pid"
 """,
 }
 
@@ -35,11 +35,12 @@ def place(tmp_path: Path) -> Iterator[Path]:
     for name, text in STUBS.items():
         (tmp_path / "bin" / name).write_text(text)
         (tmp_path / "bin" / name).chmod(0o755)
-    yield tmp_path
     started = tmp_path / "bin" / "systemd-run.pid"
-    if started.exists():
+    started.touch()
+    yield tmp_path
+    for process in started.read_text().split():
         with suppress(ProcessLookupError):
-            os.kill(int(started.read_text()), 15)
+            os.kill(int(process), 15)
 
 
 def asked(place: Path, *questions: str, ports: str = "1", address: str = "127.0.0.1") -> list[str]:
@@ -73,6 +74,7 @@ def free_port() -> int:
         return port
 
 
+@pytest.mark.needs("ip")
 def test_the_preflight_leaves_no_files_on_an_empty_host(place: Path) -> None:
     before = sorted(place.rglob("*"))
     facts = parse_facts(asked(place, "facts", ports=str(free_port()))[0])
@@ -91,6 +93,7 @@ def test_the_preflight_leaves_no_files_on_an_empty_host(place: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.needs("ss")
 def test_existing_data_units_and_listeners_are_reported(place: Path) -> None:
     (place / "opt/data/member").mkdir(parents=True)
     (place / "opt/data/left-2026").mkdir()
@@ -131,6 +134,7 @@ def test_files_of_a_killed_preflight_are_no_data_and_are_deleted(place: Path) ->
     assert list((place / "opt/data").iterdir()) == []
 
 
+@pytest.mark.needs("ip", "ss", "systemd-socket-activate")
 def test_free_ports_are_opened_and_can_be_reached_repeatedly(place: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as held:
         first, second, closed = free_port(), free_port(), free_port()
@@ -151,6 +155,7 @@ def test_no_port_is_opened_at_an_address_of_another_host(place: Path) -> None:
     assert asked(place, f"listen {free_port()}", address="192.0.2.1") == [""]
 
 
+@pytest.mark.needs("curl")
 def test_a_download_is_tested_with_one_byte_and_only_if_the_release_is_missing(place: Path) -> None:
     (place / "release").write_bytes(bytes(10_000_000))
     serve = partial(
@@ -204,6 +209,7 @@ def test_facts_are_gathered_even_if_programs_are_missing(place: Path) -> None:
 
 
 @pytest.mark.parametrize(("file", "answer"), [("etcd.tar.gz", "yes\n"), ("etcd.deb", "")])
+@pytest.mark.needs("curl")
 def test_init_lets_a_host_download_only_what_it_can_unpack(tmp_path: Path, file: str, answer: str) -> None:
     (tmp_path / file).write_text("content")
     script = Script("try_download", {"URL": (tmp_path / file).as_uri()})
@@ -211,5 +217,6 @@ def test_init_lets_a_host_download_only_what_it_can_unpack(tmp_path: Path, file:
     assert subprocess.check_output(["bash", "-s"], input=script.text, text=True, env={"PATH": path}) == answer
 
 
+@pytest.mark.needs("curl")
 def test_init_tests_a_download_without_a_directory_for_the_release(place: Path) -> None:
     assert asked(place, f"download http://127.0.0.1:{free_port()}/release ")[0].startswith("(7) Failed to connect")

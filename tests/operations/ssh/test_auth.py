@@ -17,6 +17,7 @@ from etcd_cluster.operations.ssh import auth
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
+from tests.needs import require_programs
 from tests.operations.ssh.servers import HOST, USER, access, private, server
 
 BETWEEN = asyncssh.generate_private_key("ssh-ed25519")
@@ -42,6 +43,7 @@ def through(pinned: asyncssh.SSHKey) -> None:
 def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     """The socket of an agent without keys."""
     socket = tmp_path / "agent"
+    require_programs("ssh-agent", "ssh-add")
     process = subprocess.Popen(["ssh-agent", "-D", "-a", socket], stdout=subprocess.DEVNULL)
     monkeypatch.setenv("SSH_AUTH_SOCK", str(socket))
     while not socket.exists():

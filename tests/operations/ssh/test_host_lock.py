@@ -145,7 +145,11 @@ def test_a_run_locks_a_host_again_after_a_broken_connection() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["status", "plan", "observe", "logs m1 --lines 1"])
-def test_commands_that_change_nothing_do_not_wait_for_locks(command: str) -> None:
+def test_commands_that_change_nothing_do_not_wait_for_locks(command: str, tmp_path, monkeypatch) -> None:
+    (tmp_path / "journalctl").write_text("#!/bin/sh\n")  # an ordinary user may not read the real journal
+    (tmp_path / "journalctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+
     async def use() -> None:
         async with host() as there, elsewhere(there) as other:
             async with run("two@there", there, seconds=0) as own:

@@ -118,6 +118,7 @@ def test_the_data_of_a_removed_member_are_archived(place: Place) -> None:
     assert not (place.root / "identity.json").exists()
 
 
+@pytest.mark.needs("openssl")
 def test_an_expired_certificate_is_reported_if_the_member_has_no_quorum(place: Place) -> None:
     signed_by = {"client": stranger(), "peer": stranger()}
     for name in ("server", "peer"):

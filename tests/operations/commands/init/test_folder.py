@@ -66,6 +66,7 @@ def test_after_an_error_of_pulumi_nothing_is_left(calls: Path, monkeypatch, fail
     assert calls.read_text().splitlines()[-1].startswith("logout ")
 
 
+@pytest.mark.needs("ssh")
 def test_an_existing_project_gets_only_the_stack_and_only_once() -> None:
     Path("Pulumi.yaml").write_text("name: own\nstackConfigDir: stacks\nbackend: {url: 'file://.'}\n")
     write("prod")
@@ -113,6 +114,7 @@ def test_only_a_release_in_the_home_of_the_user_is_copied_and_never_over_another
     assert with_copied_releases(config) == (config, {})
 
 
+@pytest.mark.needs("ssh")
 def test_without_a_terminal_the_passphrase_must_be_set_before_any_login(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("PULUMI_CONFIG_PASSPHRASE")
     with pytest.raises(RefusalError, match="Set PULUMI_CONFIG_PASSPHRASE"):

@@ -23,6 +23,8 @@ ECDSA = asyncssh.generate_private_key("ecdsa-sha2-nistp256")
 RSA, OTHER_RSA = (asyncssh.generate_private_key("ssh-rsa") for _ in range(2))
 Serve = Callable[..., str]
 
+pytestmark = pytest.mark.needs("ssh", "ssh-keygen")
+
 
 def public(key: asyncssh.SSHKey) -> str:
     return key.export_public_key().decode().strip()

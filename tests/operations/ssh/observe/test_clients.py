@@ -4,6 +4,8 @@ import socket
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from etcd_cluster.operations.commands.restore.clients import client_addresses, loopback_programs
 from etcd_cluster.operations.observe.clients import client_sources
 from tests.operations.directory import Place
@@ -32,6 +34,7 @@ def test_a_client_has_an_address_or_is_a_program_at_the_loopback_address() -> No
     assert loopback_programs(PRINTED, 2379) == {"my api", "kube-apiserver"}
 
 
+@pytest.mark.needs("ss")
 def test_the_scripts_find_a_connected_program_and_one_that_will_connect(tmp_path: Path) -> None:
     place = Place(tmp_path)
     with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:

@@ -18,6 +18,8 @@ from tests.forged import Authority, forged, of_company, stranger
 AUTHORITIES = {"client": stranger(), "peer": stranger()}
 FILES = {"server": "client-ca.crt", "peer": "peer-ca.crt"}
 
+pytestmark = pytest.mark.needs("openssl")
+
 
 @contextmanager
 def serving(folder: Path, name: str) -> Iterator[int]:
