@@ -9,6 +9,18 @@ SANDBOX_TIMEOUT=124 SANDBOX_OUT_OF_MEMORY=137 # exit codes of run_sandbox, besid
 
 unit_property() { systemctl show -p "$2" --value "$1.service"; } # UNIT NAME
 
+exit_status() { # UNIT: that of its main process. Fails if that has not run, or a signal has ended it
+  [[ "$(unit_property "$1" ExecMainCode)" == 1 ]] && unit_property "$1" ExecMainStatus
+}
+
+has_lasted() { # UNIT SECONDS
+  local began ended
+  began=$(unit_property "$1" InactiveExitTimestampMonotonic)
+  ended=$(unit_property "$1" InactiveEnterTimestampMonotonic)
+  # systemd starts the time limit a moment before it notes the start.
+  (((ended - began) / 1000000 + 1 >= $2))
+}
+
 remove_sandbox() { # UNIT
   systemctl stop "$1.service" 2>/dev/null || true
   systemctl reset-failed "$1.service" 2>/dev/null || true
@@ -74,11 +86,15 @@ run_sandbox() ( # UNIT SECONDS SCRIPT PROPERTY... -- ARGUMENTS < INPUT
   cat "$files/output"
   ((code)) || exit 0
   case "$(unit_property "$unit" Result)" in
-    timeout) exit "$SANDBOX_TIMEOUT" ;;
+    timeout)
+      ! has_lasted "$unit" "$seconds" || exit "$SANDBOX_TIMEOUT"
+      # It was TimeoutStopSec. In a container, systemd can miss the end of the last process.
+      [[ "$(exit_status "$unit")" != 0 ]] || exit 0
+      ;;
     oom-kill) exit "$SANDBOX_OUT_OF_MEMORY" ;;
-    *) [[ -s "$files/output" ]] ||
-      echo "${answer:-"'journalctl -u $unit' on the host prints the reason"}" ;;
   esac
+  [[ -s "$files/output" ]] ||
+    echo "${answer:-"'journalctl -u $unit' on the host prints the reason"}"
   exit 1
 )
 

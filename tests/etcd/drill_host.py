@@ -31,6 +31,7 @@ NEW_NETWORK = """unshare --net bash -c 'ip link set lo up && ip link add tunl0 t
 SYSTEMCTL = """#!/bin/bash
 echo "$*" >>"$0.log"
 [[ "$*" != *Result* ]] || cat "$0.result"
+[[ "$1" != show || ! -e "$0.$3" ]] || cat "$0.$3"
 """
 ETCDCTL = """#!/bin/bash
 case "$*" in

@@ -1,13 +1,14 @@
 """The drill, with stand-ins for restic, systemd and etcd."""
 
 import json
+import os
 from datetime import timedelta
 from pathlib import Path
 
 import pytest
 
 from tests.etcd.backup_host import ID, SCRIPTS, stored, time
-from tests.etcd.drill_host import ETCDCTL, Drilled
+from tests.etcd.drill_host import ETCDCTL, SYSTEMD_RUN, Drilled
 
 
 @pytest.fixture
@@ -116,7 +117,6 @@ def test_nothing_is_restored_if_the_sandbox_has_a_network(host: Drilled) -> None
     ("ended", "reason"),
     [
         ("oom-kill", "the drill needs more than half of the memory that is available on this host"),
-        ("timeout", "the drill did not end within 50 minutes"),
         ("exit-code", "the sandbox did not work: 'journalctl -u etcd-drill-sandbox' on the host prints the reason"),
     ],
 )
@@ -124,6 +124,32 @@ def test_a_drill_without_a_verdict_fails(host: Drilled, ended: str, reason: str)
     host.program(host.root / "path/systemd-run", "#!/bin/bash\nexit 1\n")
     (host.root / "path/systemctl.result").write_text(ended)
     failed(host, reason)
+
+
+def time_out(host: Drilled, seconds: float, **properties: int) -> None:
+    """Lets systemd report a timeout of a unit that has lasted so long."""
+    (host.root / "path/systemctl.result").write_text("timeout")
+    began = 7000 * 10**6
+    properties["InactiveExitTimestampMonotonic"] = began
+    properties["InactiveEnterTimestampMonotonic"] = began + int(seconds * 10**6)
+    for name, value in properties.items():
+        (host.root / f"path/systemctl.{name}").write_text(str(value))
+
+
+@pytest.mark.parametrize(
+    ("seconds", "reason"),
+    [(2999.9, "the drill did not end within 50 minutes"), (12, "the sandbox did not work: 'journalctl -u")],
+)
+def test_only_a_drill_that_has_used_up_its_time_is_called_too_slow(host: Drilled, seconds: float, reason: str) -> None:
+    host.program(host.root / "path/systemd-run", "#!/bin/bash\nexit 1\n")
+    time_out(host, seconds, ExecMainCode=os.CLD_KILLED, ExecMainStatus=9)
+    failed(host, reason)
+
+
+def test_a_drill_passes_if_only_the_stop_of_its_sandbox_times_out(host: Drilled) -> None:
+    host.program(host.root / "path/systemd-run", SYSTEMD_RUN.replace("exec ", "") + "exit 1\n")
+    time_out(host, 12, ExecMainCode=os.CLD_EXITED, ExecMainStatus=0)
+    assert json.loads(host.drill().stdout)["ended"] == "passed"
 
 
 def test_a_backup_that_the_store_delivers_only_in_part_fails_with_the_error_of_restic(host: Drilled) -> None:
