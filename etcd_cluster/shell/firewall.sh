@@ -4,6 +4,7 @@
 # Needs HOSTS_BLOCK, ENDPOINTS, FIREWALL, FIREWALL_SERVICE.
 source "$LIBRARY/files.sh"
 source "$LIBRARY/host_firewall.sh"
+source "$LIBRARY/hosts_file.sh"
 
 update_firewall() {
   command -v nft >/dev/null || fault 66 no_nft
@@ -50,5 +51,5 @@ replace_hosts_block() { # TEXT: replaces the etcd-cluster block in HOSTS; other 
   [[ "$(grep -cxF "$begin" "$HOSTS" || true)" == "$(grep -cxF "$end" "$HOSTS" || true)" ]] ||
     fault 66 half_a_hosts_block path="$HOSTS" begin="$begin" end="$end"
   { sed "/^$begin\$/,/^$end\$/d" "$HOSTS" && if [[ -n "$1" ]]; then printf '%s\n' "$1"; fi; } |
-    put_file "$HOSTS"
+    put_hosts
 }

@@ -79,6 +79,7 @@ SENTENCES = {
         "{path} has only one of the lines '{begin}' and '{end}'",
         f"Delete the rest of this block, {_AGAIN}",
     ),
+    "read_only_hosts": Sentence("{path} is mounted read-only", f"Mount it writable, {_AGAIN}"),
     # The hosts of clients
     "no_owner": Sentence("this host has no user {user}"),
     "manifest_changed": Sentence("another program has just changed {path}"),

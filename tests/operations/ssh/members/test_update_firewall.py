@@ -28,6 +28,17 @@ def test_the_members_are_a_block_in_etc_hosts_that_is_replaced_as_a_whole(place:
     ]
 
 
+def test_a_mounted_etc_hosts_stays_the_same_file_when_it_grows_and_shrinks(place: Place) -> None:
+    (place.bin / "mountpoint").write_text("#!/bin/bash\n")  # only root can mount
+    (place.bin / "mountpoint").chmod(0o755)
+    source = place.hosts.with_name("source")
+    source.hardlink_to(place.hosts)
+    short = CLUSTER_FILES["HOSTS_BLOCK"]
+    for block in (short.replace("m1", "m1\n192.0.2.2 m2"), short):
+        assert place.update_firewall(HOSTS_BLOCK=block).stderr == ""
+        assert source.read_text() == f"127.0.0.1 localhost\n{block}\n"
+
+
 def test_a_missing_etc_hosts_is_created(place: Place) -> None:
     place.hosts.unlink()
     assert place.update_firewall().stderr == ""
