@@ -5,12 +5,13 @@ import hashlib
 import re
 import shlex
 import tarfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 import pytest
 
 from tests.engine.conftest import PROJECT, VERSION, Machines, lab, made
+from tests.engine.playground import LOGINS, PORTS, SWITCH_OFF, started_playground
 from tests.engine.project import Project, blocks
 
 pytestmark = pytest.mark.soak
@@ -29,7 +30,7 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
         yield those
 
 
-def prepare_home(home: Path, machines: Machines) -> None:
+def prepare_logins(home: Path, machines: Machines) -> None:
     (home / ".ssh").mkdir()
     (home / ".ssh/id_ed25519").write_text(machines.key)
     (home / ".ssh/id_ed25519").chmod(0o600)
@@ -39,6 +40,9 @@ def prepare_home(home: Path, machines: Machines) -> None:
     (home / ".ssh/known_hosts").write_text(
         "".join(f"{one['address']} {one['host_key']}\n" for one in machines.machines)
     )
+
+
+def prepare_folders(home: Path) -> None:
     for name in ("etcd", "state"):
         (home / name).mkdir()
     etcd, restic = (
@@ -57,22 +61,24 @@ def comparable(line: str) -> str:
     return " ".join(re.sub(r"\d+ (s|min)\b|\d+", "0", line).split())
 
 
-def test_each_command_prints_what_the_page_shows(machines: Machines, tmp_path: Path) -> None:
+def follow_tutorial(tmp_path: Path, switch_off: Callable[[], object], logins: Mapping[str, str]) -> None:
+    """Runs each command with these logins in place of those of the page, and compares what it prints."""
     installation = Project(tmp_path / "installation")
     installation.folder.mkdir()
     installation.install()
-    prepare_home(tmp_path, machines)
+    prepare_folders(tmp_path)
     home = shlex.quote(str(tmp_path))
     variables = f"HOME={home} PULUMI_BACKEND_URL=file://{home}/state?metadata=skip PULUMI_SKIP_CONFIRMATIONS=true"
     printed, missing = "", []
     for number, commands in enumerate(blocks(PROJECT / "docs/tutorial.md")):
         if number == LOST_HOST:
-            lab("machines", "kill", "m3", "--set", machines.name)
+            switch_off()
         if number == PASTE:
             file = tmp_path / "etcd/Pulumi.production.yaml"
             lines = printed[printed.index("    db4:\n") :]
             file.write_text(file.read_text().replace("  etcd-cluster:members:\n", f"  etcd-cluster:members:\n{lines}"))
-        for command, expected in commands:
+        for written, expected in commands:
+            command = re.sub("root@.*[0-9]", lambda hosts: logins.get(hosts[0], hosts[0]), written)
             done = installation.run(f"export {variables} && cd {home}/etcd && {command}")
             printed = done.text
             print(f"$ {command}\n{printed}")  # noqa: T201  `pytest -s` gives the text for the page
@@ -80,3 +86,17 @@ def test_each_command_prints_what_the_page_shows(machines: Machines, tmp_path: P
             shown = set(map(comparable, printed.splitlines()))
             missing += [line for line in expected if comparable(line) not in {*shown, "...", ""}]
     assert missing == []
+
+
+def test_each_command_prints_what_the_page_shows(machines: Machines, tmp_path: Path) -> None:
+    prepare_logins(tmp_path, machines)
+    follow_tutorial(tmp_path, lambda: lab("machines", "kill", "m3", "--set", machines.name), {})
+
+
+@pytest.mark.usefixtures("the_lab")
+def test_the_page_works_on_the_playground(tmp_path: Path) -> None:
+    with started_playground(tmp_path) as playground:
+        published = playground.run("podman ps --format '{{.Ports}}'").split()
+        assert sorted(published) == [f"127.0.0.1:{port}->22/tcp" for port in PORTS]
+        follow_tutorial(tmp_path, lambda: playground.run(SWITCH_OFF), LOGINS)
+    assert playground.run("podman ps --all --quiet; podman volume ls --quiet") == ""
