@@ -269,7 +269,7 @@ class LimitsArgs(TypedDict, total=False):
 class PreflightArgs(TypedDict, total=False):
     """The checks of hosts before anything is installed on them."""
 
-    skip: Sequence[Literal["ssh", "system", "programs", "architecture", "name", "address", "ports", "firewall", "reach", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers"]]
+    skip: Sequence[Literal["ssh", "system", "programs", "sandbox", "architecture", "name", "address", "ports", "firewall", "reach", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers"]]
 
 
 PromotionArgs = TypedDict("PromotionArgs", {

@@ -10,6 +10,7 @@ Check = Literal[
     "ssh",
     "system",
     "programs",
+    "sandbox",
     "architecture",
     "name",
     "address",

@@ -4,6 +4,7 @@ source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/units.sh"
+source "$LIBRARY/user_namespaces.sh"
 
 is_loaded() { [[ "$(systemctl show -p LoadState --value etcd.service)" == loaded ]]; }
 
@@ -16,9 +17,7 @@ unit_drop_in() {
   # With this setting, the working directory of the process shows the revision that it was started
   # from.
   printf '[Service]\nWorkingDirectory=%s/current\n' "$ROOT"
-  # Hardened hosts and some containers allow no user namespaces. There, systemd starts no unit with
-  # PrivateUsers=yes.
-  unshare --map-root-user true 2>/dev/null || echo PrivateUsers=no
+  has_user_namespaces || echo PrivateUsers=no
 }
 
 is_adapted() {

@@ -25,6 +25,11 @@ detour() { # add | delete
 
 break_m1() { # another etcd: unit, process, package, its data where ours go and where a package has them; a wall one way
   detour add
+  mount --bind -o ro /etc/hosts /etc/hosts
+  # In a container that forbids mounts, units end with the same status.
+  mkdir /run/systemd/system/etcd-preflight-.service.d
+  printf '[Service]\nBindPaths=/missing\n' >/run/systemd/system/etcd-preflight-.service.d/mounts.conf
+  systemctl daemon-reload
   printf '[Service]\nExecStart=/usr/bin/etcd\n' >/etc/systemd/system/etcd.service
   cp /bin/sleep /usr/bin/etcd
   systemd-run --quiet --unit stranger /usr/bin/etcd 900
@@ -39,7 +44,10 @@ break_m1() { # another etcd: unit, process, package, its data where ours go and 
   nft add rule inet wall in ip saddr "$M2" tcp dport 2380 meta length gt 1450 drop
 }
 
-mend_m1() {
+mend_m1() { # /etc/hosts stays a mount point, as in a container of Podman
+  mount -o remount,bind,rw /etc/hosts
+  rm -r /run/systemd/system/etcd-preflight-.service.d
+  systemctl daemon-reload
   detour delete
   systemctl stop stranger
   mv /root/status /var/lib/dpkg/status

@@ -22,6 +22,9 @@ ROWS = (
     ("m1", "reach", "error", "m2 cannot connect to port 2379"),
     ("m1", "reach", "error", "its packets to the other members leave from"),
     ("m1", "reach", "error", LOST),
+    ("m1", "system", "error", "/etc/hosts is mounted read-only"),
+    ("m1", "sandbox", "error", "etcd.service does not start: systemd cannot set up the mounts"),
+    ("m1", "sandbox", "warning", "copies of the data does not start: systemd cannot set up the mounts"),
     ("m2", "architecture", "error", "riscv64"),
     ("m2", "ports", "error", "peer port 2380 is used by python3"),
     ("m2", "disk", "error", "MiB free on /opt/etcd/data"),
@@ -107,6 +110,7 @@ def test_up_reports_all_problems_at_once_and_works_on_the_repaired_hosts(machine
         LOST,
     }
     assert [row[0] for row in rows(failed.text) if row[1] == "fdatasync" and "p99" in row[3]][:3] == ["m1", "m2", "m3"]
+    assert {row[0] for row in rows(failed.text) if row[1] == "sandbox"} == {"m1"}
     # Nothing was installed on the hosts.
     assert "remote:C" not in failed.text
     assert [machines.run(name, TRACES) for name in BROKEN] == before
@@ -115,6 +119,7 @@ def test_up_reports_all_problems_at_once_and_works_on_the_repaired_hosts(machine
     stack.pulumi("preview", "--expect-no-changes")
     private = [machines.run(name, "systemctl show etcd -p PrivateUsers --value") for name in ("m3", "m4")]
     assert private == ["yes\n", "no\n"]
+    assert " m5\n# END etcd-cluster\n" in machines.run("m1", "mountpoint /etc/hosts && cat /etc/hosts")
     running = pids(machines)
     stack.set_key("preflight.skip[0]", "name")
     stack.up()

@@ -11,6 +11,7 @@ from etcd_cluster.operations.preflight import (
     host_checks,
     network_checks,
     programs,
+    sandboxes,
 )
 from etcd_cluster.operations.preflight.facts import HostVisit, UnreachableHost
 from etcd_cluster.operations.preflight.finding import Finding, error, findings_table
@@ -52,6 +53,7 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
         yield error("system", visit.failed_scripts[name], REPAIR_HOST)
     yield from host_checks.check_system(target, facts)
     yield from programs.check_programs(target, facts, desired.preflight)
+    yield from _check_restrictions(name, desired, visit)
     yield from host_checks.check_architecture(facts, visit.hosts)
     yield from host_checks.check_name_and_address(target, facts)
     yield from network_checks.check_ports(facts, desired.ports)
@@ -71,6 +73,19 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from host_checks.check_copy(target, facts, desired)
     yield from host_checks.check_latency(facts)
     yield from host_checks.check_leftovers(facts)
+
+
+def _check_restrictions(name: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
+    """What a container can forbid. It stops only a new cluster.
+
+    An existing one may work on such hosts, for example with a drop-in that no trial reads.
+    """
+    is_new = is_before_bootstrap(visit) and not desired.adopt
+    for finding in (
+        *host_checks.check_hosts_file(visit.hosts[name]),
+        *sandboxes.check_sandboxes(visit.failed_sandboxes.get(name, ())),
+    ):
+        yield finding if is_new else copy_with(finding, level="warning")
 
 
 def _check_without_facts(

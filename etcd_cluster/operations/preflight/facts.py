@@ -1,11 +1,15 @@
 """The facts that the preflight gathers from hosts."""
 
+import re
+
 from pydantic import Field
 
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.operations.preflight.firewall_facts import HostFirewall, parse_firewalls
 from etcd_cluster.operations.state.lines import values_by_word
 from etcd_cluster.operations.state.packets import PacketLoss
+
+FAILED_SANDBOX = re.compile(r"^(member|copy) (\S+) (\d+) ?(.*)", re.MULTILINE)
 
 
 class PortHolder(Strict):
@@ -67,6 +71,7 @@ class Facts(Strict):
     writes: tuple[float, ...]  # seconds
     rooms: tuple[DiskRoom, ...]
     unsynchronised: bool  # no service synchronises the clock
+    has_read_only_hosts: bool = False  # /etc/hosts is mounted like this
 
     @property
     def is_running(self) -> bool:
@@ -90,6 +95,15 @@ class Reach(Strict):
     loss: PacketLoss | None = None  # of large packets
 
 
+class FailedSandbox(Strict):
+    """A trial of a sandbox that did not pass."""
+
+    kind: str  # "member" or "copy"
+    unit: str
+    status: int  # the exit status; 0 if no process has exited, so the trial shows nothing
+    output: str
+
+
 class HostVisit(Strict):
     """The facts of all hosts from one moment."""
 
@@ -106,6 +120,7 @@ class HostVisit(Strict):
     # Empty if the SSH server offers no SFTP.
     failed_uploads: dict[str, str]
     failed_scripts: dict[str, str] = Field(default_factory=dict)  # after the facts of the host
+    failed_sandboxes: dict[str, tuple[FailedSandbox, ...]] = Field(default_factory=dict)
 
     @property
     def has_no_cluster(self) -> bool:
@@ -166,6 +181,15 @@ def parse_facts(printed: str) -> Facts:
         writes=tuple(map(float, lines["write"])),
         rooms=tuple(map(_parse_room, lines["room"])),
         unsynchronised=lines["synchronised"] == ["no"],
+        has_read_only_hosts=bool(lines["read_only_hosts"]),
+    )
+
+
+def parse_failed_sandboxes(printed: str) -> tuple[FailedSandbox, ...]:
+    """The trials that `try_sandboxes` has reported, in a fixed order."""
+    return tuple(
+        FailedSandbox(kind=kind, unit=unit, status=int(status), output=output)
+        for kind, unit, status, output in sorted(FAILED_SANDBOX.findall(printed))
     )
 
 

@@ -8,25 +8,30 @@ import re
 import time
 from collections.abc import Awaitable, Iterator, Mapping
 from itertools import chain
+from pathlib import Path
 from typing import NamedTuple, TypeVar
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.preflight.facts import (
     Facts,
+    FailedSandbox,
     HostVisit,
     Reach,
     UnreachableHost,
     parse_facts,
+    parse_failed_sandboxes,
     parse_incomplete,
 )
 from etcd_cluster.operations.preflight.programs import PROGRAMS
+from etcd_cluster.operations.preflight.sandboxes import sandbox_settings, unknown_settings
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.packets import parse_losses
 
 ROUTE = re.compile(r"^(?:local )?(\S+) .*\bsrc (\S+)", re.MULTILINE)  # from `ip -o route get`
+UNIT_FILE = Path(__file__).parents[2] / "etcd/etcd.service"
 SHORT = 40.0  # seconds for a quick answer, from a host that may still boot
 
 T = TypeVar("T")
@@ -71,6 +76,7 @@ async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> 
         clocks = await _clock_offsets(working)
         reaches = await _try_connections(desired, facts, working)
         failed_downloads = await _failed_downloads(desired, working)
+        failed_sandboxes = await _failed_sandboxes(desired, facts, working)
     finally:
         await asyncio.gather(*(session.end() for session in sessions.values()))
     unreachable = without_session | without_facts
@@ -84,6 +90,7 @@ async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> 
         failed_downloads=failed_downloads,
         failed_uploads={},
         failed_scripts={name: host.failure for name, host in working.items() if host.failure},
+        failed_sandboxes=failed_sandboxes,
         ended=time.time(),
     )
 
@@ -109,6 +116,7 @@ def _split_unreachable(
 async def _open_session(name: str, desired: Desired, hosts: Hosts) -> Session | UnreachableHost:
     ports = (desired.client_port, desired.peer_port, desired.metrics_port)
     values = {"PORTS": " ".join(map(str, ports)), "ADDRESS": desired.target(name).address}
+    values["MEMBER_SANDBOX"] = "\n".join(sandbox_settings(UNIT_FILE.read_text()))
     script = Script("preflight", values | {"PROGRAMS": " ".join(PROGRAMS)})
     try:
         return await hosts.open_session(name, script)
@@ -249,6 +257,24 @@ async def _failed_downloads(desired: Desired, sessions: Mapping[str, _Questions]
         return {}
     errors = await _ask_all(sessions, f"download {preflight.url} {preflight.release}")
     return {name: error.strip() for name, error in errors.items() if error.strip()}
+
+
+async def _failed_sandboxes(
+    desired: Desired, facts: Mapping[str, Facts], sessions: Mapping[str, _Questions]
+) -> dict[str, tuple[FailedSandbox, ...]]:
+    """The sandboxes that do not start on each host.
+
+    Nothing is started beside a running member. A VM of this program has all privileges.
+    """
+    if "sandbox" in desired.preflight.skip:
+        return {}
+    trials = {
+        name: sessions[name].ask(" ".join(["try_sandboxes", *unknown_settings(host.systemd)]))
+        for name, host in facts.items()
+        if not host.is_running and not desired.target(name).data_volume
+    }
+    answers = await _gather_by_name(trials)
+    return {name: parse_failed_sandboxes(answer) for name, answer in answers.items()}
 
 
 async def _ask_all(sessions: Mapping[str, _Questions], question: str) -> dict[str, str]:

@@ -70,6 +70,16 @@ def check_system(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
         yield shell_error
 
 
+def check_hosts_file(facts: Facts) -> Iterator[Finding]:
+    """/etc/hosts must be writable."""
+    if facts.has_read_only_hosts:
+        yield error(
+            "system",
+            f"{paths.HOSTS} is mounted read-only",
+            "mount it writable: 'pulumi up' writes the names of the members into this file",
+        )
+
+
 def check_architecture(facts: Facts, hosts: Mapping[str, Facts]) -> Iterator[Finding]:
     """All hosts get the same release, so they need the same architecture."""
     architecture = facts.architecture

@@ -1,13 +1,16 @@
 # shellcheck shell=bash
 # Answers questions about this host, which arrive on descriptor 3, until the connection closes. A
 # dot ends each answer. Leaves no files, and writes none at all if the member's etcd runs. Needs
-# ROOT, UNIT, PORTS, ADDRESS, and for `facts` PROGRAMS.
+# ROOT, UNIT, PORTS, ADDRESS, for `facts` PROGRAMS, and for `try_sandboxes` MEMBER_SANDBOX.
+# shellcheck disable=SC2153  # REAL and UNIT are not the variables of sandbox.sh in lower case
 source "$LIBRARY/download.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/host_firewall_facts.sh"
+source "$LIBRARY/hosts_file.sh"
 source "$LIBRARY/login.sh"
 source "$LIBRARY/packages.sh"
 source "$LIBRARY/packets.sh"
+source "$LIBRARY/sandbox_trials.sh"
 source "$LIBRARY/unpack.sh"
 
 running="" listening=""
@@ -30,6 +33,7 @@ system() {
   report architecture "$(uname -m)"
   report hostname "$(uname -n)"
   report shell "$(login_shell)"
+  if is_hosts_read_only; then report read_only_hosts yes; fi
   report memory "$(sed -n 's/^MemTotal: *\([0-9]*\) kB/\1/p' /proc/meminfo)"
   { ip -o address show 2>/dev/null || true; } | awk '{ sub("/.*", "", $4); print "address", $4 }'
   # The addresses that the firewall of a running member allows.
@@ -215,7 +219,7 @@ unlisten
 echo here
 while IFS=' ' read -r -a question -u 3; do
   case ${question[0]} in
-    facts | listen | reach | lost_packets | unlisten | download) "${question[@]}" ;;
+    facts | listen | reach | lost_packets | unlisten | download | try_sandboxes) "${question[@]}" ;;
     clock) date +%s.%N ;;
   esac
   echo .
