@@ -10,6 +10,7 @@ from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.etcd.versions import FLOORS, MINORS, is_below_floor, is_end_of_life, is_known
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
+LAB_RELEASE = ".cache/release/3.6.18"  # of the stacks that a checkout of this program has
 
 
 def check_supported_release(draft: Draft) -> Iterator[Violation]:
@@ -130,6 +131,8 @@ def _check_directory(release: ReleaseSource, directory: str, files: Files) -> It
     if not files.exists(directory):
         problem = "does not exist"
         fix = "correct the path, or copy the release to this path"
+        if directory == LAB_RELEASE and files.exists("lab/cluster"):
+            fix = "run `make up`, which creates the files in .cache, and then `make preview`"
     elif checksums is None:
         problem = f"has no {CHECKSUMS} file"
         command = f"sha256sum {' '.join(BINARIES)} > {CHECKSUMS}"
