@@ -29,9 +29,8 @@ help: ## show this list
 
 venv: .venv/.stamp ## create the Python environment, with the command etcd-cluster
 
-up: venv ## create a cluster on three VMs of this machine: lab, toolchain, `pulumi up`
-	./lab/up
-	./lab/stack up
+up: ## create a cluster on three VMs of this machine: lab, toolchain, `pulumi up` (root)
+	@PYTHON='$(PYTHON)' ./lab/cluster
 
 kubernetes: venv ## create a cluster on container machines, and run `kubeadm init` with it (micromamba)
 	./lab/demo

@@ -31,6 +31,17 @@ need_root() {
     "start the container with all privileges (for example 'docker run --privileged'), or use a virtual machine"
 }
 
+# Prints what the user must type before a command that needs root.
+sudo_prefix() { if ((EUID != 0)) || [[ -n ${SUDO_USER:-} ]]; then printf 'sudo '; fi; }
+
+# make_command TARGET: prints the command that makes this target for the stack STACK.
+make_command() { if [[ ${STACK:-dev} == dev ]]; then echo "make $1"; else echo "make $1 STACK=$STACK"; fi; }
+
+missing_packages() {
+  comm -13 <(dpkg-query --show --showformat '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p' | sort -u) \
+    <(sort "$lab_directory/packages")
+}
+
 # lock DIRECTORY [SECONDS]: locks DIRECTORY against other runs, and waits up to SECONDS (default: 900) for their locks.
 # `lab/up` and `lab/down` lock a directory that they never delete. If they locked .lab, one run could lock the deleted
 # directory and another run the new one. File descriptor 9 has the lock. A process that outlives the command must not

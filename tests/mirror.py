@@ -18,6 +18,7 @@ PULUMI_VERSION = metadata.version("pulumi")  # of a bundle
 [TOOLCHAIN_VERSION] = re.findall(r"/pkg/v3 v(\S+)", (PROJECT / "toolchain/pulumi/go.mod").read_text())
 SDK = "https://get.pulumi.com/releases/sdk"
 ETCD = f"etcd-v{ETCD_VERSION}-linux-amd64.tar.gz"
+ETCD_RELEASE = f"https://github.com/etcd-io/etcd/releases/download/v{ETCD_VERSION}"
 RESTIC = f"restic_{RESTIC_VERSION}_linux_amd64.bz2"
 LANGUAGE_HOST = b"""#!/bin/sh
 python=$PWD/.venv/bin/python
@@ -55,6 +56,14 @@ def pack_toolchain(shelf: Path, version: str = PULUMI_VERSION) -> None:
         program = tools / f"pulumi-resource-{plugin}"
         pack(shelf / name, {program.name: program.read_bytes()})
     publish_pulumi_checksums(shelf, version)
+
+
+def pack_etcd(shelf: Path, binaries: Path) -> tuple[Path, Path]:
+    """The binaries of this folder as a release of etcd. Returns its archive and its checksums."""
+    folder = ETCD.removesuffix(".tar.gz")
+    pack(shelf / ETCD, {f"{folder}/{name}": (binaries / name).read_bytes() for name in ("etcd", "etcdctl", "etcdutl")})
+    write_checksums(shelf / "SHA256SUMS", [shelf / ETCD])
+    return shelf / ETCD, shelf / "SHA256SUMS"
 
 
 def write_checksums(target: Path, files: Iterable[Path]) -> None:

@@ -7,8 +7,12 @@ checkout="$(cd "$toolchain/.." && pwd -P)"
 cache="$checkout/.cache/toolchain"
 # The version of Pulumi that is downloaded or built, from go.mod.
 version="$(sed -n 's|.*github.com/pulumi/pulumi/pkg/v3 v\([0-9.]*\).*|\1|p' "$toolchain/pulumi/go.mod" | head -n 1)"
-no_answer=69 # exit code of toolchain/official
-download_advice="Check the connection, and https_proxy and SSL_CERT_FILE if you have a proxy. Then run the command again.
+# shellcheck source=toolchain/download.sh
+source "$toolchain/download.sh"
+# shellcheck source=toolchain/find-go.sh
+source "$toolchain/find-go.sh"
+official_checksums=https://get.pulumi.com/releases/sdk/pulumi-$version-checksums.txt
+download_advice="$connection_advice
 To build Pulumi and its plugins from Go modules instead, set LAB_PULUMI=built."
 
 # Older modules are not in the checksum database: the committed go.sum has their checksums.
@@ -31,15 +35,6 @@ lock_cache() {
   flock 9
 }
 
-older() { [[ "$1" != "$2" && "$(printf '%s\n' "$1" "$2" | sort -V | head -n 1)" == "$1" ]]; }
+has_official() { [[ "$(cat "$cache/official/version" 2>/dev/null)" == "$version" && -x $cache/official/bin/pulumi ]]; }
 
-require_go() {
-  local floor found
-  floor="$(sed -n 's/^go //p' "$toolchain/pulumi/go.mod")"
-  command -v go >/dev/null || fail "Go is not on PATH. Install Go $floor or later."
-  found="$(go env GOVERSION)"
-  found="${found#go}"
-  if older "${found%% *}" "$floor"; then
-    fail "Go $found is too old: install Go $floor or later."
-  fi
-}
+require_go() { find_go || fail "$(go_problem go)"; }

@@ -4,6 +4,7 @@ The internet is a proxy on the loopback of this machine, which no lab can reach.
 of the official ones.
 """
 
+import os
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -16,7 +17,16 @@ import yaml
 from tests.company_proxy import CompanyProxy
 from tests.engine.project import copy_checkout
 from tests.engine.stack import PROJECT, SECONDS, Run
-from tests.mirror import SDK, TOOLCHAIN_VERSION, pack_toolchain, plugin_names
+from tests.mirror import (
+    ETCD,
+    ETCD_RELEASE,
+    ETCD_VERSION,
+    SDK,
+    TOOLCHAIN_VERSION,
+    pack_etcd,
+    pack_toolchain,
+    plugin_names,
+)
 
 PLUGINS = "https://get.pulumi.com/releases/plugins"
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
@@ -39,12 +49,14 @@ class Checkout:
         return done.text
 
     def make_up(self) -> Run:
-        return self.run("make", "--old-file=.venv/.stamp", "up")  # .venv is that of the real checkout
+        return self.run("make", "up")
 
     def assert_healthy(self) -> None:
         done = self.make_up()
         assert done.code == 0, done.text
-        assert "3 of 3 members healthy" in self.succeed("lab/run", "etcd-cluster", "status", "--stack", "hosts")
+        status, read = (line for line in done.text.splitlines() if "./lab/run " in line)
+        assert "3 of 3 members healthy" in self.succeed("env", "-u", "STACK", "sh", "-c", status)
+        assert "greeting\nhello\n" in self.succeed("env", "-u", "STACK", "sh", "-c", read)
 
     def running_pulumi(self) -> Path:
         return Path(self.succeed("lab/run", "sh", "-c", "command -v pulumi").strip()).resolve()
@@ -54,6 +66,7 @@ class Checkout:
 def shelf(the_lab: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:  # noqa: ARG001
     shelf = tmp_path_factory.mktemp("shelf")
     pack_toolchain(shelf, TOOLCHAIN_VERSION)
+    pack_etcd(shelf, PROJECT / ".cache/release" / ETCD_VERSION)
     yield shelf
     shutil.rmtree(shelf)
 
@@ -63,15 +76,18 @@ def internet(shelf: Path, tmp_path: Path) -> Iterator[CompanyProxy]:
     with CompanyProxy(tmp_path) as proxy:
         proxy.publish(SDK, *shelf.glob("pulumi-[v0-9]*"))
         proxy.publish(PLUGINS, *shelf.glob("pulumi-resource-*"))
+        proxy.publish(ETCD_RELEASE, shelf / ETCD, shelf / "SHA256SUMS")
         yield proxy
 
 
 @pytest.fixture
 def checkout(internet: CompanyProxy, tmp_path: Path) -> Iterator[Checkout]:
-    """It has the image and etcd, but nothing of Pulumi. Its stack `hosts` has three members."""
+    """It has the image, but no etcd and nothing of Pulumi. Its stack `hosts` has three members."""
     path = copy_checkout(tmp_path / "checkout")
+    for file in path.rglob("*"):  # for a newer file, make would install this copy into the .venv of the real checkout
+        os.utime(file, (1, 1), follow_symlinks=False)
     (path / ".cache").mkdir()
-    for shared in (".venv", ".cache/image", ".cache/release"):
+    for shared in (".venv", ".cache/image"):
         (path / shared).symlink_to(PROJECT / shared)
     (path / ".lab").mkdir(mode=0o700)
     (path / ".lab/accelerator").write_text("qemu\n")  # a check of a KVM that hangs takes seconds
@@ -86,8 +102,8 @@ def checkout(internet: CompanyProxy, tmp_path: Path) -> Iterator[Checkout]:
 
 
 def downloads(internet: CompanyProxy) -> list[str]:
-    """The names of the files that were served since the last call."""
-    urls = [url for url, _ in internet.requests if url in internet.published]
+    """The names of the archives that were served since the last call."""
+    urls = [url for url, _ in internet.requests if url in internet.published and url.endswith(".tar.gz")]
     internet.requests.clear()
     return sorted(url.rpartition("/")[2] for url in urls)
 
@@ -105,7 +121,7 @@ def test_the_downloaded_pulumi_creates_a_cluster_and_one_on_path_takes_over(
     checkout: Checkout, internet: CompanyProxy, shelf: Path
 ) -> None:
     checkout.assert_healthy()
-    assert downloads(internet) == sorted(file.name for file in shelf.glob("pulumi-*"))
+    assert downloads(internet) == sorted(file.name for file in shelf.glob("*.tar.gz"))
     assert checkout.running_pulumi() == checkout.path / ".cache/toolchain/official/bin/pulumi"
 
     installed = install_pulumi(shelf, checkout)
@@ -125,7 +141,7 @@ def test_a_pulumi_on_path_continues_after_a_failed_download_and_our_build_takes_
     assert failed.code != 0
     assert f"{PLUGINS}/{tls}" in failed.text
     assert "Then run the command again." in failed.text
-    assert len(downloads(internet)) == 2
+    assert downloads(internet) == sorted({ETCD, *plugin_names().values()} - {tls})
 
     internet.publish(PLUGINS, shelf / tls)
     checkout.assert_healthy()

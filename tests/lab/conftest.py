@@ -87,6 +87,7 @@ def make(path: Path) -> Checkout:
     shutil.copytree(PROJECT / "lab", path / "lab")
     (path / ".cache").symlink_to(PROJECT / ".cache")
     (path / "toolchain").mkdir()
+    shutil.copy(PROJECT / "toolchain/download.sh", path / "toolchain")
     (path / "toolchain/ensure").write_text(TOOLCHAIN)
     (path / "toolchain/ensure").chmod(0o755)
     # These tests do not need KVM, and a check of a KVM that hangs takes seconds.

@@ -110,6 +110,10 @@ def test_the_next_make_up_finishes_a_killed_one() -> None:
     assert health() == [True, True, True]
 
 
+def test_make_up_has_written_a_key() -> None:
+    assert etcdctl("get greeting --print-value-only").strip() == "hello"
+
+
 def test_a_killed_run_leaves_no_duplicate_vm() -> None:
     assert sorted(name.split("-")[-2] for name in domains()) == ["m1", "m2", "m3"]
 

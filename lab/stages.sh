@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+# Runs the stages of a long command. Prints when each begins and ends, and keeps its output in the directory $logs.
+
+report() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
+
+# stage LOG TITLE COMMAND...: runs COMMAND without the caller's lock. After a failure, prints the end of LOG.log.
+# If COMMAND is a function, `set -e` has no effect in it.
+stage() {
+  local log=${logs:?}/$1.log title=$2 started=$SECONDS
+  report "$title ..."
+  if ("${@:3}") >"$log" 2>&1 </dev/null 9<&-; then
+    report "$title: done in $((SECONDS - started)) s"
+    return
+  fi
+  report "$title: failed. The end of $log:"$'\n'"$(tail -n 60 "$log" | sed 's/^/    /')" >&2
+  return 1
+}
+
+# together FUNCTION...: runs the functions at the same time, each to its end. Fails if one of them fails.
+# They form a pipeline, because jobs in the background ignore Ctrl-C.
+together() {
+  (($#)) || return 0
+  # shellcheck disable=SC2260 # nothing goes through the pipe
+  { "$1" >&7 7>&- | together "${@:2}"; } 7>&1
+}
