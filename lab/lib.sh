@@ -12,6 +12,8 @@ network_namespace=/run/netns/$name
 mount_namespace=$state/namespaces/mount
 # A killed run can leave processes outside of the namespaces. `lab/down` finds them by this variable.
 export ETCD_LAB=$name
+# After `su` or `sudo env "PATH=$PATH"`, root has the PATH of a user. On Debian, libvirtd and mkfs are not on it.
+[[ :$PATH: == *:/usr/sbin:* ]] || PATH+=:/usr/sbin:/sbin
 
 say() { printf '%s: %s\n' "lab/${0##*/}" "$*" >&2; }
 

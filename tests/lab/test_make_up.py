@@ -54,11 +54,11 @@ class Workstation:
 
 @pytest.fixture(scope="module")
 def programs(caches: None, tmp_path_factory: pytest.TempPathFactory) -> Path:  # noqa: ARG001
-    """A folder with the programs of the system, but without Go and Pulumi."""
+    """A folder with the programs on the PATH of a user, but without Go and Pulumi."""
     folder = tmp_path_factory.mktemp("programs")
-    by_name = {path.name: path for path in (*Path("/usr/sbin").iterdir(), *Path("/usr/bin").iterdir())}
-    for name in by_name.keys() - {"go", "pulumi"}:
-        (folder / name).symlink_to(by_name[name])
+    for program in Path("/usr/bin").iterdir():
+        if program.name not in {"go", "pulumi"}:
+            (folder / program.name).symlink_to(program)
     return folder
 
 
@@ -173,6 +173,14 @@ def test_the_last_commands_have_sudo_and_the_stack_if_make_up_had_them(staged: W
     printed = staged.run("lab/cluster", SUDO_USER="ada", STACK="hosts").stdout
     assert "  sudo env STACK=hosts ./lab/run etcd-cluster status --stack hosts\n" in printed
     assert printed.endswith("  sudo make down STACK=hosts\n")
+
+
+def test_with_sudo_the_owner_of_the_checkout_creates_the_python_environment(staged: Workstation) -> None:
+    (staged.checkout / "Makefile").write_text("venv:\n\tmkdir .venv\n")
+    subprocess.run(["chown", "--recursive", "nobody", staged.checkout], check=True)
+    done = staged.run("lab/cluster", SUDO_USER="nobody", PATH="/usr/bin")
+    assert done.returncode == 0, done.stderr
+    assert [(staged.checkout / name).owner() for name in (".venv", ".cache")] == ["nobody", "nobody"]
 
 
 def test_ctrl_c_ends_a_stage_that_runs_beside_others(staged: Workstation) -> None:
