@@ -33,7 +33,7 @@ class LibvirtMemberArgs(TypedDict, total=False):
     kind: Required[Literal["libvirt"]]
     hypervisor: Required[str]
     address: Required[str]
-    mac: Required[str]
+    mac: str
     rebuild: int
     vcpus: int
     memory: Size
@@ -97,6 +97,8 @@ class HypervisorArgs(TypedDict, total=False):
     subnet: Required[str]
     gateway: str
     nameservers: Sequence[str]
+    jump: JumpArgs
+    proxy_command: str
 
 
 class ImageArgs(TypedDict, total=False):
@@ -269,7 +271,7 @@ class LimitsArgs(TypedDict, total=False):
 class PreflightArgs(TypedDict, total=False):
     """The checks of hosts before anything is installed on them."""
 
-    skip: Sequence[Literal["ssh", "system", "programs", "sandbox", "architecture", "name", "address", "ports", "firewall", "reach", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers"]]
+    skip: Sequence[Literal["ssh", "system", "programs", "sandbox", "architecture", "name", "address", "ports", "firewall", "reach", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers", "pool", "network", "nat", "kvm", "image"]]
 
 
 PromotionArgs = TypedDict("PromotionArgs", {

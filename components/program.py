@@ -23,9 +23,8 @@ from etcd_cluster.components.engine import long_output, saved_plans
 from etcd_cluster.components.engine.sdk import is_inside_apply, is_protected
 from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.hosts.departures import Departures
-from etcd_cluster.components.hosts.hosts import ClusterHosts
+from etcd_cluster.components.hosts.hosts import ClusterHosts, check_before_vms
 from etcd_cluster.components.hosts.installed import installations
-from etcd_cluster.components.hosts.libvirt.connection import refuse_unreachable_hypervisors
 from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
@@ -234,7 +233,7 @@ def _after_checks(
     async def check() -> list[pulumi.Resource]:
         await neighbours.refuse_shared_hosts(late, earlier, memory)
         await refuse_blocked_replacements(late, memory)
-        await refuse_unreachable_hypervisors(late.spec)
+        await check_before_vms(late.spec, memory)
         await adoption.check()
         await departures.check()
         return []

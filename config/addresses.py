@@ -1,5 +1,6 @@
 """Reads IP addresses, subnets and MAC addresses."""
 
+import hashlib
 import ipaddress
 import re
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
@@ -87,3 +88,10 @@ def parse_mac(text: str) -> str:
             "is a multicast MAC address", "use an even first byte, for example 52:54:00:77:00:11"
         )
     return ":".join(digits[start : start + 2] for start in range(0, 12, 2))
+
+
+def default_mac(address: Address) -> str:
+    """The MAC address of a VM that has no `mac`. CRITICAL: another result replaces the VM."""
+    is_short = isinstance(address, IPv4Address)
+    own = address.packed if is_short else hashlib.sha256(address.packed).digest()[:4]
+    return f"52:54:{own.hex(':')}"

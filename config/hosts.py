@@ -4,6 +4,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from etcd_cluster.config.addresses import default_mac
 from etcd_cluster.config.logins import (
     EXAMPLE_KEY,
     IDENTITY_HELP,
@@ -74,6 +75,15 @@ class HypervisorSpec(Strict):
         description="The name servers of the VMs. "
         "etcd needs none, but downloads by the VMs, such as that of nftables, "
         "and time servers with a host name do.",
+    )
+    jump: Jump | None = Field(
+        default=None,
+        description="The jump host for the logins to its VMs, for example the hypervisor itself. "
+        "It has the keys of `ssh.jump`, which does not apply to VMs.",
+    )
+    proxy_command: ProxyCommand | None = Field(
+        default=None,
+        description="Like `ssh.proxy_command`, but for the logins to its VMs.",
     )
 
     @property
@@ -148,7 +158,12 @@ class LibvirtMember(Strict):
         description="The static address of the VM, in the subnet of the hypervisor.",
         examples=["192.0.2.11"],
     )
-    mac: Mac = Field(description="The MAC address of the VM.", examples=["52:54:00:77:00:11"])
+    mac: Mac | None = Field(
+        default=None,
+        description="The MAC address of the VM. If not set, it is made from `address`. "
+        "Another MAC address replaces the VM.",
+        examples=["52:54:00:77:00:11"],
+    )
     rebuild: int = Field(
         default=0,
         ge=0,
@@ -170,6 +185,11 @@ class LibvirtMember(Strict):
     endpoint_name: EndpointName | None = Field(
         default=None, description=ENDPOINT_HELP, examples=["etcd1.example.org"]
     )
+
+    @property
+    def mac_address(self) -> str:
+        """The written MAC address, or else the default."""
+        return self.mac or default_mac(self.address)
 
 
 class SshMember(Strict):

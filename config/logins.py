@@ -149,12 +149,13 @@ class Ssh(Strict):
         default=None,
         description="A command on this machine that connects to sshd, like `ProxyCommand` of ssh. "
         "`%h` is the address, `%p` the port, and `%r` the user. "
-        "It applies to all hosts without their own `jump` or `proxy_command`.",
+        "It applies to all existing hosts without their own `jump` or `proxy_command`.",
         examples=["nc -X connect -x proxy.example.org:3128 %h %p"],
     )
     jump: Jump | None = Field(
         default=None,
-        description="The jump host for all members of kind ssh, and all hosts of clients.",
+        description="The jump host for all members of kind ssh, and all hosts of clients. "
+        "VMs take theirs from `hypervisors`.",
     )
 
     def route_of(self, host: RoutedHost) -> RoutedHost:

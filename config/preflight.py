@@ -24,6 +24,12 @@ Check = Literal[
     "data",
     "fdatasync",
     "leftovers",
+    # Only of hypervisors
+    "pool",
+    "network",
+    "nat",
+    "kvm",
+    "image",
 ]
 
 

@@ -227,10 +227,25 @@ class ClusterSpec:
         return sorted(filter(None, names))
 
     @property
+    def vm_members(self) -> dict[str, LibvirtMember]:
+        """The members on VMs, sorted by name."""
+        members = sorted(self.members.items())
+        return {name: one for name, one in members if isinstance(one, LibvirtMember)}
+
+    @property
+    def vm_image(self) -> ImageSpec:
+        """The image of a cluster that has VMs."""
+        assert self.image is not None  # noqa: S101  VMs without an image are refused
+        return self.image
+
+    def memory_of(self, member: LibvirtMember) -> int:
+        """The memory of this VM in MiB."""
+        return member.memory or self.machine.memory
+
+    @property
     def used_hypervisors(self) -> tuple[str, ...]:
         """The names of the hypervisors that run members, sorted."""
-        names = {one.hypervisor for one in self.members.values() if isinstance(one, LibvirtMember)}
-        return tuple(sorted(names))
+        return tuple(sorted({one.hypervisor for one in self.vm_members.values()}))
 
     @property
     def gateway_clients(self) -> tuple[str, ...]:

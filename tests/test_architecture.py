@@ -58,9 +58,11 @@ OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that
     "snapshot": {"ssh", "state"},
     "apply": {"observe", "plan", "ssh", "state"},
     "preflight": {"ssh", "stack", "state"},
+    "hypervisors": {"preflight", "stack", "state"},
     "commands": {
         "apply",
         "environments",
+        "hypervisors",
         "observe",
         "plan",
         "preflight",

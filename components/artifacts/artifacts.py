@@ -6,7 +6,6 @@ Each is one file, which is created once, and checked before it gets its name.
 import gzip
 import hashlib
 import os
-import shutil
 import tarfile
 import urllib.parse
 from collections.abc import Callable, Mapping
@@ -17,7 +16,7 @@ from typing import NamedTuple
 import pulumi
 
 from etcd_cluster.components.artifacts.unpacking import unpacked_content
-from etcd_cluster.operations.downloads import DownloadError, open_url
+from etcd_cluster.operations.downloads import DownloadError, copy_response, open_url
 
 SECONDS = 60  # without data from a server
 FASTEST = 1  # level of gzip, which already halves the upload
@@ -60,11 +59,14 @@ def download_file(url: str, sha256: str, target: Path) -> Path:
     """The file, downloaded if it is missing; ArtifactError if that fails or gives another file."""
     source = url_without_secrets(url)
 
+    def report(progress: str) -> None:
+        pulumi.log.info(f"downloading {source}: {progress}", ephemeral=True)
+
     def download(new: Path) -> None:
         pulumi.log.info(f"downloading {source}")
         try:
             with open_url(url, seconds=SECONDS) as response, new.open("wb") as file:
-                shutil.copyfileobj(response, file)
+                copy_response(url, response, file, report)
         except DownloadError as error:
             problem = f"could not download {source} to this machine: {error.reason}"
             raise ArtifactError(f"{problem}; nothing was changed") from None

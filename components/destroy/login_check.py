@@ -14,10 +14,11 @@ def check_logins_on_destroy(
 ) -> pulumi.Resource | None:
     """A resource that does this when it is deleted. `opts` makes Pulumi delete it first.
 
-    None if all hosts need only a key. Passwords and certificates expire, and a machine can lack the
-    program of a proxy command.
+    None if all existing hosts need only a key. Passwords and certificates expire, and a machine can
+    lack the program of a proxy command. VMs are deleted without a login.
     """
-    targets = [host for _, host in sorted(hosts.hosts.items()) if host.needs_relay]
+    existing = [host for _, host in sorted(hosts.hosts.items()) if not host.data_device]
+    targets = [host for host in existing if host.needs_relay]
     if not targets:
         return None
     members = [member_input(host).without_identity() for host in targets]

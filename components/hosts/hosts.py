@@ -14,12 +14,20 @@ from etcd_cluster.components.hosts.ssh import ExistingHost
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.operation_input import DesiredInput, common_input
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.config.spec import LibvirtMember, SshMember
+from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
 from etcd_cluster.operations.stack.renamed import token_prefix
 from etcd_cluster.remote.host import SshTarget
 
 if TYPE_CHECKING:
     from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines
+
+
+async def check_before_vms(spec: ClusterSpec, memory: Memory) -> None:
+    """Runs the preflight of hypervisors. Clusters without VMs do not pay for its imports."""
+    if spec.used_hypervisors:
+        from etcd_cluster.components.hosts.libvirt import preflight  # noqa: PLC0415
+
+        await preflight.refuse_unfit_hypervisors(spec, memory)
 
 
 class ClusterHosts(Component):
@@ -75,7 +83,7 @@ class ClusterHosts(Component):
         from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines  # noqa: PLC0415
 
         return VirtualMachines(
-            self._spec, self._memory, self, prefix=prefix, operator=self.operator
+            self._late, self._memory, self, prefix=prefix, operator=self.operator
         )
 
     def _add_host(self, member: str) -> None:

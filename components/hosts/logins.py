@@ -1,4 +1,4 @@
-"""The logins to existing hosts. Each value depends only on the Outputs that it is made of."""
+"""The logins to hosts. Each value depends only on the Outputs that it is made of."""
 
 from collections.abc import Callable
 
@@ -7,13 +7,14 @@ from pydantic import SecretStr
 
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.config.client_hosts import ClientHostConfig
-from etcd_cluster.config.routes import Hop, host_route
+from etcd_cluster.config.routes import Hop, host_route, jump_route
 from etcd_cluster.config.schema_walk import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.remote.host import SshLogin
 
 ReadHost = Callable[[ClusterSpec], SshMember | ClientHostConfig]
 ReadHop = Callable[[ClusterSpec], Hop]
+ReadJump = Callable[[ClusterSpec], Hop | None]
 
 
 def host_login(
@@ -26,22 +27,33 @@ def host_login(
 
     jump_place = (*place, "jump") if declared(late.spec).jump else ("ssh", "jump")
     host_key = late.value(lambda known: route(known).host_key, (*place, "host_key"))
-    return _login(late, route, address, host_key, _jump_login(late, route, [jump_place]))
+    jump = _jump_login(late, lambda spec: route(spec).jump, [jump_place])
+    return _login(late, route, address, host_key, jump)
 
 
-def _jump_login(late: LateSpec, behind: ReadHop, places: list[Place]) -> SshLogin | None:
-    """The jump host before this hop. Only the last one can have Outputs, at these places."""
-    if behind(late.spec).jump is None:
+def vm_jump_login(late: LateSpec, hypervisor: str) -> SshLogin | None:
+    """The login to the jump host for the VMs of this hypervisor."""
+
+    def route(spec: ClusterSpec) -> Hop | None:
+        return jump_route(spec.ssh, spec.hypervisors[hypervisor].jump)
+
+    return _jump_login(late, route, [])
+
+
+def _jump_login(late: LateSpec, read: ReadJump, places: list[Place]) -> SshLogin | None:
+    """The login to this jump host. Only the last one can have Outputs, at these places."""
+    if read(late.spec) is None:
         return None
 
     def jump(spec: ClusterSpec) -> Hop:
-        hop = behind(spec).jump
+        hop = read(spec)
         assert hop is not None  # noqa: S101  no Output decides this
         return hop
 
     address = late.value(lambda known: jump(known).address, *places)
     host_key = late.value(lambda known: jump(known).host_key, *places)
-    return _login(late, jump, address, host_key, _jump_login(late, jump, []))
+    earlier = _jump_login(late, lambda spec: jump(spec).jump, [])
+    return _login(late, jump, address, host_key, earlier)
 
 
 def _login(

@@ -57,5 +57,5 @@ class Preflight(Component):
             create=command_line("preflight", host.name),
             update=command_line("preflight", host.name, "--again"),
             triggers=[installed.preflight_trigger()],
-            opts=self.child(depends_on=list(host.resources)),
+            opts=self.child(depends_on=list(host.resources), hooks=host.boot_hooks),
         )

@@ -4,18 +4,22 @@ from collections.abc import Iterator
 
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
-from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.hosts import HypervisorSpec, SshMember
 from etcd_cluster.config.logins import JumpHop, Ssh
 from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.rules.access import check_usable_key
 from etcd_cluster.config.schema_walk import Place, key_path
 
+Routed = Ssh | HypervisorSpec | SshMember | ClientHostConfig
 
-def _routes(draft: Draft) -> Iterator[tuple[Place, Ssh | SshMember | ClientHostConfig]]:
+
+def _routes(draft: Draft) -> Iterator[tuple[Place, Routed]]:
     """All that can have a jump host."""
     if draft.ssh:
         yield ("ssh",), draft.ssh
+    for name, hypervisor in draft.hypervisors.items():
+        yield ("hypervisors", name), hypervisor
     for name, member in draft.members.items():
         if isinstance(member, SshMember):
             yield ("members", name), member
@@ -24,9 +28,7 @@ def _routes(draft: Draft) -> Iterator[tuple[Place, Ssh | SshMember | ClientHostC
             yield ("clients", client_name, "hosts", name), host
 
 
-def _chains(
-    draft: Draft,
-) -> Iterator[list[tuple[Place, Ssh | SshMember | ClientHostConfig | JumpHop]]]:
+def _chains(draft: Draft) -> Iterator[list[tuple[Place, Routed | JumpHop]]]:
     """Each host after its own jump hosts."""
     for place, host in _routes(draft):
         if jump := host.jump:
@@ -56,7 +58,9 @@ def check_key_names(draft: Draft) -> Iterator[Violation]:
         return
     for chain in _chains(draft):
         for place, host in chain:
-            if not isinstance(host, Ssh) and host.key and host.key not in draft.ssh.private_keys:
+            if isinstance(host, Ssh | HypervisorSpec):
+                continue
+            if host.key and host.key not in draft.ssh.private_keys:
                 command = set_secret_command(f"ssh.private_keys.{host.key}")
                 yield Violation(
                     key=key_path((*place, "key")),

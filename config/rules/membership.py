@@ -90,8 +90,11 @@ def check_distinct_ssh_addresses(draft: Draft) -> Iterator[Violation]:
 
 def check_distinct_macs(draft: Draft) -> Iterator[Violation]:
     """Each MAC address belongs to one member."""
-    macs = {name: member.mac for name, member in draft.vm_members.items()}
-    yield from _check_distinct(macs, "mac")
+    members = draft.vm_members
+    # Two members have the same default only if they have the same address, which is reported.
+    defaults = {one.mac_address: name for name, one in members.items() if not one.mac}
+    written = {name: one.mac for name, one in members.items() if one.mac}
+    yield from _check_distinct({name: mac for mac, name in defaults.items()} | written, "mac")
 
 
 def check_distinct_host_keys(draft: Draft) -> Iterator[Violation]:

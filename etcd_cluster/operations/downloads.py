@@ -4,10 +4,11 @@ import http.client
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from http import HTTPStatus
 from pathlib import Path
+from typing import BinaryIO
 from urllib.parse import urlsplit
 
 from etcd_cluster.operations.errors import OperationError
@@ -79,12 +80,19 @@ def _append_rest(url: str, file: Path) -> None:
         if response.status != HTTPStatus.PARTIAL_CONTENT:
             output.seek(0)
             output.truncate()
-        total = f" of {size_text(output.tell() + response.length)}" if response.length else ""
-        reported_at = time.monotonic()
-        while part := response.read1(PART):
-            output.write(part)
-            if time.monotonic() - reported_at > QUIET:
-                reported_at = time.monotonic()
-                print_progress(f"  {size_text(output.tell())}{total}")
-        if response.length:  # what is still missing
-            raise DownloadError(url, f"the server stopped after {size_text(output.tell())}{total}")
+        copy_response(url, response, output, lambda text: print_progress(f"  {text}"))
+
+
+def copy_response(
+    url: str, response: http.client.HTTPResponse, output: BinaryIO, report: Callable[[str], None]
+) -> None:
+    """Writes the content, and reports the progress; DownloadError if it is not complete."""
+    total = f" of {size_text(output.tell() + response.length)}" if response.length else ""
+    reported_at = time.monotonic()
+    while part := response.read1(PART):
+        output.write(part)
+        if time.monotonic() - reported_at > QUIET:
+            reported_at = time.monotonic()
+            report(f"{size_text(output.tell())}{total}")
+    if response.length:  # what is still missing
+        raise DownloadError(url, f"the server stopped after {size_text(output.tell())}{total}")

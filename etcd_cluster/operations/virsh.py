@@ -1,6 +1,11 @@
 """Runs virsh, for the questions that the libvirt provider cannot ask."""
 
 import asyncio
+import os
+import shlex
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
 from urllib.parse import parse_qs, urlsplit
 
 from etcd_cluster.operations.invocation import manual_page
@@ -20,6 +25,10 @@ COMPARE_KEY = (
     "accept the key if 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub' "
     "prints the same fingerprint on the console of the hypervisor"
 )
+MARK = "etcd-cluster-next-command"
+THIS_MACHINE = ("localhost", "127.0.0.1", "::1")
+
+VirshCommand = tuple[str, ...]
 
 
 class HypervisorError(Exception):
@@ -31,6 +40,17 @@ def is_over_ssh(uri: str) -> bool:
     return uri.startswith("qemu+ssh:")
 
 
+def remote_host(uri: str) -> str:
+    """The host of this hypervisor; empty if it is this machine."""
+    host = urlsplit(uri).hostname or ""
+    return "" if host in THIS_MACHINE else host
+
+
+def virsh_line(uri: str, command: VirshCommand) -> str:
+    """The command as a person types it."""
+    return shlex.join(["virsh", "--connect", uri, *command])
+
+
 def _without_questions(uri: str) -> str:
     """Otherwise ssh asks for a password or about a host key, on the terminal that Pulumi uses."""
     if not is_over_ssh(uri):
@@ -38,7 +58,7 @@ def _without_questions(uri: str) -> str:
     return f"{uri}{'&' if '?' in uri else '?'}no_tty=1"
 
 
-async def virsh(uri: str, *arguments: str) -> tuple[int, str, str]:
+async def virsh(uri: str, *arguments: str, seconds: int = SECONDS) -> tuple[int, str, str]:
     """The exit code, standard output and standard error, which can have warnings on success."""
     try:
         process = await asyncio.create_subprocess_exec(
@@ -49,23 +69,67 @@ async def virsh(uri: str, *arguments: str) -> tuple[int, str, str]:
             *arguments,
             stdout=asyncio.subprocess.PIPE,
             stderr=asyncio.subprocess.PIPE,
+            env=os.environ | {"LC_ALL": "C"},  # virsh translates its output
         )
     except FileNotFoundError:
         raise HypervisorError(
             "virsh is not on PATH: install libvirt-clients on this machine"
         ) from None
     try:
-        output, errors = await asyncio.wait_for(process.communicate(), SECONDS)
+        output, errors = await asyncio.wait_for(process.communicate(), seconds)
     except TimeoutError:
         process.kill()
-        raise HypervisorError(
-            f"{uri} did not answer 'virsh {arguments[0]}' within {SECONDS} s"
-        ) from None
+        verb = arguments[0].split()[0]
+        raise HypervisorError(f"{uri} did not answer 'virsh {verb}' within {seconds} s") from None
+    except asyncio.CancelledError:
+        with suppress(ProcessLookupError):
+            process.kill()
+        raise
     return (
         process.returncode or 0,
         output.decode(errors="replace"),
         errors.decode(errors="replace").strip(),
     )
+
+
+@dataclass(frozen=True)
+class VirshReplies:
+    """What each command of a batch has printed."""
+
+    outputs: Mapping[VirshCommand, str]
+    errors: Mapping[VirshCommand, str]  # empty if the command has succeeded
+
+    def output(self, command: VirshCommand) -> str:
+        """The output of this command; HypervisorError if it has failed."""
+        if self.errors[command]:
+            raise HypervisorError(f"'virsh {shlex.join(command)}' failed: {self.errors[command]}")
+        return self.outputs[command]
+
+    def lines(self, command: VirshCommand) -> list[str]:
+        """The same as a list, without empty lines."""
+        return list(filter(None, map(str.strip, self.output(command).splitlines())))
+
+
+async def virsh_batch(uri: str, commands: Sequence[VirshCommand]) -> VirshReplies:
+    """Runs all commands with one login, also after one has failed; HypervisorError without it."""
+    if not commands:
+        return VirshReplies({}, {})
+    lines = [f"{shlex.join(command)} ; echo {MARK} ; echo --err {MARK}" for command in commands]
+    code, output, errors = await virsh(uri, " ; ".join(lines))
+    outputs = output.split(MARK)[:-1]
+    messages = errors.split(f"error: {MARK}")[:-1]
+    if not len(outputs) == len(messages) == len(commands):
+        raise HypervisorError(errors.replace(f"error: {MARK}", "") or f"virsh ended with {code}")
+    return VirshReplies(
+        outputs=dict(zip(commands, map(str.strip, outputs), strict=True)),
+        errors=dict(zip(commands, map(_error_text, messages), strict=True)),
+    )
+
+
+def _error_text(printed: str) -> str:
+    """The errors in one line. Warnings are left out."""
+    lines = [line for line in printed.splitlines() if line.startswith("error: ")]
+    return "; ".join(line.removeprefix("error: ") for line in lines)
 
 
 def connection_problem(name: str, uri: str, errors: str) -> str:
@@ -80,8 +144,7 @@ def _connection_cause(uri: str, errors: str) -> str:
     place = urlsplit(uri)
     login = f"{place.username}@{place.hostname}" if place.username else place.hostname
     if not is_over_ssh(uri):
-        is_down = "Failed to connect socket" in errors or "did not answer" in errors
-        return f"does not answer: {errors.splitlines()[-1]}. Start libvirt" if is_down else ""
+        return _cause_without_ssh(errors)
     if "virt-ssh-helper: cannot connect" in errors:
         return (
             "accepts the login, but libvirt does not answer. Start libvirt there, "
@@ -108,6 +171,15 @@ def _connection_cause(uri: str, errors: str) -> str:
             f"refuses the login. Make sure that 'ssh {login} true' asks for nothing: "
             "add your key to the hypervisor with ssh-copy-id, and to your agent with ssh-add"
         )
+    return ""
+
+
+def _cause_without_ssh(errors: str) -> str:
+    has_no_socket = "Failed to connect socket" in errors
+    if (has_no_socket and "Permission denied" in errors) or "polkit" in errors:
+        return "refuses this user. Run 'sudo usermod -aG libvirt $USER', and log in again"
+    if has_no_socket or "did not answer" in errors:
+        return f"does not answer: {errors.splitlines()[-1]}. Start libvirt"
     return ""
 
 

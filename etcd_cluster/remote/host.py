@@ -51,6 +51,7 @@ class SshTarget(SshLogin):
     patience: int = 60  # seconds until the host must answer
     resources: tuple[pulumi.Resource, ...] = field(default=())  # resources that must exist first
     before_write: tuple[pulumi.ResourceHook, ...] = ()  # each can refuse an upload or a script
+    boot_hooks: pulumi.ResourceHookBinding | None = None  # for the first command that logs in
 
     @property
     def dial_error_limit(self) -> int:

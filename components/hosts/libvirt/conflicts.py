@@ -9,18 +9,8 @@ from xml.etree import ElementTree
 import pulumi
 
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
+from etcd_cluster.operations.hypervisors.domains import description_of, remove_own_domain
 from etcd_cluster.operations.virsh import HypervisorError, virsh
-
-
-def description_of(domain_xml: str) -> str:
-    """The description in a domain's XML; empty if it has none."""
-    domain = ElementTree.fromstring(domain_xml)  # noqa: S314  written by the hypervisor
-    return domain.findtext("description", "").strip()
-
-
-def has_same_owner(description: str, other: str) -> bool:
-    """Whether two descriptions have the same member of the same cluster, on any network."""
-    return description.partition(" on ")[0] == other.partition(" on ")[0]
 
 
 async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
@@ -29,22 +19,11 @@ async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
     Call this just before the domain is created: then a domain of this stack is not in the state.
     Its disks stay.
     """
-    missing, xml, _ = await virsh(uri, "dumpxml", domain)
-    if missing:
-        return
-    if not has_same_owner(description_of(xml), description):
-        raise HypervisorError(
-            f"{uri} has a domain {domain} that this stack did not create: "
-            "rename the cluster, or remove the domain by hand"
+    if await remove_own_domain(uri, domain, description):
+        pulumi.log.warn(
+            f"a killed or failed run left the domain {domain} on {uri}: "
+            "it is created again, and its disks are kept"
         )
-    pulumi.log.warn(
-        f"a killed run left the domain {domain} on {uri}: "
-        "it is created again, and its disks are kept"
-    )
-    await virsh(uri, "destroy", domain)  # fails if it is not running; the next command decides
-    failed, _, reason = await virsh(uri, "undefine", domain, "--nvram")
-    if failed:
-        raise HypervisorError(f"{uri} did not remove the domain {domain}: {reason}")
 
 
 def macs_of(domain_xml: str) -> frozenset[str]:
@@ -89,7 +68,7 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
             raise HypervisorError(
                 f"the VM {name} of another stack runs on {uri} with the MAC address {mac}, "
                 f"so no VM is created for {member}. "
-                f"Write another `mac` and `address` for {member}. "
+                f"Write another `address` for {member}, and another `mac` if it has one. "
                 "Or, if the other cluster is not needed any more, "
                 f"save a snapshot of it and run 'virsh --connect {uri} shutdown {name}'. "
                 "Then run 'pulumi up' again"

@@ -29,23 +29,31 @@ XSLT = """\
   <xsl:template match="disk[target/@dev='vdb']/source">
     <source file="{data}"/>
   </xsl:template>
-</xsl:stylesheet>
+{console}</xsl:stylesheet>
+"""
+CONSOLE = """\
+  <xsl:template match="devices/console">
+    <xsl:copy><xsl:apply-templates select="@*|node()"/><log file="{file}" append="off"/></xsl:copy>
+  </xsl:template>
 """
 
 
-def disks_xml(root: libvirt.Volume, data: libvirt.Volume) -> libvirt.DomainXmlArgs | None:
-    """Gives a new domain the paths of its volumes. The provider needs xsltproc for this."""
+def disks_xml(
+    root: libvirt.Volume, data: libvirt.Volume, console: pulumi.Input[str]
+) -> libvirt.DomainXmlArgs | None:
+    """Gives a new domain the paths of its volumes and of its console's log, with xsltproc."""
     if not shutil.which("xsltproc"):
         return None
-    volume_ids = pulumi.Output.all(root=root.id, base=root.base_volume_id, data=data.id)
-    return libvirt.DomainXmlArgs(xslt=volume_ids.apply(lambda ids: stylesheet(**ids)))
+    paths = pulumi.Output.all(root=root.id, base=root.base_volume_id, data=data.id, console=console)
+    return libvirt.DomainXmlArgs(xslt=paths.apply(lambda known: stylesheet(**known)))
 
 
-def stylesheet(*, root: str, base: str, data: str) -> str:
+def stylesheet(*, root: str, base: str, data: str, console: str = "") -> str:
     """The XSLT for volumes with these IDs. Empty if they are not files, for example with LVM."""
     if not root.startswith("/") or root.startswith("/dev/"):
         return ""
-    return XSLT.format(root=_literal(root), base=_literal(base), data=_literal(data))
+    log = CONSOLE.format(file=_literal(console)) if console else ""
+    return XSLT.format(root=_literal(root), base=_literal(base), data=_literal(data), console=log)
 
 
 def _literal(path: str) -> str:

@@ -1,5 +1,6 @@
 """One hypervisor: its provider, and the base volumes that its VMs share."""
 
+import asyncio
 from dataclasses import dataclass
 
 import pulumi
@@ -7,9 +8,12 @@ import pulumi_libvirt as libvirt
 
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.libvirt import image
-from etcd_cluster.config.spec import HypervisorSpec, ImageSpec
-
-SHORT = 12  # hex digits of a checksum in a volume's name
+from etcd_cluster.components.hosts.libvirt.recorded_vm import SHORT
+from etcd_cluster.components.hosts.libvirt.uploads import volume_source
+from etcd_cluster.components.hosts.logins import vm_jump_login
+from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.operations.hypervisors.images import local_path
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -31,17 +35,23 @@ class Hypervisor(Component):
 
     def __init__(
         self,
-        name: str,
-        spec: HypervisorSpec,
-        source: ImageSpec,
+        key: str,
+        late: LateSpec,
+        memory: Memory,
         *,
-        prefix: pulumi.Input[str],
+        prefix: pulumi.Output[str],
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
+        name = f"{late.spec.name}-{key}"
+        spec, source = late.spec.hypervisors[key], late.spec.vm_image
         super().__init__("etcd:hosts:Hypervisor", name, opts)
         self.name = name
         self.spec = spec
         self.prefix = prefix
+        self.jump = vm_jump_login(late, key)
+        self.console_turn = asyncio.Lock()
+        self._cluster = late.spec
+        self._memory = memory
         self.provider = libvirt.Provider(name, uri=spec.uri, opts=self.child())
         self.last_stored = []
         disk = self._store_file("image", source.source, source.checksum, "qcow2")
@@ -61,17 +71,20 @@ class Hypervisor(Component):
         # that use it. So another source of the same image is ignored. The name of the volume has
         # the name of the hypervisor, because the provider adopts an existing volume, and one of two
         # resources would delete the volume of the other.
+        name = f"{self.name}-{kind}-{sha256[:SHORT]}"
+        file = volume_source(self._memory.resources, name, local_path(source, sha256))
+        copies = list(image.stored_copies(self._cluster, self._memory, kind, sha256))
         volume = libvirt.Volume(
-            f"{self.name}-{kind}-{sha256[:SHORT]}",
+            name,
             name=pulumi.Output.concat(self.prefix, f"-{self.name}-{sha256[:SHORT]}"),
             pool=self.spec.pool,
-            source=str(image.local_path(source, sha256)),
+            source=file.path,
             format=volume_format,
             opts=self.child(
                 provider=self.provider,
                 delete_before_replace=True,
-                ignore_changes=["source", "name"],
-                hooks=image.image_hooks(source, sha256),
+                ignore_changes=[*file.ignored, "name"],
+                hooks=image.image_hooks(self.spec.uri, source, sha256, copies),
             ),
         )
         self.last_stored.append(volume)

@@ -1,41 +1,95 @@
 """Gets the image of the VMs onto this machine and checks it, before a hypervisor gets it."""
 
 import asyncio
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import NamedTuple
 
 import pulumi
 
 from etcd_cluster.components.artifacts import artifacts
+from etcd_cluster.components.hosts.libvirt.recorded_vm import SHORT, VOLUME
+from etcd_cluster.components.hosts.libvirt.uploads import watch_upload
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.hypervisors.images import is_url, local_path
+from etcd_cluster.operations.virsh import HypervisorError, virsh
 
-DOWNLOADS = Path(".cache/downloads")
-
-
-def is_url(source: str) -> bool:
-    """Whether the source has to be downloaded first."""
-    return source.startswith(("https://", "http://"))
-
-
-def local_path(source: str, sha256: str) -> Path:
-    """Where the image is, or will be, on this machine."""
-    return DOWNLOADS / sha256 if is_url(source) else Path(source)
+COPY_SECONDS = 1800
 
 
-def ensure_image(source: str, sha256: str) -> None:
+class StoredCopy(NamedTuple):
+    """A volume that has a file of the image."""
+
+    uri: str
+    pool: str
+    volume: str
+
+
+def stored_copies(
+    spec: ClusterSpec, memory: Memory, kind: str, sha256: str
+) -> Iterator[StoredCopy]:
+    """The copies of this file that earlier runs have put on hypervisors."""
+    for name, hypervisor in spec.hypervisors.items():
+        recorded = memory.recorded(VOLUME, f"-{name}-{kind}-{sha256[:SHORT]}").outputs
+        if recorded.get("size"):
+            yield StoredCopy(hypervisor.uri, recorded["pool"], recorded["name"])
+
+
+def ensure_image(source: str, sha256: str, copies: Sequence[StoredCopy] = ()) -> None:
     """Downloads the file if necessary, and checks it; ArtifactError if that fails."""
     path = local_path(source, sha256)
     try:
         if is_url(source):
-            artifacts.download_file(source, sha256, path)
+            _download(source, sha256, path, copies)
         else:
             artifacts.verify_file(path, sha256)
     except OSError as problem:
         raise artifacts.ArtifactError(f"{source} could not be read: {problem}") from None
 
 
-def image_hooks(source: str, sha256: str) -> pulumi.ResourceHookBinding:
-    """The hook before a volume is created from the image."""
+def _download(url: str, sha256: str, path: Path, copies: Sequence[StoredCopy]) -> None:
+    """Publishers replace and remove their files. Then a hypervisor of the stack is the source."""
+    try:
+        artifacts.download_file(url, sha256, path)
+    except artifacts.ArtifactError as error:
+        if not any(_fetch_copy(copy, sha256, path) for copy in copies):
+            raise artifacts.ArtifactError(
+                f"{error}. If the publisher has replaced or removed the image, copy {path} from a "
+                "machine that has it. Or set `image` to another one, which rebuilds all VMs"
+            ) from None
 
-    async def hook(_: pulumi.ResourceHookArgs) -> None:
-        await asyncio.to_thread(ensure_image, source, sha256)
 
-    return pulumi.ResourceHookBinding(before_create=[hook])
+def _fetch_copy(copy: StoredCopy, sha256: str, path: Path) -> bool:
+    pulumi.log.info(f"its publisher does not have the image: copying it from {copy.uri}")
+    with (
+        TemporaryDirectory(dir=path.parent) as folder,
+        suppress(HypervisorError, OSError, artifacts.ArtifactError),
+    ):
+        new = Path(folder, sha256)
+        command = ("vol-download", "--pool", copy.pool, copy.volume, str(new))
+        asyncio.run(virsh(copy.uri, *command, seconds=COPY_SECONDS))
+        artifacts.verify_file(new, sha256).rename(path)
+        return True
+    return False
+
+
+def image_hooks(
+    uri: str, source: str, sha256: str, copies: Sequence[StoredCopy]
+) -> pulumi.ResourceHookBinding:
+    """The hooks around the upload of a file of the image to this hypervisor."""
+    watches: list[asyncio.Task[None]] = []
+
+    async def before(arguments: pulumi.ResourceHookArgs) -> None:
+        await asyncio.to_thread(ensure_image, source, sha256, copies)
+        inputs = arguments.new_inputs or {}
+        size = local_path(source, sha256).stat().st_size
+        watches.append(asyncio.create_task(watch_upload(uri, inputs["pool"], inputs["name"], size)))
+
+    async def after(_: pulumi.ResourceHookArgs) -> None:
+        for watch in watches:
+            watch.cancel()
+
+    return pulumi.ResourceHookBinding(before_create=[before], after_create=[after])

@@ -8,7 +8,7 @@ have: 0.8.1 has no interface of the kind `private`, takes no port from a `qemu+s
 qcow2 file for a volume of another format, and needs range requests for a URL.
 """
 
-from dataclasses import replace
+from functools import partial
 
 import pulumi
 import pulumi_libvirt as libvirt
@@ -16,16 +16,18 @@ import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
-from etcd_cluster.components.hosts.libvirt.hypervisor import SHORT, Hypervisor
+from etcd_cluster.components.hosts.libvirt.boot_report import boot_hooks
+from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.keys import LoginKeys, create_ecdsa_key
+from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, GIB, RecordedVm
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
+from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+from etcd_cluster.operations.hypervisors.console import console_file
+from etcd_cluster.operations.hypervisors.domains import domain_name, owner_text
 from etcd_cluster.remote.host import SshTarget
 
-DOMAIN = "libvirt:index/domain:Domain"
-VOLUME = "libvirt:index/volume:Volume"
-GIB = 1 << 30
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk, in the order of `disks`
 CPU_MODE = {"kvm": "host-passthrough", "qemu": "maximum"}
 
@@ -60,8 +62,8 @@ class Machine(Component):
         self.hypervisor = hypervisor
         self.logins = logins
         self.is_from_earlier_release = logins.ecdsa is None
-        self._interface = self._choose_interface(memory)
-        self._instance_id = self._instance_id_with(self._interface)
+        self._vm = RecordedVm(member, spec, memory)
+        self._domain_name = hypervisor.prefix.apply(partial(domain_name, member=member))
         host_key = self._create_host_key()
         # The volumes of a pool are created one at a time: for each new volume, libvirt reads all
         # files again, and a file that is still being written looks shorter than it is
@@ -74,18 +76,23 @@ class Machine(Component):
         hypervisor.last_stored = [seed_volume]
         domain = self._create_domain(root, data, seed_volume)
         self.volumes = [data.id, root.id, seed_volume.id]
-        self.previous_seed = self._keep_previous_seed(domain, seed_volume, documents)
+        self.previous_seed = self._keep_previous_seed(domain, documents)
         self.host = SshTarget(
             name=member,
             address=str(declared.address),
             user=spec.machine.user,
             host_key=host_key.public_key_openssh.apply(str.strip),
             private_key=logins.used.private_key_openssh,
+            jump=hypervisor.jump,
+            proxy_command=hypervisor.spec.proxy_command,
             identity=domain.id,
             data_identity=self._data_identity(root, data),
             data_device=DATA_DEVICE,
             patience=int(spec.limits.boot),
             resources=(domain,),
+            boot_hooks=boot_hooks(
+                name, hypervisor.spec.uri, self._domain_name, hypervisor.console_turn
+            ),
         )
         self.register_outputs({"identity": domain.id})
 
@@ -100,8 +107,7 @@ class Machine(Component):
 
         A replaced root volume keeps its ID. So the values that replace it are added.
         """
-        assert self.spec.image is not None  # noqa: S101  VMs without an image are refused
-        image = self.spec.image.checksum[:8]
+        image = self.spec.vm_image.checksum[:8]
         generation = f"{image}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
         return pulumi.Output.concat(data.id, " ", root.id, " ", generation)
 
@@ -126,20 +132,19 @@ class Machine(Component):
                 depends_on=after,
                 ignore_changes=["xml"],
                 hooks=conflicts.data_volume_hooks(
-                    self.hypervisor.spec.uri, self.member, self._network, self.declared.mac
+                    self.hypervisor.spec.uri,
+                    self.member,
+                    self._vm.network,
+                    self.declared.mac_address,
                 ),
             ),
             xml=private_mode_xml(),
         )
 
-    @property
-    def _root_kind(self) -> str:
-        return f"root-{self.declared.rebuild}" if self.declared.rebuild else "root"
-
     def _create_root_volume(self, after: list[pulumi.Resource]) -> libvirt.Volume:
         return libvirt.Volume(
             f"{self.name}-root",
-            name=self._name_on_hypervisor(self._root_kind),
+            name=self._name_on_hypervisor(self._vm.root_kind),
             pool=self.hypervisor.spec.pool,
             base_volume_id=self.hypervisor.base.image,
             size=self.spec.machine.root_disk * GIB,
@@ -164,9 +169,9 @@ class Machine(Component):
             host_key.private_key_openssh, host_key.public_key_openssh, *self.logins.authorized
         )
         return seed.SeedDocuments(
-            digest=public_keys.apply(lambda keys: seed.digest(self._instance_id, keys)),
-            meta_data=cloud_init.meta_data(self._instance_id, self.member),
-            network_config=cloud_init.network_config(self._interface),
+            digest=public_keys.apply(lambda keys: seed.digest(self._vm.instance_id, keys)),
+            meta_data=cloud_init.meta_data(self._vm.instance_id, self.member),
+            network_config=cloud_init.network_config(self._vm.interface),
             user_data=pulumi.Output.secret(all_keys.apply(user_data)),
         )
 
@@ -178,60 +183,38 @@ class Machine(Component):
             self._name_on_hypervisor("seed"),
             self.hypervisor.spec.pool,
             documents,
+            recorded=self._vm.memory.resources,
             opts=self._options(depends_on=after),
         )
 
     def _keep_previous_seed(
-        self, domain: libvirt.Domain, seed_volume: libvirt.Volume, documents: seed.SeedDocuments
+        self, domain: libvirt.Domain, documents: seed.SeedDocuments
     ) -> pulumi.Output[str]:
         """Keeps the seed of an earlier release if the VM reads it. Returns the member then."""
 
-        def keep_if_read(values: list[str]) -> str:
-            cloudinit, volume_id = values
-            if seed.is_attached(cloudinit, volume_id):
+        def keep_if_read(cloudinit: str | None) -> str:
+            if seed.is_attached(cloudinit or ""):
                 return ""
             seed.keep_previous_seed(
                 self.name, self.hypervisor.spec.pool, documents, self._options()
             )
             return self.member
 
-        return pulumi.Output.all(domain.cloudinit, seed_volume.id).apply(keep_if_read)
+        return domain.cloudinit.apply(keep_if_read)
 
-    def _choose_interface(self, memory: Memory) -> cloud_init.Interface:
-        """A VM of 0.4.0 keeps its seed until it is rebuilt, because another seed replaces it."""
-        network = self.hypervisor.spec
-        gateway = str(network.gateway) if network.gateway else None
-        interface = cloud_init.Interface(
-            mac=self.declared.mac,
-            address=f"{self.declared.address}/{network.subnet.prefixlen}",
-            gateway=gateway,
-            nameservers=[str(server) for server in network.nameservers],
-        )
-        if self.is_from_earlier_release:
-            return replace(interface, naming=cloud_init.Naming.NONE)
-        renamed = replace(interface, naming=cloud_init.Naming.RENAME)
-        description = memory.recorded(DOMAIN, f"-{self.member}-domain").outputs.get(
-            "description", ""
-        )
-        is_renamed = description.endswith(self._instance_id_with(renamed))
-        return renamed if is_renamed and self._keeps_root_volume(memory) else interface
+    def _reserve_address(self, after: list[pulumi.Resource]) -> pulumi.Resource:
+        """The command that reserves the address. Its `delete` also removes an unrecorded domain.
 
-    def _keeps_root_volume(self, memory: Memory) -> bool:
-        assert self.spec.image is not None  # noqa: S101  VMs without an image are refused
-        root = memory.recorded(VOLUME, f"-{self.member}-root").outputs
-        return bool(
-            root.get("name", "").endswith(f"-{self.member}-{self._root_kind}")
-            and self.spec.image.checksum[:SHORT] in root.get("baseVolumeId", "")
-            and root.get("size") == self.spec.machine.root_disk * GIB
-        )
-
-    @property
-    def _network(self) -> str:
-        return str(self.hypervisor.spec.network or self.hypervisor.spec.bridge)
-
-    def _instance_id_with(self, interface: cloud_init.Interface) -> str:
-        return cloud_init.instance_id(
-            f"{self.spec.name}-{self.member}", self.spec.machine.user, interface
+        It has no triggers: a replacement would run that `delete` while the domain is recorded.
+        """
+        return local_command(
+            f"{self.name}{ADDRESS}",
+            stdin=self.hypervisor.prefix.apply(self._vm.address_input),
+            create=command_line("vm-address", "reserve"),
+            update=command_line("vm-address", "reserve"),
+            delete=command_line("vm-address", "free"),
+            remembers=True,
+            opts=self.child(depends_on=after),
         )
 
     def _create_domain(
@@ -241,27 +224,25 @@ class Machine(Component):
         base = self.hypervisor.base
         # The provider does not apply another network or bridge, and a VM reads its seed only when
         # it boots. So these are in the description: another one replaces the domain.
-        description = pulumi.Output.concat(
-            f"etcd-cluster {self.member} of ",
-            self.hypervisor.prefix,
-            f" on {self._network}, told as {self._instance_id}",
-        )
+        owner = self.hypervisor.prefix.apply(partial(owner_text, member=self.member))
+        description = pulumi.Output.concat(owner, self._vm.description_end)
+        console = self._domain_name.apply(partial(console_file, network.uri))
         return libvirt.Domain(
             f"{self.name}-domain",
-            name=self._name_on_hypervisor("vm"),
+            name=self._domain_name,
             # CRITICAL: this dependency replaces the domain with its seed. `replace_with` would
             # delete the domain before `shutdown` has stopped the member (Pulumi 3.250).
             description=pulumi.Output.all(description, seed_volume.urn).apply(lambda both: both[0]),
             type=network.domain_type,
             cpu=libvirt.DomainCpuArgs(mode=CPU_MODE[network.domain_type]),
             vcpu=self.declared.vcpus or self.spec.machine.vcpus,
-            memory=self.declared.memory or self.spec.machine.memory,
+            memory=self.spec.memory_of(self.declared),
             autostart=True,
             disks=[
                 libvirt.DomainDiskArgs(volume_id=root.id),
                 libvirt.DomainDiskArgs(volume_id=data.id),
             ],
-            xml=disks.disks_xml(root, data),
+            xml=disks.disks_xml(root, data, console),
             cloudinit=seed_volume.id.apply(seed.cloudinit_input),
             kernel=base.kernel,
             initrd=base.initrd,
@@ -270,7 +251,7 @@ class Machine(Component):
                 libvirt.DomainNetworkInterfaceArgs(
                     network_name=network.network,
                     bridge=network.bridge,
-                    mac=self.declared.mac.upper(),
+                    mac=self.declared.mac_address.upper(),
                 )
             ],
             # SPICE, the default of the provider, is not in the QEMU of every distribution. Every
@@ -279,9 +260,10 @@ class Machine(Component):
             graphics=libvirt.DomainGraphicsArgs(type="vnc", listen_type="socket"),
             consoles=[libvirt.DomainConsoleArgs(type="pty", target_type="serial", target_port="0")],
             opts=self._options(
+                depends_on=[self._reserve_address([seed_volume])],
                 # None of these replaces a running VM. A VM that is replaced gets the new values.
                 ignore_changes=["cloudinit", "graphics", "xml"],
-                hooks=conflicts.domain_hooks(network.uri, self.member, self.declared.mac),
+                hooks=conflicts.domain_hooks(network.uri, self.member, self.declared.mac_address),
                 replace_on_changes=["kernel", "initrd", "networkInterfaces[*].mac"],
             ),
         )

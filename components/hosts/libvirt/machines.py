@@ -10,8 +10,9 @@ from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.libvirt import keys, seed, volumes
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+from etcd_cluster.config.spec import LibvirtMember
 
 
 class VirtualMachines:
@@ -19,14 +20,15 @@ class VirtualMachines:
 
     def __init__(
         self,
-        spec: ClusterSpec,
+        late: LateSpec,
         memory: Memory,
         parent: Component,
         *,
         prefix: pulumi.Output[str],
         operator: tls.PrivateKey,
     ) -> None:
-        self._spec = spec
+        self._late = late
+        self._spec = spec = late.spec
         self._memory = memory
         self._parent = parent
         self._prefix = prefix
@@ -78,11 +80,10 @@ class VirtualMachines:
         return previous_seeds.apply(seed.warn_of_refresh)
 
     def _create_hypervisor(self, name: str) -> Hypervisor:
-        assert self._spec.image is not None  # noqa: S101  VMs without an image are refused
         return Hypervisor(
-            f"{self._spec.name}-{name}",
-            self._spec.hypervisors[name],
-            self._spec.image,
+            name,
+            self._late,
+            self._memory,
             prefix=self._prefix,
             opts=self._parent.child(),
         )

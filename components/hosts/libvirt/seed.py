@@ -9,7 +9,9 @@ from pathlib import Path
 import pulumi
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
+from etcd_cluster.operations.stack.recorded import Resources
 from etcd_cluster.operations.virsh import HypervisorError
 
 FOLDER = Path(".cache/seeds")  # relative, as state outlives a checkout
@@ -40,19 +42,21 @@ def create_volume(
     pool: str,
     documents: SeedDocuments,
     *,
+    recorded: Resources,
     opts: pulumi.ResourceOptions,
 ) -> libvirt.Volume:
     """The volume of the VM `name`; `name_prefix` begins its name on the hypervisor."""
     image = FOLDER / pulumi.get_stack() / name / "seed.iso"  # exists during the upload only
+    file = volume_source(recorded, f"{name}-seed", image)
     # libvirt reads the format from the content, and the provider takes its `iso` for a change.
     seed_options = pulumi.ResourceOptions(
-        ignore_changes=["format", "source", "xml"], hooks=_hooks(image, documents)
+        ignore_changes=["format", *file.ignored, "xml"], hooks=_hooks(image, documents)
     )
     return libvirt.Volume(
         f"{name}-seed",
         name=pulumi.Output.concat(name_prefix, "-", documents.digest),
         pool=pool,
-        source=str(image),
+        source=file.path,
         format="raw",
         xml=private_mode_xml(),
         opts=pulumi.ResourceOptions.merge(opts, seed_options),
@@ -67,9 +71,9 @@ def cloudinit_input(volume_id: str) -> str:
     return f"{volume_id};seed"
 
 
-def is_attached(cloudinit: str, volume_id: str) -> bool:
-    """Whether the domain reads this volume, and not the CloudInitDisk of an earlier release."""
-    return cloudinit == cloudinit_input(volume_id)
+def is_attached(cloudinit: str) -> bool:
+    """Whether the domain reads a volume, and not the CloudInitDisk of an earlier release."""
+    return cloudinit.endswith(cloudinit_input(""))
 
 
 def keep_previous_seed(

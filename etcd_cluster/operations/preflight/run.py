@@ -7,6 +7,7 @@ import time
 from contextlib import suppress
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.preflight.boot import wait_for_boot
 from etcd_cluster.operations.preflight.evaluate import (
     all_findings,
     blocking_errors,
@@ -24,9 +25,7 @@ from etcd_cluster.operations.stack import local_notes
 from etcd_cluster.operations.stack.cache import STARTED_AT, WAIT_SECONDS, WAITING, SharedResult
 from etcd_cluster.operations.stack.lock import lock_name, stack_lock
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster, note_no_cluster
-from etcd_cluster.operations.state.desired import Desired, DesiredLimits, DesiredMember
-
-CLOUD_INIT_SECONDS = 180
+from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 
 
 def run_preflight(desired: Desired, member: str | None, *, again: bool = False) -> str:
@@ -100,18 +99,11 @@ async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]
             if name in desired.preflight.existing:
                 await hosts.run(name, Script("clock"))
             else:
-                seconds = CLOUD_INIT_SECONDS + desired.limits.observe
-                await hosts.run(name, _first_boot_script(desired.target(name)), seconds)
+                await wait_for_boot(desired.target(name), desired.limits, hosts)
             answered_at[name] = time.time()
 
         await asyncio.gather(*map(wait_for_host, sorted(names)), return_exceptions=True)
     return answered_at
-
-
-def _first_boot_script(target: DesiredMember) -> Script:
-    """A machine of another provider can get its packages from cloud-init, in its last stage."""
-    stage = "cloud-config.service" if target.data_volume else "cloud-final.service"
-    return Script("first_boot", {"STAGE": stage, "WAIT_SECONDS": str(CLOUD_INIT_SECONDS)})
 
 
 def is_visit_outdated(visit: HostVisit, began: float, answered_at: dict[str, float]) -> bool:

@@ -245,6 +245,8 @@ class Connections:
         dialer = self._dialers[access]
         deadline = self.clock() + dialer.patience
         options = connect_options(access)
+        if dialer.attempts.is_vm:  # a busy VM answers as slowly after the login as before it
+            options["keepalive_interval"] = min(self._attempt_seconds, ANSWER)
         while True:
             try:
                 tunnel = await self._open_tunnel(access.jump) if access.jump else None

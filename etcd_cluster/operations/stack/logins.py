@@ -88,15 +88,26 @@ def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
     """The login for the host of a member, from the configuration.
 
     A member that is not in the configuration any more keeps its recorded user and port.
-    VMs keep the recorded login, because Pulumi creates their key.
+    VMs keep the recorded login behind their route, because Pulumi creates their key.
     """
     login = member.host
     if member.data_volume:
-        return login
+        return _with_route_of_vm(member, spec)
     declared = spec.members.get(member.name)
     if declared is not None and declared.kind == "ssh" and declared.host_key == login.host_key:
         return host_access(spec.ssh, member.name, declared, declared.login_address)
     return removed_host_access(spec.ssh, member.name, login)
+
+
+def _with_route_of_vm(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
+    """The login through the configured jump host or proxy command of its hypervisor."""
+    declared = spec.vm_members.get(member.name)
+    if declared is None or str(declared.address) != str(member.address):
+        return member.host
+    hypervisor = spec.hypervisors[declared.hypervisor]
+    route = jump_route(spec.ssh, hypervisor.jump)
+    jump = _access(route) if route else None
+    return copy_with(member.host, jump=jump, proxy_command=hypervisor.proxy_command)
 
 
 def removed_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess:

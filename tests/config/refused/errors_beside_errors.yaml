@@ -3,7 +3,7 @@ change:
   release: {version: 3.4.45, directory: null, url: "ftp://example.org/etcd.tar.gz"}
   hypervisors: {lab: {bridge: 5, gateway: 10.78.0.1}}
   members:
-    m1: {address: 10.77.0.0, mac: null}
+    m1: {address: 10.77.0.0, mac: none}
     m2: {hypervisor: lba, memory: 5}
   machine: {memory: 1GiB}
   ports: {client: 80, metrics: 2380}
@@ -14,7 +14,7 @@ want:
   - {key: hypervisors.lab.gateway, text: "is not in the subnet"}
   - {key: machine.memory, text: "is less than settings.quota"}
   - {key: members.m1.address, text: "is the address of the subnet"}
-  - {key: members.m1.mac, text: "is missing"}
+  - {key: members.m1.mac, text: "is not a MAC address"}
   - {key: members.m2.hypervisor, text: "did you mean lab?"}
   - {key: members.m2.memory, text: "is not a size"}
   - {key: pause_after, text: "is not a whole number"}

@@ -35,6 +35,7 @@ MODULES = {  # in the order of --help
     "vacate": "members.vacate",
     "guard": "members.guard",
     "relay": "members.relay",
+    "vm-address": "members.vm_address",
     "check-logins": "members.check_logins",
     "last-backup": "backups.last_backup",
     "pre-destroy": "pre_destroy",

@@ -6,9 +6,10 @@ from pathlib import Path
 import pulumi
 import pytest
 
-from etcd_cluster.components.hosts.libvirt.connection import refuse_unreachable_hypervisors
+from etcd_cluster.components.hosts.libvirt.preflight import refuse_unfit_hypervisors
 from etcd_cluster.config.parse import parse
-from tests.components.stacks import VIRTUAL, virtual
+from tests.components.hosts.libvirt.states import recorded_state
+from tests.components.stacks import VIRTUAL, memory, virtual
 from tests.config.fixtures import FakeFiles
 
 URI = "qemu+ssh://root@hv1.example/system"
@@ -17,12 +18,14 @@ UNKNOWN = "Host key verification failed.: Connection reset by peer"
 
 @pytest.fixture
 def check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    def with_errors(errors: str, uri: str = URI, **more) -> None:
-        (tmp_path / "virsh").write_text(f'#!/bin/sh\necho "$3" >"$0.uri"\necho "{errors}" >&2\nexit 1\n')
+    def with_errors(errors: str, uri: str = URI, *, is_new: bool = False, **more) -> None:
+        (tmp_path / "virsh").write_text(f'#!/bin/sh\necho "$3" >>"$0.uri"\necho "{errors}" >&2\nexit 1\n')
         (tmp_path / "virsh").chmod(0o755)
         hypervisors = {"hv": VIRTUAL["hypervisors"]["hv"] | {"uri": uri}}
         config = VIRTUAL | {"members": virtual("m1"), "hypervisors": hypervisors, **more}
-        asyncio.run(refuse_unreachable_hypervisors(parse(config, files=FakeFiles())))
+        spec = parse(config, files=FakeFiles())
+        state = {} if is_new else recorded_state(spec)
+        asyncio.run(refuse_unfit_hypervisors(spec, memory(resources=state)))
 
     monkeypatch.setenv("PATH", str(tmp_path))
     return with_errors
@@ -50,7 +53,16 @@ def test_an_error_that_only_virsh_may_have_is_a_warning(check, capsys, tmp_path:
     assert (tmp_path / "virsh.uri").read_text() == f"{URI}?{query}&no_tty=1\n"
 
 
-def test_nothing_is_checked_on_this_machine_or_without_probe(check, tmp_path: Path) -> None:
+def test_nothing_is_checked_without_probe_or_in_a_run_without_changes_on_this_machine(check, tmp_path: Path) -> None:
     check(UNKNOWN, "qemu:///system")
-    check(UNKNOWN, probe=False)
+    check(UNKNOWN, is_new=True, probe=False)
     assert not (tmp_path / "virsh.uri").exists()
+
+
+def test_a_new_vm_needs_the_programs_and_the_libvirt_of_this_machine(check, tmp_path: Path) -> None:
+    errors = "error: Failed to connect socket to libvirt-sock: No such file or directory"
+    with pytest.raises(pulumi.RunError, match=r"lacks mkisofs.*apt install genisoimage"):
+        check(errors, "qemu:///system", is_new=True)
+    (tmp_path / "mkisofs").touch(0o755)
+    with pytest.raises(pulumi.RunError, match=r"the hypervisor hv does not answer: .* Start libvirt"):
+        check(errors, "qemu:///system", is_new=True)

@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.components.artifacts.artifacts import ArtifactError
-from etcd_cluster.components.hosts.libvirt.image import ensure_image, local_path
+from etcd_cluster.components.hosts.libvirt.image import ensure_image
+from etcd_cluster.operations.hypervisors.images import local_path
 
 CONTENT = b"image" * 1000
 SHA256 = hashlib.sha256(CONTENT).hexdigest()
@@ -56,3 +57,8 @@ def test_an_image_for_several_hypervisors_at_the_same_time_is_downloaded_once(ur
 def test_a_missing_image_is_an_error_with_its_path(tmp_path: Path) -> None:
     with pytest.raises(ArtifactError, match=f"{tmp_path}/none could not be read: .*No such file"):
         ensure_image(str(tmp_path / "none"), SHA256)
+
+
+def test_an_image_that_its_publisher_has_replaced_is_an_error_with_both_ways_on(url: str) -> None:
+    with pytest.raises(ArtifactError, match=r"copy .cache/downloads/a{64} from .* Or set `image`"):
+        ensure_image(url, "a" * 64)

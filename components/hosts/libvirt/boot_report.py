@@ -1,0 +1,20 @@
+"""Reports the state and the console of a VM whose preflight fails."""
+
+import asyncio
+
+import pulumi
+
+from etcd_cluster.operations.hypervisors.console import describe_vm
+
+
+def boot_hooks(
+    name: str, uri: str, domain: pulumi.Output[str], turn: asyncio.Lock
+) -> pulumi.ResourceHookBinding:
+    """The hook for the first command that logs in. All VMs of a hypervisor share `turn`."""
+
+    async def report(_: pulumi.ErrorHookArgs) -> bool:
+        async with turn:
+            pulumi.log.warn(await describe_vm(uri, str(await domain.future())))
+        return False  # do not try again
+
+    return pulumi.ResourceHookBinding(on_error=[pulumi.ErrorHook(f"{name}-boot", report)])

@@ -1,0 +1,72 @@
+"""Checks hypervisors before a run changes anything.
+
+The provider fails only at its first resource, while other hypervisors are changed already, and
+prints no fix. With an inactive pool, it waits for twenty minutes.
+"""
+
+import asyncio
+from collections.abc import Iterable
+
+import pulumi
+
+from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.hypervisors.preflight import HypervisorReport, check_hypervisors
+from etcd_cluster.operations.hypervisors.programs import check_programs
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.preflight.finding import Finding, Level
+from etcd_cluster.operations.state.names import group_by_text
+from etcd_cluster.operations.virsh import connection_errors, connection_problem, is_over_ssh
+
+END = "Then run the command again. Nothing was changed."
+WAY_BACK = (
+    "If this first run fails, 'pulumi up' continues it. To give it up, run 'pulumi destroy', "
+    "and 'pulumi state unprotect URN' for each data volume that it names"
+)
+
+
+async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
+    """RunError with all that stops this run, each with its fix. It prints the warnings."""
+    if not spec.probe:
+        return
+    report = await _read_report(spec, memory)
+    refusals = _lines(report.findings, "error")
+    for name, errors in report.unread.items():
+        if problem := connection_problem(name, spec.hypervisors[name].uri, errors):
+            refusals.append(problem)
+        else:
+            pulumi.log.warn(
+                f"the hypervisor {name} was not checked, because virsh cannot read it "
+                f"({manual_page('create')}): {errors}"
+            )
+    for line in _lines(report.findings, "warning"):
+        pulumi.log.warn(line)
+    if refusals:
+        raise pulumi.RunError("\n".join([*refusals, END]))
+    for line in report.reservations:
+        pulumi.log.info(line)
+    if spec.machine.protect_data and not (memory.is_bootstrapped or pulumi.runtime.is_dry_run()):
+        pulumi.log.info(WAY_BACK)
+
+
+async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
+    """A run that creates nothing only tries the connections over SSH."""
+    vms = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
+    creates_vms = any(vm.domain for vm in vms.values())
+    if creates_vms and (missing := check_programs(("virsh", "mkisofs"))):
+        raise pulumi.RunError(f"{missing.found}. What to do: {missing.fix}. {END}")
+    if creates_vms or any(vm.reservation for vm in vms.values()):
+        return await check_hypervisors(spec, vms, recorded_prefix(memory))
+    uris = {name: spec.hypervisors[name].uri for name in spec.used_hypervisors}
+    remote = [name for name in uris if is_over_ssh(uris[name])]
+    errors = await asyncio.gather(*(connection_errors(uris[name]) for name in remote))
+    unread = {name: text for name, text in zip(remote, errors, strict=True) if text}
+    return HypervisorReport(findings=(), unread=unread, reservations=())
+
+
+def _lines(findings: Iterable[Finding], level: Level) -> list[str]:
+    texts = [
+        (one.host, f"{one.found}. What to do: {one.fix}") for one in findings if one.level == level
+    ]
+    return [f"hypervisor {line}" for line in group_by_text(texts)]

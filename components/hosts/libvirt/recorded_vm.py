@@ -1,0 +1,165 @@
+"""Compares a configured VM with what the stack has recorded of it. It asks no hypervisor."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any
+
+from etcd_cluster.components.hosts.libvirt import cloud_init
+from etcd_cluster.components.hosts.libvirt.keys import is_from_earlier_release
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_keys import KEY
+from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember
+from etcd_cluster.operations.commands.members.vm_address import VmAddress
+from etcd_cluster.operations.hypervisors.work import VmWork
+from etcd_cluster.operations.stack.recorded import HYPERVISOR, MEMBERSHIP, ROLLOUT
+from etcd_cluster.operations.stack.renamed import token_prefix
+
+DOMAIN = "libvirt:index/domain:Domain"
+VOLUME = "libvirt:index/volume:Volume"
+ADDRESS = "-address"  # the ending of the command that reserves it
+SHORT = 12  # hex digits of a checksum in a volume's name
+GIB = 1 << 30
+
+
+def recorded_prefix(memory: Memory) -> str:
+    """The beginning of this cluster's names on hypervisors; empty before its first run."""
+    fingerprint = memory.recorded(KEY, "-operator-key").outputs.get("publicKeyFingerprintSha256")
+    return token_prefix(memory.cluster, fingerprint) if fingerprint else ""
+
+
+@dataclass(frozen=True)
+class RecordedVm:
+    """The VM of one member."""
+
+    member: str
+    spec: ClusterSpec
+    memory: Memory
+
+    @property
+    def declared(self) -> LibvirtMember:
+        """Its configuration."""
+        return self.spec.vm_members[self.member]
+
+    @property
+    def hypervisor(self) -> HypervisorSpec:
+        """The configuration of its hypervisor."""
+        return self.spec.hypervisors[self.declared.hypervisor]
+
+    @property
+    def network(self) -> str:
+        """The name of its network or bridge."""
+        return str(self.hypervisor.network or self.hypervisor.bridge)
+
+    @property
+    def root_kind(self) -> str:
+        """The end of the name of its root volume."""
+        return f"root-{self.declared.rebuild}" if self.declared.rebuild else "root"
+
+    @cached_property
+    def interface(self) -> cloud_init.Interface:
+        """Its interface. A VM of 0.4.0 keeps its seed until it is rebuilt: another replaces it."""
+        network = self.hypervisor
+        interface = cloud_init.Interface(
+            mac=self.declared.mac_address,
+            address=f"{self.declared.address}/{network.subnet.prefixlen}",
+            gateway=str(network.gateway) if network.gateway else None,
+            nameservers=[str(server) for server in network.nameservers],
+        )
+        if is_from_earlier_release(self.member, self.memory):
+            return replace(interface, naming=cloud_init.Naming.NONE)
+        renamed = replace(interface, naming=cloud_init.Naming.RENAME)
+        is_renamed = self._description.endswith(self._instance_id_with(renamed))
+        return renamed if is_renamed and self._keeps_root_volume else interface
+
+    @property
+    def instance_id(self) -> str:
+        """Its ID for cloud-init."""
+        return self._instance_id_with(self.interface)
+
+    @property
+    def description_end(self) -> str:
+        """What follows the owner in the description of its domain."""
+        return f" on {self.network}, told as {self.instance_id}"
+
+    def address_input(self, prefix: str) -> str:
+        """The input of the command that reserves its address."""
+        return VmAddress(
+            uri=self.hypervisor.uri,
+            network=self.hypervisor.network,
+            prefix=prefix,
+            member=self.member,
+            address=str(self.declared.address),
+            mac=self.declared.mac_address,
+        ).as_json()
+
+    @property
+    def work(self) -> VmWork:
+        """What this run creates for it."""
+        stays = not self._has_moved
+        keeps_root = stays and self._keeps_root_volume
+        keeps_data = stays and self._keeps_data_volume
+        reserved = self.memory.command(f"-{self.member}{ADDRESS}").stdin
+        is_reserved = reserved == self.address_input(recorded_prefix(self.memory))
+        image = f"-{self.declared.hypervisor}-image-{self.spec.vm_image.checksum[:SHORT]}"
+        return VmWork(
+            domain=not (keeps_root and keeps_data and self._keeps_domain),
+            image=not self.memory.recorded(VOLUME, image).outputs.get("size"),
+            root_volume=not keeps_root,
+            data_volume=not keeps_data,
+            reservation=bool(self.hypervisor.network) and not is_reserved,
+            freed_memory=int(self._outputs(DOMAIN, "domain").get("memory", 0)) if stays else 0,
+            is_established=stays and self._is_in_cluster,
+        )
+
+    def _outputs(self, kind: str, part: str) -> Mapping[str, Any]:
+        return self.memory.recorded(kind, f"-{self.member}-{part}").outputs
+
+    def _instance_id_with(self, interface: cloud_init.Interface) -> str:
+        name = f"{self.spec.name}-{self.member}"
+        return cloud_init.instance_id(name, self.spec.machine.user, interface)
+
+    @property
+    def _description(self) -> str:
+        return str(self._outputs(DOMAIN, "domain").get("description", ""))
+
+    @property
+    def _has_moved(self) -> bool:
+        """Whether its volumes are on another hypervisor. The name of a base volume has that."""
+        name = self.declared.hypervisor
+        base = self._outputs(VOLUME, "root").get("baseVolumeId")
+        if base and f"-{name}-" not in base:
+            return True
+        return not self.memory.recorded(HYPERVISOR, f"-{name}").urn
+
+    @property
+    def _keeps_root_volume(self) -> bool:
+        root = self._outputs(VOLUME, "root")
+        return bool(
+            root.get("name", "").endswith(f"-{self.member}-{self.root_kind}")
+            and self.spec.vm_image.checksum[:SHORT] in root.get("baseVolumeId", "")
+            and root.get("size") == self.spec.machine.root_disk * GIB
+        )
+
+    @property
+    def _keeps_data_volume(self) -> bool:
+        wanted = {"pool": self.hypervisor.pool, "size": self.spec.machine.data_disk * GIB}
+        return wanted.items() <= self._outputs(VOLUME, "data").items()
+
+    @property
+    def _keeps_domain(self) -> bool:
+        wanted = {
+            "type": self.hypervisor.domain_type,
+            "vcpu": self.declared.vcpus or self.spec.machine.vcpus,
+            "memory": self.spec.memory_of(self.declared),
+        }
+        has_same_size = wanted.items() <= self._outputs(DOMAIN, "domain").items()
+        return has_same_size and self._description.endswith(self.description_end)
+
+    @property
+    def _is_in_cluster(self) -> bool:
+        if self._description and f" on {self.network}, " not in self._description:
+            return False
+        inputs = map(self.memory.recorded_input, (ROLLOUT, f"-{self.member}{MEMBERSHIP}"))
+        places = {(one.name, one.address) for desired in inputs for one in desired.members}
+        return self.memory.is_bootstrapped and (self.member, str(self.declared.address)) in places

@@ -1,0 +1,67 @@
+"""Volumes that the provider fills from a file: their progress, and the repair of a failed one."""
+
+import asyncio
+from pathlib import Path
+from typing import NamedTuple
+
+import pulumi
+
+from etcd_cluster.components.hosts.libvirt.recorded_vm import VOLUME
+from etcd_cluster.operations.hypervisors.facts import parse_values
+from etcd_cluster.operations.stack.recorded import Resources, find_resource
+from etcd_cluster.operations.state.units import size_text
+from etcd_cluster.operations.virsh import HypervisorError, virsh
+
+USES = ("baseVolumeId", "kernel", "initrd", "cloudinit")  # the outputs that have an ID of a volume
+SECONDS = 15  # between two looks at an upload
+STALLED = 4  # looks without progress
+
+
+class VolumeSource(NamedTuple):
+    """The input `source` of a volume, and the inputs whose changes are ignored for it."""
+
+    path: str
+    ignored: list[str]
+
+
+def volume_source(resources: Resources, name: str, file: Path) -> VolumeSource:
+    """The source of the volume with this logical name.
+
+    After a failed upload, Pulumi records the volume without a size, and tries an update, which the
+    provider does not have. Another spelling of the path makes Pulumi replace it instead.
+    """
+    recorded = find_resource(resources, VOLUME, name).outputs
+    if "name" not in recorded or recorded.get("size") or _is_used(recorded["name"], resources):
+        return VolumeSource(str(file), ["source"])
+    is_same = recorded.get("source") == str(file)
+    return VolumeSource(f"{file.parent}/./{file.name}" if is_same else str(file), [])
+
+
+def _is_used(volume: str, resources: Resources) -> bool:
+    """CRITICAL: the replacement of a volume first deletes all VMs that use it."""
+    return any(volume in str(one.outputs.get(key)) for one in resources for key in USES)
+
+
+async def watch_upload(uri: str, pool: str, volume: str, size: int) -> None:
+    """Prints the progress until it is cancelled, or what to do if there is none.
+
+    If the pool fills up, the provider can wait for ever, and a program cannot end that wait.
+    """
+    sizes: list[int] = []
+    while len(sizes) <= STALLED or sizes[-1] != sizes[-1 - STALLED]:
+        await asyncio.sleep(SECONDS)
+        sizes.append(await _stored_bytes(uri, pool, volume))
+        progress = f"uploading to {uri}: {size_text(sizes[-1])} of {size_text(size)}"
+        pulumi.log.info(progress, ephemeral=True)
+    pulumi.log.warn(
+        f"the volume {volume} on {uri} has not grown for {STALLED * SECONDS} s. If the pool {pool} "
+        "is full, press Ctrl-C twice, free up space, and run 'pulumi up' again"
+    )
+
+
+async def _stored_bytes(uri: str, pool: str, volume: str) -> int:
+    try:
+        _, printed, _ = await virsh(uri, "vol-info", "--bytes", "--pool", pool, volume)
+    except HypervisorError:
+        return 0
+    return int(parse_values(printed).get("allocation", 0))

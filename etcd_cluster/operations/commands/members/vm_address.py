@@ -1,0 +1,123 @@
+"""`vm-address`: reserves the address of a VM before it is created, and frees it afterwards.
+
+A failure is a warning: the VM works without a reservation, and its hypervisor may be lost.
+"""
+
+import asyncio
+import json
+import sys
+from argparse import ArgumentParser
+from dataclasses import dataclass
+from ipaddress import ip_address
+from typing import NamedTuple
+
+from etcd_cluster.operations.commands.shared.declaration import (
+    Answer,
+    CommandGroup,
+    CommandOptions,
+    Subcommand,
+)
+from etcd_cluster.operations.commands.shared.diagnostics import warn
+from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
+from etcd_cluster.operations.errors import InvalidInputError
+from etcd_cluster.operations.hypervisors import domains, reservations
+from etcd_cluster.operations.hypervisors.read import read_network
+from etcd_cluster.operations.stack.previous_output import previous_output
+from etcd_cluster.operations.virsh import HypervisorError, virsh, virsh_line
+
+
+class VmAddress(NamedTuple):
+    """The standard input, and the output. Stacks record these keys."""
+
+    uri: str
+    network: str | None  # None: the VM is on a bridge
+    prefix: str
+    member: str
+    address: str
+    mac: str
+
+    def as_json(self) -> str:
+        """One line."""
+        return json.dumps(self._asdict(), sort_keys=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class VmAddressOptions(CommandOptions):
+    """The options of `vm-address`."""
+
+    verb: str
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares what to do."""
+        parser.add_argument("verb", choices=("reserve", "free"), help="what to do")
+
+
+def change_address(options: VmAddressOptions, _stdin: str) -> Answer:
+    """Reserves or frees the address on standard input, and prints it for the next run."""
+    vm = _parse("" if is_terminal() else sys.stdin.read())
+    if vm is None:
+        raise InvalidInputError("only Pulumi has the input of this command. Run 'pulumi up'")
+    asyncio.run(_reserve(vm) if options.verb == "reserve" else _free(vm))
+    return Answer(vm.as_json())
+
+
+def _parse(text: str) -> VmAddress | None:
+    try:
+        return VmAddress(**json.loads(text))
+    except (ValueError, TypeError):
+        return None
+
+
+async def _reserve(vm: VmAddress) -> None:
+    previous = _parse(previous_output())
+    if previous and (previous.uri, previous.network) != (vm.uri, vm.network):
+        await _update_network(previous, keeps=False)
+    await _update_network(vm, keeps=True)
+
+
+async def _free(vm: VmAddress) -> None:
+    """Pulumi has deleted a recorded domain by now. One that failed to start is not recorded."""
+    domain = domains.domain_name(vm.prefix, vm.member)
+    try:
+        if await domains.is_running(vm.uri, domain):  # a person may have kept it on purpose
+            stop, remove = (virsh_line(vm.uri, (verb, domain)) for verb in ("destroy", "undefine"))
+            warn(
+                f"the VM {domain} still runs. If a killed run left it, run '{stop}' and '{remove}'"
+            )
+        else:
+            owner = domains.owner_text(vm.prefix, vm.member)
+            await domains.remove_own_domain(vm.uri, domain, owner)
+    except HypervisorError as error:
+        warn(str(error))
+    await _update_network(vm, keeps=False)
+
+
+async def _update_network(vm: VmAddress, *, keeps: bool) -> None:
+    if not vm.network:
+        return
+    own = reservations.own_reservation(vm.prefix, vm.member, ip_address(vm.address), vm.mac)
+    by_hand: tuple[str, ...] = ("net-edit", vm.network)
+    try:
+        network = await read_network(vm.uri, vm.network)
+        for by_hand in reservations.update_commands(network, own, keeps=keeps) if network else ():
+            failed, _, reason = await virsh(vm.uri, *by_hand)
+            if failed:
+                raise HypervisorError(reason)
+    except HypervisorError as error:
+        warn(
+            f"{vm.address}, the address of {vm.member}, was not {'reserved' if keeps else 'freed'} "
+            f"in the network {vm.network}: {error}\n"
+            f"To do this by hand, run: {virsh_line(vm.uri, by_hand)}"
+        )
+
+
+COMMAND = Subcommand(
+    name="vm-address",
+    group=CommandGroup.PULUMI,
+    summary="reserve or free the address of a VM in the DHCP of its network",
+    example="reserve",
+    options=VmAddressOptions,
+    action=change_address,
+    stack_option=None,
+)

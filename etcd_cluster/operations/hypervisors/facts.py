@@ -1,0 +1,169 @@
+"""What libvirt reports of a hypervisor. Pure."""
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
+from typing import NamedTuple
+from xml.etree import ElementTree
+
+from etcd_cluster.config.addresses import Address
+from etcd_cluster.operations.state.units import KIB
+
+ARCHITECTURE = "x86_64"  # the only one for which the provider writes a working domain
+CLOSED_MODES = {"nat": "NAT network", "": "isolated network"}
+LEASE = re.compile(r"^ *\S+ \S+ +(\S+) +ipv[46] +(\S+)/\d+ +(\S+)", re.MULTILINE)
+GUEST_INTERFACE = re.compile(r"^ *\S+ +(\S+) +(.+?) +\S+ +(\S{17}) *$", re.MULTILINE)
+
+
+class StoragePool(NamedTuple):
+    """A storage pool."""
+
+    is_active: bool
+    free: int  # bytes
+
+
+class DhcpHost(NamedTuple):
+    """A lease or a reservation. It can lack the MAC address or the name."""
+
+    address: Address
+    mac: str
+    name: str
+
+
+class NetworkAddress(NamedTuple):
+    """An address of the hypervisor in a network of libvirt, and what its DHCP gives out."""
+
+    interface: IPv4Interface | IPv6Interface
+    ranges: Sequence[tuple[Address, Address]] = ()
+    reservations: Sequence[DhcpHost] = ()
+
+
+@dataclass(frozen=True, kw_only=True)
+class VirtualNetwork:
+    """A network of libvirt."""
+
+    name: str
+    is_active: bool
+    is_persistent: bool = True
+    mode: str  # of its forwarding; empty: none
+    bridge: str = ""
+    has_dns: bool = True
+    addresses: Sequence[NetworkAddress] = ()
+    leases: Sequence[DhcpHost] = ()
+
+    @property
+    def is_closed(self) -> bool:
+        """Whether only its hypervisor and its own guests can connect to a guest."""
+        return self.mode in CLOSED_MODES
+
+    @property
+    def title(self) -> str:
+        """Its kind and its name, for messages."""
+        return f"the {CLOSED_MODES.get(self.mode, 'network')} {self.name}"
+
+    @property
+    def reservations(self) -> list[DhcpHost]:
+        """The reservations of all its subnets."""
+        return [host for own in self.addresses for host in own.reservations]
+
+    def dhcp_index(self, address: Address) -> int | None:
+        """The place in `addresses` whose DHCP serves this address; None if there is none."""
+        for index, own in enumerate(self.addresses):
+            if address in own.interface.network and (own.ranges or own.reservations):
+                return index
+        return None
+
+
+class GuestInterface(NamedTuple):
+    """A network interface of a guest."""
+
+    kind: str  # "network", "bridge", ...
+    source: str
+    mac: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class HypervisorFacts:
+    """All that `init` and the preflight need of one hypervisor."""
+
+    architecture: str
+    accelerators: frozenset[str]
+    memory: int  # bytes
+    available_memory: int
+    pools: Mapping[str, StoragePool]
+    networks: Mapping[str, VirtualNetwork]
+    guest_interfaces: Sequence[GuestInterface] = ()
+    # Whether each of the requested bridges exists. One is missing if libvirt cannot tell.
+    bridges: Mapping[str, bool] = field(default_factory=dict)
+
+
+def parse_values(printed: str) -> dict[str, str]:
+    """The first word behind each `NAME:`, by the name in lower case."""
+    lines = re.findall(r"^(\w[\w ]*?) *: +(\S+)", printed, re.MULTILINE)
+    return {name.lower(): value for name, value in lines}
+
+
+def parse_capabilities(xml: str) -> tuple[str, frozenset[str]]:
+    """The architecture of the hypervisor, and the accelerators that it has for our VMs."""
+    root = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
+    domains = root.iterfind(f"guest/arch[@name='{ARCHITECTURE}']/domain")
+    return root.findtext("host/cpu/arch", ""), frozenset(one.get("type", "") for one in domains)
+
+
+def parse_memory(printed: str) -> tuple[int, int]:
+    """All memory and the available memory in bytes, from `nodememstats`."""
+    sizes = {name: int(value) * KIB for name, value in parse_values(printed).items()}
+    return sizes["total"], sum(sizes.get(name, 0) for name in ("free", "buffers", "cached"))
+
+
+def parse_pool(printed: str) -> StoragePool:
+    """The pool, from `pool-info --bytes`."""
+    values = parse_values(printed)
+    return StoragePool(values["state"] != "inactive", int(values.get("available", 0)))
+
+
+def parse_network(info: str, xml: str, leases: str) -> VirtualNetwork:
+    """The network, from `net-info`, `net-dumpxml` and `net-dhcp-leases`."""
+    values = parse_values(info)
+    root = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
+    forward, bridge = root.find("forward"), root.find("bridge")
+    return VirtualNetwork(
+        name=root.findtext("name", ""),
+        is_active=values["active"] == "yes",
+        is_persistent=values["persistent"] == "yes",
+        mode="" if forward is None else forward.get("mode", "nat"),
+        bridge="" if bridge is None else bridge.get("name", ""),
+        has_dns=root.find("dns[@enable='no']") is None,
+        addresses=list(map(_parse_address, root.iterfind("ip"))),
+        leases=[
+            DhcpHost(ip_address(address), mac.lower(), name.strip("-"))
+            for mac, address, name in LEASE.findall(leases)
+        ],
+    )
+
+
+def _parse_address(element: ElementTree.Element) -> NetworkAddress:
+    address = ip_address(element.attrib["address"])
+    prefix = element.get("prefix") or element.get("netmask") or _default_prefix(address)
+    ranges = [
+        (ip_address(one.attrib["start"]), ip_address(one.attrib["end"]))
+        for one in element.iterfind("dhcp/range")
+    ]
+    reservations = [
+        DhcpHost(ip_address(one.attrib["ip"]), one.get("mac", "").lower(), one.get("name", ""))
+        for one in element.iterfind("dhcp/host")
+    ]
+    return NetworkAddress(ip_interface(f"{address}/{prefix}"), ranges, reservations)
+
+
+def _default_prefix(address: Address) -> int:
+    """The prefix length of the class of the address, which libvirt takes if none is written."""
+    if address.version == 6:
+        return 64
+    return (8, 8, 16, 24)[address.packed[0] >> 6]
+
+
+def parse_guest_interfaces(printed: str) -> list[GuestInterface]:
+    """The interfaces, from `domiflist`."""
+    return [GuestInterface(*row) for row in GUEST_INTERFACE.findall(printed)]

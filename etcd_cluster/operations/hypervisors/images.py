@@ -1,0 +1,35 @@
+"""The image of VMs on this machine."""
+
+import mmap
+from contextlib import suppress
+from pathlib import Path
+
+from etcd_cluster.config.spec import ImageSpec
+from etcd_cluster.operations.hypervisors.machine_checks import ImageFacts
+
+DOWNLOADS = Path(".cache/downloads")
+DEBIAN = "https://cloud.debian.org/images/cloud/"
+NFTABLES = b"libnftables.so"
+
+
+def is_url(source: str) -> bool:
+    """Whether the source has to be downloaded first."""
+    return source.startswith(("https://", "http://"))
+
+
+def local_path(source: str, sha256: str) -> Path:
+    """Where the image is, or will be, on this machine."""
+    return DOWNLOADS / sha256 if is_url(source) else Path(source)
+
+
+def read_image(image: ImageSpec, *, searches: bool) -> ImageFacts:
+    """The facts of the image. The search for nftables reads the whole file."""
+    is_from_debian = image.source.startswith(DEBIAN)
+    with (
+        suppress(OSError, ValueError),
+        local_path(image.source, image.checksum).open("rb") as file,
+        mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as content,
+    ):
+        shows_nftables = searches and not is_from_debian and content.find(NFTABLES) >= 0
+        return ImageFacts(len(content), is_from_debian, shows_nftables)
+    return ImageFacts(0, is_from_debian)

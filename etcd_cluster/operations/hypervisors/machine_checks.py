@@ -1,0 +1,107 @@
+"""Checks that a hypervisor can store and run its new VMs. Pure."""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from etcd_cluster.operations.hypervisors.facts import ARCHITECTURE
+from etcd_cluster.operations.hypervisors.work import HypervisorWork
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.state.units import MIB, size_text
+
+LEAST_SPACE = 192 * MIB  # for each VM: the programs of etcd, and two files of its write-ahead log
+USUAL_SPACE = 2048 * MIB
+
+
+class ImageFacts(NamedTuple):
+    """What this machine knows of the image."""
+
+    size: int  # bytes; 0 before its download
+    is_from_debian: bool = False  # so it has no nftables
+    shows_nftables: bool = False  # a compressed image can have it all the same
+
+
+def check_accelerator(work: HypervisorWork) -> Iterator[Finding]:
+    """The hypervisor can run VMs for x86-64 in the configured way."""
+    facts = work.facts
+    if work.spec.accelerator in facts.accelerators:
+        return
+    if facts.architecture != ARCHITECTURE:
+        found = f"it is a machine with {facts.architecture}, and only {ARCHITECTURE} was tried"
+        yield warning("architecture", found, f"use a hypervisor with {ARCHITECTURE}")
+    elif not facts.accelerators:
+        yield error("programs", "it has no QEMU", "install qemu-system-x86 or qemu-kvm there")
+    elif work.spec.accelerator == "kvm":
+        fix = (
+            "turn on virtualisation in its firmware, or nested virtualisation if it is a VM. "
+            f"For a trial, set {work.key}.accelerator to qemu, which is many times slower"
+        )
+        yield error("kvm", "it has no KVM", fix)
+
+
+def check_pool(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]:
+    """The storage pool exists, is active, and has space for the new volumes."""
+    name = work.spec.pool
+    pool = work.facts.pools.get(name)
+    if pool is None:
+        fix = f"create it as {manual_page('create')} shows"
+        fix += work.choice_advice("pool", work.facts.pools)
+        yield error("pool", f"it has no storage pool {name}", fix)
+    elif not pool.is_active:
+        fix = work.start_advice("pool", name)
+        yield error("pool", f"the storage pool {name} is not active", fix)
+    else:
+        yield from _check_space(work, pool.free, image)
+
+
+def _check_space(work: HypervisorWork, free: int, image: ImageFacts) -> Iterator[Finding]:
+    """A VM that keeps its data volume gives back the space of its previous root volume."""
+    upload = image.size if any(vm.image for vm in work.vms.values()) else 0
+    count = sum(vm.data_volume for vm in work.vms.values())
+    least, usual = upload + count * LEAST_SPACE, upload + count * USUAL_SPACE
+    found = f"the storage pool {work.spec.pool} has {size_text(free)} free"
+    fix = "free up space in this pool"
+    if free < least:
+        yield error("pool", f"{found}, but this run needs {size_text(least)}", fix)
+    elif free < usual:
+        yield warning("pool", f"{found}, and libvirt pauses a VM whose pool is full", fix)
+
+
+def check_memory(work: HypervisorWork) -> Iterator[Finding]:
+    """Each VM fits into the memory. All together may not: a VM takes memory as it needs it."""
+    sizes = {name: work.cluster.memory_of(one) * MIB for name, one in work.created.items()}
+    added = sum(size - work.vms[name].freed_memory * MIB for name, size in sizes.items())
+    fix = "lower machine.memory or the `memory` of the member, or use another hypervisor"
+    largest = max(sizes, key=sizes.__getitem__)
+    facts = work.facts
+    if sizes[largest] > max(facts.memory, work.vms[largest].freed_memory * MIB):
+        found = f"it has {size_text(facts.memory)} of memory"
+        yield error("memory", f"{found}, but {largest} needs {size_text(sizes[largest])}", fix)
+    elif added > facts.available_memory:
+        found = f"it has {size_text(facts.available_memory)} of available memory"
+        yield warning("memory", f"{found}, but the new VMs can use {size_text(added)}", fix)
+
+
+def lacks_way_to_mirror(work: HypervisorWork) -> bool:
+    """Whether a VM starts from the image, and probably cannot install a package."""
+    has_way = work.spec.nameservers and work.spec.gateway
+    return not has_way and any(vm.root_volume for vm in work.vms.values())
+
+
+def check_nftables(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]:
+    """New VMs have nftables, or can install it."""
+    is_proven = any(vm.is_established and not vm.image for vm in work.vms.values())
+    if not lacks_way_to_mirror(work) or image.shows_nftables or is_proven:
+        return
+    key = "gateway" if work.spec.nameservers else "nameservers"
+    found = f"its VMs cannot install nftables without {key}"
+    own_addresses = work.network.addresses if work.network else ()
+    value = f" to {own_addresses[0].interface.ip}" if own_addresses else ""
+    fix = (
+        f"set {work.key}.{key}{value}, "
+        f"or use an image with nftables, as {manual_page('create')} shows"
+    )
+    if image.is_from_debian and not work.spec.nameservers:
+        yield error("image", f"{found}, and Debian's image does not have it", fix)
+    else:
+        yield warning("image", f"{found}, and the image may not have it", fix)

@@ -1,0 +1,118 @@
+"""Checks that new VMs get their network and their addresses, and can be reached. Pure."""
+
+from collections.abc import Iterator, Mapping
+
+from etcd_cluster.config.spec import HypervisorSpec
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.hypervisors import reservations
+from etcd_cluster.operations.hypervisors.facts import VirtualNetwork
+from etcd_cluster.operations.hypervisors.work import HypervisorWork, VmWork
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.virsh import remote_host, virsh_line
+
+SHARE_NETWORK = "put all VMs into one network of one hypervisor, or on bridges to a common network"
+HAS_ROUTE = "If you have set up a route or a tunnel, add nat to preflight.skip"
+
+
+def check_network(work: HypervisorWork) -> Iterator[Finding]:
+    """The network or the bridge exists, and fits the configuration."""
+    network = work.network
+    if work.spec.bridge:
+        yield from _check_bridge(work, work.spec.bridge)
+    elif network is None:
+        fix = f"create it{work.choice_advice('network', work.facts.networks)}"
+        yield error("network", f"it has no network {work.spec.network}", fix)
+    else:
+        if not network.is_active:
+            fix = work.start_advice("net", network.name)
+            yield error("network", f"{network.title} is not active", fix)
+        if network.addresses and not work.is_established:
+            yield from _check_subnet(work, network)
+        for name in work.created:
+            for finding in _check_address(work, network, name):
+                is_repair = work.vms[name].is_established
+                yield copy_with(finding, level="warning") if is_repair else finding
+
+
+def _check_bridge(work: HypervisorWork, bridge: str) -> Iterator[Finding]:
+    exists = work.facts.bridges.get(bridge)
+    if exists is None and not work.is_established:
+        found = f"the bridge {bridge} was not checked, because libvirt cannot look up interfaces"
+        yield warning("network", found, f"make sure that 'ip link show {bridge}' works there")
+    elif exists is False:
+        fix = (
+            f"create this bridge, or correct {work.key}.bridge. "
+            "If only libvirt does not see it, add network to preflight.skip"
+        )
+        yield error("network", f"it has no bridge {bridge}", fix)
+
+
+def _check_subnet(work: HypervisorWork, network: VirtualNetwork) -> Iterator[Finding]:
+    spec = work.spec
+    interfaces = [own.interface for own in network.addresses]
+    own = next((one for one in interfaces if one.network.overlaps(spec.subnet)), interfaces[0])
+    if any(member.address not in own.network for member in work.created.values()):
+        fix = (
+            f"set {work.key}.subnet to {own.network}, its gateway to {own.ip}, "
+            "and the addresses of its members to this subnet"
+        )
+        found = f"{network.title} has the subnet {own.network}, not {spec.subnet}"
+        yield error("network", found, fix)
+    elif network.mode and spec.gateway not in (None, own.ip):
+        found = f"{network.title} has the gateway {own.ip}, not {spec.gateway}"
+        yield warning("network", found, f"set {work.key}.gateway to {own.ip}")
+
+
+def _check_address(work: HypervisorWork, network: VirtualNetwork, name: str) -> Iterator[Finding]:
+    own = work.reservation(name)
+    subject = f"{own.address}, the address of {name}, is"
+    fix = f"write another address into members.{name}.address"
+    if any(one.interface.ip == own.address for one in network.addresses):
+        yield error("address", f"{subject} that of the hypervisor", fix)
+    for found in network.reservations:
+        if found.address == own.address and not reservations.is_of_same_vm(found, own):
+            free = virsh_line(work.spec.uri, reservations.update_command("delete", network, found))
+            fix += f". If that guest is gone for good, run: {free}"
+            yield error("address", f"{subject} reserved for {found.name or found.mac}", fix)
+            return
+    for lease in network.leases:
+        if lease.address == own.address and lease.mac != work.created[name].mac_address:
+            yield error("address", f"{subject} leased to {lease.name or lease.mac}", fix)
+
+
+def check_reach(work: HypervisorWork) -> Iterator[Finding]:
+    """This machine, and the members on existing hosts, can connect to the VMs."""
+    network, spec = work.network, work.spec
+    if network is None or not network.is_closed or work.is_established:
+        return
+    if remote_host(spec.uri) and not (spec.jump or spec.proxy_command):
+        fix = f"set {work.key}.jump to the hypervisor itself, as {manual_page('create')} shows"
+        found = f"this machine cannot reach VMs in {network.title}"
+        yield error("nat", found, f"{fix}. {HAS_ROUTE}")
+    if len(work.cluster.vm_members) < len(work.cluster.members):
+        found = f"members on existing hosts outside of {network.title} cannot reach its VMs"
+        yield warning("nat", found, f"put the VMs on a bridge. {HAS_ROUTE}")
+
+
+def check_other_vms(work: HypervisorWork, all_vms: Mapping[str, VmWork]) -> Iterator[Finding]:
+    """No VM is outside of a closed network that has members."""
+    network, cluster = work.network, work.cluster
+    if network is None or not network.is_closed:
+        return
+    members = cluster.vm_members
+    established = {members[name].hypervisor for name, vm in all_vms.items() if vm.is_established}
+    outside = [
+        name
+        for name, member in members.items()
+        if not _is_in_network(cluster.hypervisors[member.hypervisor], work, network)
+        and not {work.name, member.hypervisor} <= established
+    ]
+    if outside:
+        found = f"{', '.join(outside)} cannot reach its VMs in {network.title}"
+        yield error("nat", found, f"{SHARE_NETWORK}. {HAS_ROUTE}")
+
+
+def _is_in_network(other: HypervisorSpec, work: HypervisorWork, network: VirtualNetwork) -> bool:
+    is_same_machine = remote_host(other.uri) == remote_host(work.spec.uri)
+    return is_same_machine and (other.network == network.name or other.bridge == network.bridge)

@@ -1,0 +1,94 @@
+"""The preflight of hypervisors: all that is wrong, before anything is created."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.hypervisors import machine_checks, network_checks, reservations
+from etcd_cluster.operations.hypervisors.facts import HypervisorFacts
+from etcd_cluster.operations.hypervisors.images import read_image
+from etcd_cluster.operations.hypervisors.machine_checks import ImageFacts
+from etcd_cluster.operations.hypervisors.read import Interest, Reading, read_hypervisors
+from etcd_cluster.operations.hypervisors.work import HypervisorWork, VmWork
+from etcd_cluster.operations.preflight.finding import Finding
+
+
+@dataclass(frozen=True, kw_only=True)
+class HypervisorReport:
+    """The result of the preflight."""
+
+    findings: Sequence[Finding]  # their `host` is the name of a hypervisor
+    unread: Mapping[str, str]  # the errors of virsh, by the name of the hypervisor
+    reservations: Sequence[str]  # sentences about those that the run adds
+
+
+async def check_hypervisors(
+    spec: ClusterSpec, vms: Mapping[str, VmWork], prefix: str = ""
+) -> HypervisorReport:
+    """Reads and checks the hypervisors. Entries with the same URI share one reading."""
+    used = [spec.hypervisors[name] for name in spec.used_hypervisors]
+    interests = {
+        uri: Interest(
+            pools={one.pool for one in used if one.uri == uri},
+            bridges={one.bridge for one in used if one.uri == uri and one.bridge},
+        )
+        for uri in {one.uri for one in used}
+    }
+    return evaluate_readings(spec, vms, await read_hypervisors(interests), prefix)
+
+
+def evaluate_readings(
+    spec: ClusterSpec, vms: Mapping[str, VmWork], readings: Mapping[str, Reading], prefix: str = ""
+) -> HypervisorReport:
+    """The report for these readings, which are by URI."""
+    works, unread = [], {}
+    for name in spec.used_hypervisors:
+        facts = readings[spec.hypervisors[name].uri]
+        own = {one: vm for one, vm in vms.items() if spec.vm_members[one].hypervisor == name}
+        if isinstance(facts, HypervisorFacts):
+            work = HypervisorWork(name=name, cluster=spec, facts=facts, vms=own, prefix=prefix)
+            works.append(work)
+        else:
+            unread[name] = str(facts)
+    image = read_image(spec.vm_image, searches=any(map(machine_checks.lacks_way_to_mirror, works)))
+    return HypervisorReport(
+        findings=[
+            copy_with(finding, host=work.name)
+            for work in works
+            for finding in _findings(work, image, vms)
+            if finding.check not in spec.preflight.skip
+        ],
+        unread=unread,
+        reservations=list(filter(None, map(_reservation_text, works))),
+    )
+
+
+def _findings(
+    work: HypervisorWork, image: ImageFacts, all_vms: Mapping[str, VmWork]
+) -> Iterator[Finding]:
+    if work.created:
+        yield from machine_checks.check_accelerator(work)
+        yield from machine_checks.check_pool(work, image)
+        yield from machine_checks.check_memory(work)
+        yield from machine_checks.check_nftables(work, image)
+        yield from network_checks.check_network(work)
+        yield from network_checks.check_reach(work)
+    yield from network_checks.check_other_vms(work, all_vms)
+
+
+def _reservation_text(work: HypervisorWork) -> str:
+    network = work.network
+    if network is None:
+        return ""
+    addresses = [
+        f"{work.reservation(name).address} ({name})"
+        for name, vm in work.vms.items()
+        if vm.reservation and reservations.is_missing(network, work.reservation(name))
+    ]
+    if not addresses:
+        return ""
+    return (
+        f"'pulumi up' reserves {', '.join(addresses)} in the DHCP of {network.title} "
+        f"on {work.name}. An address is freed with its VM"
+    )

@@ -1,0 +1,73 @@
+"""What a run creates on hypervisors. The preflight checks only this. Pure."""
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+
+from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember
+from etcd_cluster.operations.hypervisors.facts import DhcpHost, HypervisorFacts, VirtualNetwork
+from etcd_cluster.operations.hypervisors.reservations import own_reservation
+from etcd_cluster.operations.virsh import virsh_line
+
+
+@dataclass(frozen=True, kw_only=True)
+class VmWork:
+    """What a run creates for one member. The defaults are those of a new stack."""
+
+    domain: bool = True
+    image: bool = True  # on its hypervisor
+    root_volume: bool = True
+    data_volume: bool = True
+    reservation: bool = True
+    freed_memory: int = 0  # MiB of the domain that this one replaces
+    is_established: bool = False  # the cluster has it already, at this address on this hypervisor
+
+
+@dataclass(frozen=True, kw_only=True)
+class HypervisorWork:
+    """One hypervisor, and the work for each of its members."""
+
+    name: str
+    cluster: ClusterSpec
+    facts: HypervisorFacts
+    vms: Mapping[str, VmWork]
+    prefix: str  # of the names of this stack; empty before its first run
+
+    @property
+    def spec(self) -> HypervisorSpec:
+        """Its configuration."""
+        return self.cluster.hypervisors[self.name]
+
+    @property
+    def key(self) -> str:
+        """Its place in the configuration."""
+        return f"hypervisors.{self.name}"
+
+    @property
+    def network(self) -> VirtualNetwork | None:
+        """The network of its VMs; None for a bridge, or if it does not exist."""
+        return self.facts.networks.get(self.spec.network or "")
+
+    @property
+    def created(self) -> dict[str, LibvirtMember]:
+        """The members that get a new domain."""
+        return {name: self.cluster.vm_members[name] for name, vm in self.vms.items() if vm.domain}
+
+    @property
+    def is_established(self) -> bool:
+        """Whether a member has shown that its network works."""
+        return any(vm.is_established for vm in self.vms.values())
+
+    def reservation(self, member: str) -> DhcpHost:
+        """The reservation for the VM of this member."""
+        declared = self.cluster.vm_members[member]
+        return own_reservation(self.prefix, member, declared.address, declared.mac_address)
+
+    def start_advice(self, kind: str, name: str) -> str:
+        """How to start a `pool` or a `net`, now and at each boot."""
+        start = virsh_line(self.spec.uri, (f"{kind}-start", name))
+        autostart = virsh_line(self.spec.uri, (f"{kind}-autostart", name))
+        return f"run '{start}' and '{autostart}'"
+
+    def choice_advice(self, key: str, names: Collection[str]) -> str:
+        """The end of an advice that offers these values for a key; empty if there are none."""
+        return f", or set {self.key}.{key} to {' or '.join(sorted(names))}" if names else ""

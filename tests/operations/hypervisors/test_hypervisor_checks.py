@@ -1,0 +1,119 @@
+"""Warnings, and when the preflight of hypervisors is silent. tests/engine/test_libvirt.py has each refusal."""
+
+from dataclasses import replace
+from ipaddress import ip_address
+
+import pytest
+
+from etcd_cluster.config.parse import parse
+from etcd_cluster.operations.hypervisors.console import console_text
+from etcd_cluster.operations.hypervisors.facts import HypervisorFacts, StoragePool, parse_network
+from etcd_cluster.operations.hypervisors.preflight import evaluate_readings
+from etcd_cluster.operations.hypervisors.reservations import own_reservation, update_commands
+from etcd_cluster.operations.hypervisors.work import VmWork
+from tests.components.stacks import VIRTUAL, existing, virtual
+
+GIB = 1 << 30
+REMOTE = "qemu+ssh://root@hv1.example/system"
+HV = VIRTUAL["hypervisors"]["hv"] | {"gateway": "192.0.2.1", "nameservers": ["192.0.2.1"]}
+MAC = "52:54:00:00:00:01"
+OWN = f"<host mac='{MAC}' name='etcd-abcd1234-m1' ip='192.0.2.11'/>"
+BY_HAND = f"<host mac='{MAC}' name='etcd1' ip='192.0.2.11'/>"
+OF_OTHER_STACK = OWN.replace("abcd", "ffff")
+NEW = VmWork()
+REBUILT = VmWork(image=False, data_volume=False, freed_memory=4096, is_established=True)
+BRIDGE = {"network": None, "bridge": "br0"}
+
+
+def network(hosts: str = "", mode: str = "nat"):
+    dhcp = f"<dhcp><range start='192.0.2.2' end='192.0.2.254'/>{hosts}</dhcp>"
+    xml = f"<network><name>default</name><forward mode='{mode}'/><ip address='192.0.2.1'>{dhcp}</ip></network>"
+    return parse_network("Active: yes\nPersistent: yes", xml, "")
+
+
+def with_network(*arguments: str) -> dict:
+    return {"networks": {"default": network(*arguments)}}
+
+
+def with_space(free: int) -> dict:
+    return {"pools": {"default": StoragePool(is_active=True, free=free)}}
+
+
+FACTS = HypervisorFacts(
+    architecture="x86_64",
+    accelerators=frozenset({"kvm"}),
+    memory=16 * GIB,
+    available_memory=8 * GIB,
+    **with_space(9 * GIB),
+    **with_network(),
+)
+
+
+def findings(keys: dict, facts: dict, work: VmWork = NEW, **more) -> str:
+    spec = parse(VIRTUAL | {"members": virtual("m1"), "hypervisors": {"hv": HV | keys}} | more)
+    readings = {one.uri: replace(FACTS, **facts) for one in spec.hypervisors.values()}
+    report = evaluate_readings(spec, dict.fromkeys(spec.vm_members, work), readings, "c-abcd1234")
+    return ", ".join(f"{one.level} {one.check}" for one in report.findings)
+
+
+@pytest.mark.parametrize(
+    ("keys", "facts", "of_new", "of_rebuilt"),
+    [
+        ({}, {}, "", ""),
+        ({}, with_network(OWN), "", ""),
+        ({}, with_network(BY_HAND), "", ""),
+        ({}, with_network(OF_OTHER_STACK), "error address", "warning address"),
+        ({}, with_space(GIB), "warning pool", ""),
+        ({}, with_space(0), "error pool", ""),
+        ({}, {"pools": {}}, "error pool", "error pool"),
+        ({}, {"available_memory": GIB}, "warning memory", ""),
+        ({"gateway": "192.0.2.2"}, {}, "warning network", ""),
+        ({"nameservers": []}, {}, "warning image", ""),
+        ({"uri": REMOTE}, {}, "error nat", ""),
+        ({"uri": REMOTE}, with_network("", "route"), "", ""),
+        ({"uri": REMOTE, "proxy_command": "nc %h %p"}, {}, "", ""),
+        (BRIDGE, {"bridges": {"br0": True}}, "", ""),
+        (BRIDGE, {}, "warning network", ""),
+    ],
+)
+def test_a_repair_is_refused_only_if_it_must_fail(keys, facts, of_new: str, of_rebuilt: str) -> None:
+    assert (findings(keys, facts), findings(keys, facts, REBUILT)) == (of_new, of_rebuilt)
+    assert findings(keys, facts, replace(REBUILT, domain=False)) == ""
+
+
+def test_members_outside_of_a_nat_network_are_named_unless_the_cluster_has_them() -> None:
+    members = virtual("m1", "m2", "m3")
+    members["m3"]["hypervisor"] = "far"
+    apart = {"members": members, "hypervisors": {"hv": HV, "far": HV | {"uri": REMOTE, "proxy_command": "nc %h %p"}}}
+    assert findings({}, {}, **apart) == "error nat, error nat"
+    assert findings({}, {}, REBUILT, **apart) == ""
+    assert findings({}, {}, **apart, preflight={"skip": ["nat"]}) == ""
+    assert findings({}, {}, members=virtual("m1") | existing("m2", "m3")) == "warning nat"
+
+
+def test_an_image_with_nftables_needs_no_name_servers(tmp_path) -> None:
+    (tmp_path / "image").write_bytes(b"\0libnftables.so.1\0")
+    assert findings({"nameservers": []}, {}, image=VIRTUAL["image"] | {"source": str(tmp_path / "image")}) == ""
+
+
+@pytest.mark.parametrize(
+    ("hosts", "to_reserve", "to_free"),
+    [
+        ("", ["add"], []),
+        (OWN, [], ["delete"]),
+        (OWN.replace(".11", ".12"), ["delete", "add"], ["delete"]),
+        (OWN.replace(":01", ":02"), ["delete", "add"], ["delete"]),
+        (BY_HAND, [], []),
+        (OF_OTHER_STACK, ["add"], []),
+    ],
+)
+def test_only_the_own_reservation_is_ever_deleted(hosts: str, to_reserve: list, to_free: list) -> None:
+    own = own_reservation("c-abcd1234", "m1", ip_address("192.0.2.11"), MAC)
+    for keeps, verbs in ((True, to_reserve), (False, to_free)):
+        assert [command[2] for command in update_commands(network(hosts), own, keeps=keeps)] == verbs
+
+
+def test_a_console_is_cut_to_its_end_and_cannot_control_the_terminal() -> None:
+    text = console_text("early\n" + "line\r\n\n" * 20 + "[\x1b[0;31mFAILED\x1b[0m] sshd\x07\r\n")
+    assert text == "Its console ends with:" + "\n  line" * 14 + "\n  [FAILED] sshd"
+    assert "the image does not boot" in console_text("\r\n")
