@@ -2,19 +2,13 @@
 
 import json
 from collections.abc import Mapping
-from contextlib import suppress
-from dataclasses import dataclass, field
-from pathlib import Path
 
-from etcd_cluster.config.addresses import Address, parse_address
-from etcd_cluster.config.host_keys import parse_host_key
 from etcd_cluster.config.logins import Ssh
-from etcd_cluster.config.namespace import NAMESPACE, set_secret_command
+from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.schema_walk import key_path
-from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.operations.commands.init import members
 from etcd_cluster.operations.commands.init.addresses import choose_addresses
-from etcd_cluster.operations.commands.init.folder import has_project
+from etcd_cluster.operations.commands.init.existing_stack import ExistingStack, read_stack
 from etcd_cluster.operations.commands.init.identities import AGENT, LoginKey, candidate_keys
 from etcd_cluster.operations.commands.init.logins import KeyNames, key_choices
 from etcd_cluster.operations.commands.init.members import Keys, SurveyedHost
@@ -24,27 +18,13 @@ from etcd_cluster.operations.commands.init.stack_file import members_text
 from etcd_cluster.operations.commands.init.survey import Survey, resolve_hosts
 from etcd_cluster.operations.commands.init.terminal import tell
 from etcd_cluster.operations.commands.shared.declaration import Answer
-from etcd_cluster.operations.commands.shared.selected_stack import read_selected_stack
 from etcd_cluster.operations.errors import InvalidInputError
-from etcd_cluster.operations.stack import current_config, project
-
-
-@dataclass(frozen=True, kw_only=True)
-class ExistingStack:
-    """What the configuration of a stack has. Outside of a project, nothing is known."""
-
-    file: str = "Pulumi.<stack>.yaml"
-    names: tuple[str, ...] = ()
-    addresses: Mapping[Address, str] = field(default_factory=dict)  # to the name of the member
-    host_keys: Mapping[str, str] = field(default_factory=dict)  # to the name of the member
-    common: Keys = field(default_factory=dict)  # `ssh`, as the file has it
-    ssh: Ssh | None = None  # with its secrets; None if they cannot be read
 
 
 def member_lines(request: InitRequest) -> Answer:
     """The lines for `members`. What to do with them goes to standard error."""
     hosts = resolve_hosts(request.typed_hosts)
-    stack = _read_stack(request.stack)
+    stack = read_stack(request.stack)
     ssh = stack.ssh or Ssh()
     stored = [
         LoginKey(_key_title(name), key, ssh.identity_file)
@@ -78,42 +58,6 @@ def member_lines(request: InitRequest) -> Answer:
     return Answer(members_text(declared))
 
 
-def _read_stack(name: str) -> ExistingStack:
-    if not name and not has_project():
-        return ExistingStack()
-    name = name or read_selected_stack()
-    file = project.configuration_file(name)
-    if not file.is_file():
-        raise InvalidInputError(f"this project has no {file.name}. Correct --stack.")
-    declared = _mapping_at(file, "members")
-    addresses = {}
-    host_keys = {}
-    for member, keys in declared.items():
-        # `pulumi up` reports what is wrong. VMs have no host key here.
-        with suppress(Malformed, LookupError, TypeError):
-            addresses[parse_address(keys["address"])] = str(member)
-            host_keys[parse_host_key(str(keys["host_key"]))] = str(member)
-    spec = current_config.read_spec(name, str(_value_at(file, "name")))
-    return ExistingStack(
-        file=file.name,
-        names=tuple(map(str, declared)),
-        addresses=addresses,
-        host_keys=host_keys,
-        common=_mapping_at(file, "ssh"),
-        ssh=spec.ssh if spec else None,
-    )
-
-
-def _value_at(file: Path, key: str) -> object:
-    config = project.read_yaml_mapping(file).get("config")
-    return config.get(f"{NAMESPACE}:{key}") if isinstance(config, dict) else None
-
-
-def _mapping_at(file: Path, key: str) -> Keys:
-    value = _value_at(file, key)
-    return value if isinstance(value, dict) else {}
-
-
 def _key_names(ssh: Ssh) -> KeyNames:
     further = {key: name for name, key in ssh.private_keys.items() if key != ssh.private_key}
     return dict([(ssh.private_key, None), *further.items()])
@@ -139,13 +83,7 @@ def _refuse_member(host: SurveyedHost, stack: ExistingStack) -> None:
 
 
 def _advice(stack: ExistingStack, declared: Mapping[str, Keys], survey: Survey) -> str:
-    lines = []
-    size = len(stack.names) + len(declared)
-    if stack.names and size % 2 == 0:
-        lines.append(
-            f"{size} members survive no more failures than {size - 1}. "
-            "Add or remove one more member, or add even_size to the list `allow`."
-        )
+    lines = stack.size_advice(len(declared))
     for key in dict.fromkeys(survey.keys.values()):
         if stack.ssh and key.private_key not in _key_names(stack.ssh) and not key.identity_file:
             used = "ssh.private_key of the stack" if stack.ssh.private_key else AGENT.name
@@ -159,5 +97,5 @@ def _advice(stack: ExistingStack, declared: Mapping[str, Keys], survey: Survey) 
             f"This login used no {routes[route]}, but 'pulumi up' uses ssh.{route}."
             for route in routes.keys() & stack.common.keys()
         ]
-    lines.append(f"Add these lines to {NAMESPACE}:members in {stack.file}. Then run 'pulumi up'.")
+    lines.append(stack.members_advice)
     return "\n".join(lines)

@@ -1,8 +1,9 @@
-"""`init`: writes the project and the stack for a new cluster on existing hosts."""
+"""`init`: writes the project and the stack for a new cluster, on hosts or on VMs."""
 
 from etcd_cluster.operations.commands.init import add, create
 from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.terminal import wrap_error
+from etcd_cluster.operations.commands.init.vms.add import vm_lines
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
 from etcd_cluster.operations.errors import OperationError
 
@@ -10,7 +11,9 @@ from etcd_cluster.operations.errors import OperationError
 def initialize(options: InitRequest, _stdin: str) -> Answer:
     """What was written and what to do next, or the lines for more members."""
     try:
-        return add.member_lines(options) if options.add else create.create_stack(options)
+        if not options.add:
+            return create.create_stack(options)
+        return vm_lines(options) if options.is_for_vms else add.member_lines(options)
     except OperationError as error:
         if not options.json:
             error.args = (wrap_error(str(error)),)
@@ -21,7 +24,7 @@ COMMAND = Subcommand(
     name="init",
     group=CommandGroup.CREATE,
     summary=(
-        "log in to hosts, and write the project and the stack for a cluster on them; "
+        "read hosts or hypervisors, and write the project and the stack for a cluster on them; "
         "then 'pulumi up' creates the cluster"
     ),
     example="root@db1 root@db2 root@db3",

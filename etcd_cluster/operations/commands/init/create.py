@@ -5,6 +5,7 @@ It logs in with the client of every later run, so what works here works in `pulu
 
 import os
 from dataclasses import replace
+from functools import partial
 
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.operations.commands.init import backend, installation, report
@@ -15,6 +16,10 @@ from etcd_cluster.operations.commands.init.private_releases import with_copied_r
 from etcd_cluster.operations.commands.init.proposal import propose_stack, requested_hosts
 from etcd_cluster.operations.commands.init.request import DEFAULT_STACK, InitRequest
 from etcd_cluster.operations.commands.init.stack_file import stack_text
+from etcd_cluster.operations.commands.init.vms.proposal import (
+    propose_vm_stack,
+    requested_hypervisors,
+)
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.commands.shared.selected_stack import VARIABLE
 from etcd_cluster.operations.progress import print_progress
@@ -25,11 +30,14 @@ HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse 
 def create_stack(request: InitRequest) -> Answer:
     """What was written, the findings of the preflight, and the next commands."""
     stack = request.stack or os.environ.get(VARIABLE) or DEFAULT_STACK
-    hosts = requested_hosts(request)
+    if request.is_for_vms:
+        propose = partial(propose_vm_stack, request, stack, requested_hypervisors(request))
+    else:
+        propose = partial(propose_stack, request, stack, requested_hosts(request))
     folder = plan_folder(stack)
     backend.require_pulumi()
     asks_passphrase = backend.needs_passphrase(folder.backend_url)
-    proposal = propose_stack(request, stack, hosts)
+    proposal = propose()
     config, releases = with_copied_releases(proposal.config)
     proposal = replace(proposal, config=config)
     folder = replace(folder, project_files={**folder.project_files, **releases})

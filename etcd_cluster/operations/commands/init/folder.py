@@ -29,7 +29,7 @@ EtcdCluster().export()
 GITIGNORE = """\
 # Certificates and keys of the cluster's clients
 .clients/
-# Releases of etcd on their way to the hosts
+# Releases of etcd and images, on their way to the hosts
 .cache/
 .venv/
 __pycache__/

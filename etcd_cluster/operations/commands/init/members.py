@@ -153,22 +153,29 @@ def member_keys(
 
     `choices` has `key` and `identity_file` of the hosts and jump hosts that need them.
     """
-
-    def login_keys(hop: Destination, written_address: str, host_key: str) -> Keys:
-        chosen = (choices or {}).get(hop, {})
-        return _login_keys(hop, host_key) | chosen | _proxy_keys(hop, written_address)
-
+    choices = choices or {}
     keys: Keys = {"kind": "ssh", "address": address}
     if ip_address(host.login_address) != ip_address(address) and not host.destination.proxy_command:
         keys["ssh_address"] = _login_address(host.destination, host.login_address)
-    keys |= login_keys(host.destination, address, host.host_key)
+    keys |= _hop_keys(host.destination, address, host.host_key, choices)
     if host.jumps:
-        *via, last = (
-            {"address": _login_address(jump.destination, jump.address), **login_keys(*jump)}
-            for jump in host.jumps
-        )
-        keys["jump"] = last | {"via": via} if via else last
+        keys["jump"] = jump_keys(host.jumps, choices)
     return keys
+
+
+def jump_keys(jumps: Sequence[SurveyedJump], choices: Mapping[Destination, Keys]) -> Keys:
+    """The key `jump` for a host behind these jump hosts."""
+    *via, last = (
+        {"address": _login_address(jump.destination, jump.address), **_hop_keys(*jump, choices)}
+        for jump in jumps
+    )
+    return last | {"via": via} if via else last
+
+
+def _hop_keys(
+    hop: Destination, address: str, host_key: str, choices: Mapping[Destination, Keys]
+) -> Keys:
+    return _login_keys(hop, host_key) | choices.get(hop, {}) | _proxy_keys(hop, address)
 
 
 def _proxy_keys(host: Destination, address: str) -> Keys:

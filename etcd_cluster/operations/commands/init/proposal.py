@@ -4,17 +4,16 @@ import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from etcd_cluster.config.backup import SFTP, parse_store
-from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.operations.commands.init import members, software
 from etcd_cluster.operations.commands.init.addresses import choose_addresses
 from etcd_cluster.operations.commands.init.adoption import FoundCluster, find_cluster
+from etcd_cluster.operations.commands.init.backups import backup_keys, backup_store, sftp_host
 from etcd_cluster.operations.commands.init.checks import (
     preflight_findings,
     valid_spec,
 )
 from etcd_cluster.operations.commands.init.firewall import agrees_to_open
-from etcd_cluster.operations.commands.init.identities import LoginKey, candidate_keys, common_agent
+from etcd_cluster.operations.commands.init.identities import LoginKey, candidate_keys
 from etcd_cluster.operations.commands.init.logins import (
     Secrets,
     key_choices,
@@ -23,7 +22,7 @@ from etcd_cluster.operations.commands.init.logins import (
     with_secrets,
 )
 from etcd_cluster.operations.commands.init.members import Keys, SurveyedHost
-from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination, resolve_destination
+from etcd_cluster.operations.commands.init.openssh import Destination
 from etcd_cluster.operations.commands.init.passwords import read_password
 from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.stack_file import (
@@ -32,7 +31,6 @@ from etcd_cluster.operations.commands.init.stack_file import (
     cluster_name,
 )
 from etcd_cluster.operations.commands.init.survey import SECONDS, Survey, resolve_hosts
-from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.plan.adoption.proposal import adoption_keys
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.preflight.finding import Finding
@@ -51,21 +49,32 @@ class StackProposal:
     secrets: Secrets = field(default_factory=dict)
     cluster: FoundCluster | None = None  # it runs on the hosts already
     refusals: Sequence[Refusal] = ()  # of its adoption
+    vm_choices: Sequence[tuple[str, str]] = ()  # lines of the report, each with its label
+
+    @property
+    def machines(self) -> str:
+        """What the user has named, for messages."""
+        return "hypervisors" if "hypervisors" in self.config else "hosts"
 
 
 def requested_hosts(request: InitRequest) -> list[Destination]:
     """The hosts; InvalidInputError for every mistake that shows without a connection."""
     hosts = resolve_hosts(request.typed_hosts)
+    require_sources(request)
+    return hosts
+
+
+def require_sources(request: InitRequest) -> None:
+    """InvalidInputError if an option names no release, or no store."""
     software.require_source(software.ETCD, request.release)
     software.require_source(software.RESTIC, request.restic)
-    _backup_store(request)
-    return hosts
+    backup_store(request)
 
 
 def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]) -> StackProposal:
     """Asks the hosts, and the user where they leave a choice."""
-    store = _backup_store(request)
-    store_host = _sftp_host(store, hosts[0].jump)
+    store = backup_store(request)
+    store_host = sftp_host(store, hosts[0].jump)
     store_jumps = [store_host.jump] if store_host and store_host.jump else []
     survey = Survey(
         candidate_keys(request.identity, hosts, further_jumps=store_jumps),
@@ -89,11 +98,8 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
     release = software.find_etcd(request.release or fitting, architecture)
     config: Keys = {"name": cluster_name(stack), "release": with_delivery(release), **member_keys}
     if store:
-        print_progress("reading the checksum of restic")
-        restic = software.find_file(software.RESTIC, request.restic, architecture)
-        config["backup"] = {"store": store, "restic": with_delivery(restic)}
-        if store_host:
-            config["backup"]["host_key"] = survey.trusted[store_host]
+        host_key = survey.trusted[store_host] if store_host else ""
+        config["backup"] = backup_keys(request, architecture, with_delivery, host_key)
     if request.open_firewall:
         config["open_firewall"] = True
     config["certificates"] = LONG_VALIDITY
@@ -148,10 +154,7 @@ def _member_keys(hosts: dict[str, SurveyedHost], addresses: Sequence[str], surve
         name: members.member_keys(hosts[name], address, choices)
         for name, address in zip(hosts, addresses, strict=True)
     }
-    ssh = members.common_keys(declared)
-    agent = common_agent(survey.candidates)
-    if agent and not all(key.private_key for key in used.values()):
-        ssh["agent"] = agent
+    ssh = members.common_keys(declared) | survey.agent_keys(used)
     if ssh:
         return {"members": members.without_common(declared, ssh), "ssh": ssh}
     return {"members": declared}
@@ -165,24 +168,6 @@ def _used_keys(hosts: dict[str, SurveyedHost], survey: Survey) -> dict[Destinati
 def _secrets(hosts: dict[str, SurveyedHost], survey: Survey) -> Secrets:
     passwords = {name: survey.passwords.get(host.destination) for name, host in hosts.items()}
     return login_secrets(key_names(_used_keys(hosts, survey)), survey.sudo_password, passwords)
-
-
-def _backup_store(request: InitRequest) -> str:
-    if request.backup is None:
-        return ""
-    try:
-        return parse_store(request.backup)
-    except Malformed as error:
-        raise InvalidInputError(f"--backup {error.problem}; {error.fix}.") from None
-
-
-def _sftp_host(store: str, jump: Destination | None) -> Destination | None:
-    """The members reach the store, so this machine looks for it behind their jump host."""
-    parts = SFTP.fullmatch(store)
-    if parts is None:
-        return None
-    host = resolve_destination(f"{parts['user']}@{parts['host']}:{parts['port'] or SSH_PORT}")
-    return host if host.proxy_command else replace(host, jump=host.jump or jump)
 
 
 async def _with_delivery(source: Keys, survey: Survey, hosts: Sequence[Destination]) -> Keys:

@@ -74,7 +74,7 @@ def result_text(result: InitResult) -> str:
     sections = [
         _members_table(result.proposal),
         "\n".join(_labelled(label, text) for label, text in _choices(result)),
-        _findings_text(result.proposal.findings),
+        _findings_text(result.proposal.findings, result.proposal.machines),
         _next_text(result),
     ]
     if cluster := result.proposal.cluster:
@@ -94,7 +94,15 @@ def _refusal_text(refusal: Refusal) -> str:
     return copy_with(refusal, fix=tuple(ways)).words
 
 
-def _members_table(proposal: StackProposal) -> str:
+def _vm_rows(config: Keys) -> list[tuple[str, str, str]]:
+    rows = [("member", "address", "hypervisor")]
+    for name, member in config["members"].items():
+        uri = config["hypervisors"][member["hypervisor"]]["uri"]
+        rows.append((name, member["address"], f"{member['hypervisor']} ({uri})"))
+    return rows
+
+
+def _host_rows(proposal: StackProposal) -> list[tuple[str, str, str]]:
     rows = [("member", "address", "login")]
     for name, host in proposal.hosts.items():
         destination = host.destination
@@ -105,6 +113,11 @@ def _members_table(proposal: StackProposal) -> str:
         if destination.hops[0].proxy_command:
             login += ", through a proxy command"
         rows.append((name, proposal.config["members"][name]["address"], login))
+    return rows
+
+
+def _members_table(proposal: StackProposal) -> str:
+    rows = _vm_rows(proposal.config) if "hypervisors" in proposal.config else _host_rows(proposal)
     name_width = max(LABEL_WIDTH - 2, *(len(row[0]) for row in rows))
     address_width = max(len(row[1]) for row in rows)
     return "\n".join(
@@ -120,10 +133,11 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
     config = result.proposal.config
     release = config["release"]
     yield "stack", f"{result.stack}, which is selected now" if result.is_selected else result.stack
-    yield "etcd", f"{release['version']}, {_source_text(release)}"
+    yield from result.proposal.vm_choices
+    yield "etcd", f"{release['version']}, {_source_text(release, config)}"
     if backup := config.get("backup"):
         yield "backups", f"in {backup['store']}"
-        yield "restic", _source_text(backup["restic"])
+        yield "restic", _source_text(backup["restic"], config)
     else:
         yield "backups", f"none; {manual_page('backup')} shows how to add them"
     if config.get("open_firewall"):
@@ -144,10 +158,12 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
     yield "written", ", ".join(result.folder.new_names)
 
 
-def _source_text(source: Keys) -> str:
+def _source_text(source: Keys, config: Keys) -> str:
     if "url" not in source:
         return f"uploaded from {source.get('archive') or source['directory']}"
     server = source["url"].split("/")[2]
+    if "hypervisors" in config:
+        return f"downloaded from {server} by this machine"
     if source.get("delivery") == "push":
         return f"downloaded from {server} by this machine, because not every host can"
     return f"downloaded from {server} by the hosts"
@@ -164,14 +180,14 @@ def _backend_text(url: str) -> str:
     return f"in {directory}/.pulumi; it has the keys of the cluster, so back it up"
 
 
-def _findings_text(findings: Sequence[Finding]) -> str:
+def _findings_text(findings: Sequence[Finding], machines: str) -> str:
     """The problems, errors first. Each advice is printed once."""
     by_advice = defaultdict(list)
     for finding in findings:
         if finding.level != "ok":
             by_advice[finding.level, finding.fix].append((finding.host, finding.found))
     if not by_advice:
-        return "The preflight found no problem on the hosts."
+        return f"The preflight found no problem on the {machines}."
     lines = ["The preflight found:"]
     for (level, fix), problems in sorted(by_advice.items()):
         first, *others = group_by_text(problems)
@@ -181,7 +197,7 @@ def _findings_text(findings: Sequence[Finding]) -> str:
 
 
 def _next_text(result: InitResult) -> str:
-    sentences = ["The hosts were not changed."]
+    sentences = [f"The {result.proposal.machines} were not changed."]
     if result.missing_plugins:
         sentences.append(
             f"Pulumi will download its plugins {', '.join(result.missing_plugins)}. "

@@ -1,15 +1,21 @@
 """What the user asks of `init`."""
 
+import re
 from argparse import ArgumentParser, ArgumentTypeError
 from dataclasses import dataclass
 from ipaddress import ip_network
 
-from etcd_cluster.config.addresses import Subnet
+from etcd_cluster.config.addresses import Address, Subnet, parse_address
+from etcd_cluster.etcd.members import MOST_MEMBERS
+from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.operations.commands.init.software import ETCD_VERSION, RESTIC_VERSION
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions
 
 DEFAULT_STACK = "production"
 SOURCE = "VERSION|FILE|DIRECTORY|URL"
+# The parameters of a URI can have commas: ?sshauth=agent,privkey
+TYPED_HOST = re.compile(r"[^\s,]*\?\S*[^\s,]|[^\s,]+")
+VM_OPTIONS = ("members", "image", "pool", "vm_network", "addresses", "gateway", "nameservers")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -26,17 +32,32 @@ class InitRequest(CommandOptions):
     open_firewall: bool
     add: bool
     yes: bool
+    members: int | None
+    image: str | None
+    pool: str | None
+    vm_network: str | None
+    addresses: tuple[Address, ...]
+    gateway: Address | None
+    nameservers: tuple[Address, ...]
 
     @property
     def typed_hosts(self) -> list[str]:
         """The hosts, also if commas or blanks separate them in one argument."""
-        return " ".join(self.hosts).replace(",", " ").split()
+        return TYPED_HOST.findall(" ".join(self.hosts).replace(",qemu", " qemu"))
+
+    @property
+    def is_for_vms(self) -> bool:
+        """Whether it names hypervisors, and not hosts."""
+        return any(map(_is_libvirt_uri, self.typed_hosts))
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Declares the hosts, and what cannot be read from them."""
-        hosts = "a host for a member, named as for ssh; of a running cluster, one is enough"
-        parser.add_argument("hosts", nargs="+", metavar="[USER@]HOST[:PORT]", help=hosts)
+        hosts = (
+            "a host for a member, named as for ssh; of a running cluster, one is enough. "
+            "Or a hypervisor for VMs: qemu:///system or qemu+ssh://USER@HOST/system"
+        )
+        parser.add_argument("hosts", nargs="+", metavar="[USER@]HOST[:PORT]|URI", help=hosts)
         stack = f"the name of the stack and of its cluster (default: {DEFAULT_STACK})"
         parser.add_argument("--stack", type=str.strip, metavar="NAME", help=stack)
         identity = (
@@ -55,15 +76,16 @@ class InitRequest(CommandOptions):
         parser.add_argument("--backup", type=str.strip, metavar="STORE", help=store)
         restic = f"the release of restic, for --backup (default: {RESTIC_VERSION})"
         parser.add_argument("--restic", type=str.strip, metavar=SOURCE, help=restic)
-        network = "the network for etcd, if hosts have several addresses"
-        parser.add_argument("--network", type=_parse_network, metavar="SUBNET", help=network)
+        network = "the network for etcd, if hosts have several addresses, or VMs are on a bridge"
+        parser.add_argument("--network", type=parse_network, metavar="SUBNET", help=network)
         firewall = "let 'pulumi up' keep the rules for etcd in firewalld and ufw"
         parser.add_argument("--open-firewall", action="store_true", help=firewall)
-        more = "write nothing, and print the lines that add these hosts to the members of a stack"
+        more = "write nothing, and print the lines that add these hosts, or VMs, to a stack"
         parser.add_argument("--add", action="store_true", help=more)
         yes = "ask nothing: trust the keys of hosts that known_hosts does not have"
         parser.add_argument("--yes", "-y", action="store_true", help=yes)
         parser.add_argument("--json", action="store_true", help="print JSON")
+        _add_vm_arguments(parser)
 
     @property
     def conflict(self) -> str:
@@ -76,10 +98,60 @@ class InitRequest(CommandOptions):
             return "--add prints only members: set `open_firewall: true` in the stack instead"
         if self.restic and not self.backup:
             return "--restic needs --backup"
+        return self._conflict_of_kinds
+
+    @property
+    def _conflict_of_kinds(self) -> str:
+        if not self.is_for_vms:
+            given = [f"--{name.replace('_', '-')}" for name in VM_OPTIONS if getattr(self, name)]
+            return f"{given[0]} is for VMs: name a URI such as qemu:///system" if given else ""
+        if not all(map(_is_libvirt_uri, self.typed_hosts)):
+            return "name either hosts or hypervisors; --add adds the others later"
+        if self.sudo_password_file:
+            return "VMs need no password for sudo: leave out --sudo-password-file"
+        if self.add and (self.members or self.image):
+            return "--add prints one VM for each hypervisor: leave out --members and --image"
         return ""
 
 
-def _parse_network(text: str) -> Subnet:
+def _is_libvirt_uri(typed: str) -> bool:
+    return bool(re.match(r"qemu(\+\w+)?:/", typed, re.IGNORECASE))
+
+
+def _add_vm_arguments(parser: ArgumentParser) -> None:
+    group = parser.add_argument_group("for VMs")
+    sizes = range(1, MOST_MEMBERS + 1, 2)
+    members = "the number of VMs (default: 3)"
+    group.add_argument("--members", type=int, choices=sizes, metavar="N", help=members)
+    image = "a qcow2 image with cloud-init (default: the cloud image of Debian 12)"
+    group.add_argument("--image", type=str.strip, metavar="FILE|URL", help=image)
+    pool = "the storage pool (default: default, or the only one)"
+    group.add_argument("--pool", type=str.strip, metavar="NAME", help=pool)
+    network = "a network of libvirt, or a bridge (default: default, or the only one that fits)"
+    group.add_argument("--vm-network", type=str.strip, metavar="NAME", help=network)
+    free = "a free address for each VM (default: from the DHCP of libvirt)"
+    group.add_argument("--addresses", type=parse_addresses, default=(), metavar="A,B,C", help=free)
+    gateway = "the gateway of the VMs (default: from libvirt)"
+    group.add_argument("--gateway", type=parse_one_address, metavar="ADDRESS", help=gateway)
+    dns = "the name servers of the VMs (default: from libvirt)"
+    group.add_argument("--nameservers", type=parse_addresses, default=(), metavar="A,B", help=dns)
+
+
+def parse_one_address(text: str) -> Address:
+    """The address that a person has typed; ArgumentTypeError for anything else."""
+    try:
+        return parse_address(text.strip())
+    except Malformed as error:
+        raise ArgumentTypeError(f"'{text}' {error.problem}; {error.fix}") from None
+
+
+def parse_addresses(text: str) -> tuple[Address, ...]:
+    """The addresses between commas, semicolons or blanks."""
+    return tuple(map(parse_one_address, re.findall(r"[^\s,;]+", text)))
+
+
+def parse_network(text: str) -> Subnet:
+    """The subnet that a person has typed; ArgumentTypeError for anything else."""
     try:
         return ip_network(text.strip(), strict=False)
     except ValueError:

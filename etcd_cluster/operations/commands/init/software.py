@@ -162,7 +162,7 @@ def _mirrored_source(publisher: Publisher, url: str, architecture: str) -> Keys:
     try:
         if not name or _typed_version(name) or "." not in name:
             directory = urlsplit(url)._replace(path=f"{path.rstrip('/')}/").geturl()
-            names = _download_checksums(directory)
+            names = download_checksums(directory)
             name = _file_in(publisher, directory.partition("?")[0], names, architecture)
             url = _url_beside(directory, name)
         return _url_source(publisher, url, architecture)
@@ -177,7 +177,7 @@ def _mirrored_source(publisher: Publisher, url: str, architecture: str) -> Keys:
 def _url_source(publisher: Publisher, url: str, architecture: str) -> Keys:
     name = unquote(urlsplit(url).path.rpartition("/")[2])
     _require_architecture(publisher, name, architecture)
-    sha256 = _download_checksums(url).get(name, "")
+    sha256 = download_checksums(url).get(name, "")
     if len(sha256) != SHA256_DIGITS:
         checksums = _url_beside(url, CHECKSUMS).partition("?")[0]
         raise InvalidInputError(
@@ -187,8 +187,9 @@ def _url_source(publisher: Publisher, url: str, architecture: str) -> Keys:
         return {"url": url, "sha256": sha256}
 
 
-def _download_checksums(url: str) -> dict[str, str]:
-    with open_url(_url_beside(url, CHECKSUMS)) as response:
+def download_checksums(url: str, file: str = CHECKSUMS) -> dict[str, str]:
+    """The checksums in this file beside the URL, by the names of their files."""
+    with open_url(_url_beside(url, file)) as response:
         return parse_checksums(response.read(LONGEST_CHECKSUMS).decode(errors="replace"))
 
 
@@ -218,7 +219,7 @@ def _local_source(publisher: Publisher, file: Path, architecture: str) -> Keys:
             f"then run the command again:\n  {folder}/{CHECKSUMS}"
         )
     _require_checksum(file, published)
-    return {"archive": _project_path(file), "sha256": published}
+    return {"archive": project_path(file), "sha256": published}
 
 
 def _configured_checksum(file: Path) -> str | None:
@@ -228,7 +229,7 @@ def _configured_checksum(file: Path) -> str | None:
             config = read_yaml_mapping(stack_file).get("config", {})
             restic = config.get(f"{NAMESPACE}:backup", {}).get("restic", {})
             for source in (config.get(f"{NAMESPACE}:release", {}), restic):
-                if source.get("archive") == _project_path(file) and "sha256" in source:
+                if source.get("archive") == project_path(file) and "sha256" in source:
                     return str(source["sha256"]).lower()
     return None
 
@@ -254,16 +255,20 @@ def _binaries_source(directory: Path, architecture: str) -> Keys:
             f"{etcd} does not run on this machine, so its version is not known.\n"
             f"Write the version into the name of the directory, as in etcd-v{ETCD_VERSION}."
         )
-    return {"version": version, "directory": _project_path(directory)}
+    return {"version": version, "directory": project_path(directory)}
+
+
+def file_digest(file: Path, algorithm: str = "sha256") -> str:
+    """The checksum of the file; OperationError if it cannot be read."""
+    try:
+        with file.open("rb") as content:
+            return hashlib.file_digest(content, algorithm).hexdigest()
+    except OSError as error:
+        raise OperationError(f"{file} cannot be read: {error.strerror}") from None
 
 
 def _require_checksum(file: Path, published: str) -> None:
-    try:
-        with file.open("rb") as content:
-            actual = hashlib.file_digest(content, "sha256").hexdigest()
-    except OSError as error:
-        raise OperationError(f"{file} cannot be read: {error.strerror}") from None
-    if actual != published:
+    if file_digest(file) != published:
         raise RefusalError(
             f"{file} does not match its published checksum.\n"
             f"Fetch this file and its {CHECKSUMS} again."
@@ -309,8 +314,8 @@ def _printed_version(etcd: Path) -> str:
     return ""
 
 
-def _project_path(path: Path) -> str:
-    """Relative if it is in the project, so that the folder can move."""
+def project_path(path: Path) -> str:
+    """The path for a stack: relative if it is in the project, so that the folder can move."""
     absolute = Path(os.path.abspath(path))
     here = Path.cwd()
     return str(absolute.relative_to(here) if absolute.is_relative_to(here) else absolute)

@@ -19,6 +19,7 @@ LONG_VALIDITY = {"leaf": {"validity": format_duration(AuthorityLifetime().validi
 COMMENTS = {
     "certificates": "As long as the authorities, so a cluster that nobody touches does not expire.",
     "settings": "watch_progress_notify_interval is for Kubernetes: kubeadm sets 5s.",
+    "limits": "Emulated VMs are slow, and their clocks drift.",
 }
 LONGEST_NAME = 32
 

@@ -20,6 +20,7 @@ from etcd_cluster.operations.commands.init.contact import (
 from etcd_cluster.operations.commands.init.host_keys import PresentedKey
 from etcd_cluster.operations.commands.init.identities import LoginKey
 from etcd_cluster.operations.commands.init.members import (
+    Keys,
     SurveyedHost,
     SurveyedJump,
     parse_description,
@@ -73,15 +74,30 @@ class Survey:
     def trust_hosts(self, hosts: Sequence[Destination], store: Destination | None = None) -> None:
         """Finds the keys of the hosts and of the backup store; OperationError without trust."""
         everything = [*hosts, store] if store else hosts
-        for level in zip_longest(*(host.hops[:-1] for host in everything)):
+        self.trust_jumps([host.jump for host in everything if host.jump])
+        presented = asyncio.run(self._read_keys(everything))
+        host_keys.refuse_same_keys([(host.typed, presented[host].key) for host in hosts])
+        self._trust(presented)
+
+    def trust_jumps(self, last_jumps: Sequence[Destination]) -> None:
+        """Finds the host keys and the logins of these jump hosts, and of those before them."""
+        for level in zip_longest(*(jump.hops for jump in last_jumps)):
             jumps = list(dict.fromkeys(filter(None, level)))
             self._trust(asyncio.run(self._read_keys(jumps)))
             addresses, failures = asyncio.run(self._with_first_keys(jumps, _jump_address))
             self._refuse(failures)
             self.jump_addresses |= addresses
-        presented = asyncio.run(self._read_keys(everything))
-        host_keys.refuse_same_keys([(host.typed, presented[host].key) for host in hosts])
-        self._trust(presented)
+
+    def describe_jumps(self, last: Destination) -> list[SurveyedJump]:
+        """This trusted jump host, after those before it."""
+        return [SurveyedJump(hop, self.jump_addresses[hop], self.trusted[hop]) for hop in last.hops]
+
+    def agent_keys(self, used: Mapping[Destination, LoginKey]) -> Keys:
+        """`ssh.agent`, if these logins need another agent than the usual one."""
+        if all(key.private_key for key in used.values()):
+            return {}
+        agent = identities.common_agent(self.candidates)
+        return {"agent": agent} if agent else {}
 
     def describe_hosts(self, hosts: Sequence[Destination]) -> list[SurveyedHost]:
         """What the hosts say about themselves. It finds their keys, and asks for passwords."""
@@ -148,14 +164,11 @@ class Survey:
         login_address = await connections.connected_address(name)
         if not login_address:
             raise UnreachableError(host.typed, "its address is not known: name it by its address")
-        jumps = [
-            SurveyedJump(hop, self.jump_addresses[hop], self.trusted[hop]) for hop in host.hops[:-1]
-        ]
         return SurveyedHost(
             destination=host,
             host_key=self.trusted[host],
             login_address=login_address,
-            jumps=jumps,
+            jumps=self.describe_jumps(host.jump) if host.jump else [],
             description=parse_description(printed),
         )
 

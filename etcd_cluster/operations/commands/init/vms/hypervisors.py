@@ -1,0 +1,141 @@
+"""Reads the hypervisors that the user has named, and chooses the pool and the network of each."""
+
+import asyncio
+import re
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import chain, count
+
+from pydantic import TypeAdapter, ValidationError
+
+from etcd_cluster.config.types import LABEL, Uri
+from etcd_cluster.operations.commands.init.members import Keys
+from etcd_cluster.operations.commands.init.request import InitRequest
+from etcd_cluster.operations.commands.init.vms.questions import choose_one
+from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.hypervisors.facts import ARCHITECTURE, HypervisorFacts, VirtualNetwork
+from etcd_cluster.operations.hypervisors.programs import check_programs
+from etcd_cluster.operations.hypervisors.read import Interest, read_hypervisors
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.virsh import connection_problem, remote_host
+
+PROGRAMS = ("pulumi", "virsh", "mkisofs", "xsltproc")
+DEFAULT = "default"  # the pool and the network that libvirt's tools create
+
+
+@dataclass(frozen=True, kw_only=True)
+class NamedHypervisor:
+    """A hypervisor with its entry in `hypervisors`, which may still lack the subnet."""
+
+    name: str
+    keys: Keys
+    facts: HypervisorFacts
+
+    @property
+    def network(self) -> VirtualNetwork | None:
+        """The network of its VMs; None for a bridge."""
+        return self.facts.networks.get(self.keys.get("network", ""))
+
+
+def requested_uris(request: InitRequest) -> list[str]:
+    """The URIs; OperationError for every mistake that shows without a connection."""
+    uris = request.typed_hosts
+    for uri in uris:
+        try:
+            TypeAdapter(Uri).validate_python(uri)
+        except ValidationError as invalid:
+            cause = invalid.errors()[0]["ctx"]["error"]
+            raise InvalidInputError(f"{uri} {cause.problem}; {cause.fix}.") from None
+        if not re.search(r"//[^/]*/(system|session)(\?|$)", uri):
+            raise InvalidInputError(
+                f"{uri} is not complete; write qemu:///system or qemu+ssh://USER@HOST/system."
+            )
+        if uris.count(uri) > 1:
+            raise InvalidInputError(f"{uri} is named twice. Name each hypervisor once.")
+    ssh = ["ssh"] if any(map(remote_host, uris)) else []
+    if missing := check_programs([*PROGRAMS, *ssh]):
+        raise OperationError(f"{missing.found}.\nWhat to do: {missing.fix}.")
+    return uris
+
+
+def read_facts(names: Mapping[str, str]) -> dict[str, HypervisorFacts]:
+    """The facts for each URI of `names`; OperationError with all that cannot be read."""
+    print_progress(f"reading {', '.join(names)}")
+    readings = asyncio.run(read_hypervisors(dict.fromkeys(names, Interest())))
+    facts = {uri: one for uri, one in readings.items() if isinstance(one, HypervisorFacts)}
+    refuse_unread({(names[uri], uri): str(readings[uri]) for uri in names if uri not in facts})
+    for uri, one in facts.items():
+        if one.architecture != ARCHITECTURE:
+            raise RefusalError(
+                f"{uri} is a machine with {one.architecture}. Name one with {ARCHITECTURE}."
+            )
+    return facts
+
+
+def refuse_unread(errors: Mapping[tuple[str, str], str]) -> None:
+    """OperationError if there are errors of virsh, which are by name and URI."""
+    problems = [
+        connection_problem(name, uri, text) or f"virsh cannot read {uri}: {text}"
+        for (name, uri), text in errors.items()
+    ]
+    if problems:
+        raise OperationError("\n".join(problems))
+
+
+def hypervisor_names(uris: Sequence[str], taken: Collection[str] = ()) -> dict[str, str]:
+    """A name for each URI: that of its host, if it is valid and free."""
+    names: dict[str, str] = {}
+    for uri in uris:
+        own = remote_host(uri).partition(".")[0] or "local"
+        choices = chain([own], (f"hv{number}" for number in count(1)))
+        used = {*taken, *names.values()}
+        names[uri] = next(one for one in choices if re.fullmatch(LABEL, one) and one not in used)
+    return names
+
+
+def describe_hypervisor(
+    name: str, uri: str, facts: HypervisorFacts, request: InitRequest, *, is_alone: bool
+) -> NamedHypervisor:
+    """The hypervisor with all keys that libvirt has an answer to."""
+    pools = [DEFAULT] if DEFAULT in facts.pools or not facts.pools else list(facts.pools)
+    keys: Keys = {
+        "uri": uri,
+        "accelerator": "kvm" if "kvm" in facts.accelerators else "qemu",
+        "pool": request.pool or choose_one(f"the storage pool on {name}", "--pool", pools, request),
+    }
+    chosen = request.vm_network or _choose_network(name, facts, request, is_alone=is_alone)
+    return NamedHypervisor(name=name, keys=keys | _network_keys(chosen, facts), facts=facts)
+
+
+def _choose_network(
+    name: str, facts: HypervisorFacts, request: InitRequest, *, is_alone: bool
+) -> str:
+    if is_alone and DEFAULT in facts.networks:
+        return DEFAULT
+    networks = facts.networks.values()
+    used_bridges = {one.source for one in facts.guest_interfaces if one.kind == "bridge"}
+    choices = used_bridges - {one.bridge for one in networks} - facts.networks.keys()
+    choices |= {one.name for one in networks if is_alone or not one.is_closed}
+    subject = f"the network or bridge for the VMs on {name}"
+    reason = (
+        "" if is_alone else "VMs in the NAT networks of two hypervisors cannot reach each other."
+    )
+    hint = f"{reason} See {manual_page('create')}.".strip()
+    return choose_one(subject, "--vm-network", sorted(choices), request, hint)
+
+
+def _network_keys(chosen: str, facts: HypervisorFacts) -> Keys:
+    by_bridge = {one.bridge: one for one in facts.networks.values()}
+    network = facts.networks.get(chosen) or by_bridge.get(chosen)
+    if network is None:
+        return {"bridge": chosen}
+    if network.mode == "bridge" and network.bridge:
+        return {"bridge": network.bridge}
+    keys: Keys = {"network": network.name}
+    if network.addresses:
+        own = min((one.interface for one in network.addresses), key=lambda one: one.version)
+        keys |= {"subnet": str(own.network), "gateway": str(own.ip)}
+        if network.has_dns:
+            keys["nameservers"] = [str(own.ip)]
+    return keys
