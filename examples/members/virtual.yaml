@@ -4,10 +4,10 @@ config:
   etcd-cluster:release:
     version: 3.6.18
     url: https://github.com/etcd-io/etcd/releases/download/v3.6.18/etcd-v3.6.18-linux-amd64.tar.gz
-    delivery: push # this machine downloads it: the VMs have no name servers
+    delivery: push # this machine downloads it, not the VMs
     sha256: <checksum from SHA256SUMS of the release>
   etcd-cluster:hypervisors:
-    rack1: {uri: "qemu+ssh://root@hv1.example/system", bridge: br0, subnet: 10.20.0.0/24, gateway: 10.20.0.1}
+    rack1: {uri: "qemu+ssh://root@hv1.example/system", bridge: br0, subnet: 10.20.0.0/24, gateway: 10.20.0.1, nameservers: [10.20.0.1]}
   etcd-cluster:image:
     source: https://images.example/debian-12-etcd-1.qcow2
     sha256: <checksum of the image>

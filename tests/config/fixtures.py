@@ -13,7 +13,8 @@ import yaml
 HERE = Path(__file__).parent
 SHA256 = "a" * 64
 CERTIFICATE = "-----BEGIN CERTIFICATE-----\nabc\n-----END CERTIFICATE-----\n"
-SUMS = dict.fromkeys(("etcd", "etcdctl", "etcdutl", "debian-12.qcow2", "vmlinuz", "initrd.img", "restic.bz2"), SHA256)
+IMAGES = ("debian-12.qcow2", "debian-12-genericcloud-amd64.qcow2", "vmlinuz", "initrd.img")
+SUMS = dict.fromkeys(("etcd", "etcdctl", "etcdutl", "restic.bz2", *IMAGES), SHA256)
 
 
 @dataclass(frozen=True)
