@@ -45,7 +45,8 @@ def _check_bridge(work: HypervisorWork, bridge: str) -> Iterator[Finding]:
             f"create this bridge, or correct {work.key}.bridge. "
             "If only libvirt does not see it, add network to preflight.skip"
         )
-        yield error("network", f"it has no bridge {bridge}", fix)
+        level = warning if work.is_established else error  # netcf does not see every bridge
+        yield level("network", f"it has no bridge {bridge}", fix)
 
 
 def _check_subnet(work: HypervisorWork, network: VirtualNetwork) -> Iterator[Finding]:

@@ -73,6 +73,7 @@ def findings(keys: dict, facts: dict, work: VmWork = NEW, **more) -> str:
         ({"uri": REMOTE}, with_network("", "route"), "", ""),
         ({"uri": REMOTE, "proxy_command": "nc %h %p"}, {}, "", ""),
         (BRIDGE, {"bridges": {"br0": True}}, "", ""),
+        (BRIDGE, {"bridges": {"br0": False}}, "error network", "warning network"),
         (BRIDGE, {}, "warning network", ""),
     ],
 )
