@@ -5,24 +5,27 @@ import json
 import os
 import re
 import shlex
-import subprocess
+import signal
+import time
 from collections.abc import Iterator
 from pathlib import Path
-from textwrap import dedent
+from textwrap import indent
 from typing import Any
 
 import pytest
 
 from tests.engine import nodes
 from tests.engine.conftest import Machines, lab, made
+from tests.engine.keys_page import START, STOP, blocks, restore_shop, stopped_controllers, type_in
 from tests.engine.members import only, wait_until
 from tests.engine.sftp_store import CREATE_USER, STORE
-from tests.engine.stack import PROJECT, SECONDS, Stack
+from tests.engine.shop import CHAIN, Contents, Shop
+from tests.engine.stack import PROJECT, Stack
 
 pytestmark = pytest.mark.soak
 
 NODE = "m3"
-OBJECTS = "--namespace shop get deployment/web secret/db service/web -o 'jsonpath={.items[*].metadata.uid}'"
+RESTORE = ("restore-keys", "--namespace", "shop", "--yes")
 ENCRYPTION = f"{nodes.PKI}/encryption.json"
 
 
@@ -74,57 +77,66 @@ def write_encryption_keys(machines: Machines, name: str) -> None:
     machines.run(NODE, f"printf %s {shlex.quote(text)} >{ENCRYPTION}")
 
 
-def blocks(page: str, heading: str) -> list[str]:
-    section = (PROJECT / "docs" / page).read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
-    return [dedent(block) for block in re.findall(r"```sh\n(.*?) *```", section, re.DOTALL)]
+def kill_a_run_between_its_writes(stack: Stack) -> None:
+    """The undo file gets the keys of each transaction before it begins. One has at most 128."""
+    with stack.start_operation(*RESTORE) as run:
+        announced = next(line for line in run.stderr if "--undo" in line)
+        file = PROJECT / re.findall(r"--undo (\S+)", announced)[0]
+        while not (file.exists() and file.read_text().count("\n") > 129):
+            assert run.poll() is None
+            time.sleep(0.005)
+        os.killpg(run.pid, signal.SIGKILL)
 
 
-def type_in(stack: Stack, commands: str, typed: str) -> str:
-    """Each line gets the same input."""
-    printed = ""
-    for command in re.sub("--stack (production|rehearsal)", f"--stack {stack.name}", commands).splitlines():
-        argv = [PROJECT / "lab/run", "bash", "-ec", command]
-        environment = stack.environment() | {"PULUMI_SKIP_CONFIRMATIONS": "true"}
-        done = subprocess.run(
-            argv, cwd=PROJECT, env=environment, input=typed, capture_output=True, text=True, timeout=SECONDS
-        )
-        printed += done.stdout + done.stderr
-        assert done.returncode == 0, command + printed
-    return printed
+def assert_refused(stack: Stack, arguments: tuple[str, ...], *texts: str) -> None:
+    refused = stack.attempt_operation(*arguments)
+    assert refused.returncode == 3, refused.stdout + refused.stderr
+    assert [text for text in texts if text not in refused.stderr] == [], refused.stderr
 
 
-def test_a_deleted_namespace_comes_back_but_no_secret_of_a_removed_key(production: Stack, machines: Machines) -> None:
-    for arguments in (
-        "create namespace shop",
-        "--namespace shop create deployment web --image none --replicas 0",
-        "--namespace shop create secret generic db --from-literal word=kept",
-        "--namespace shop create service clusterip web --tcp 80",
-    ):
-        nodes.kubectl(machines, NODE, arguments)
-    uids = nodes.kubectl(machines, NODE, OBJECTS)
-    production.operation("backup")
-    nodes.kubectl(machines, NODE, "delete namespace shop")
-    commands, restart = blocks("keys.md", "Get deleted keys back")
-    printed = type_in(production, commands, f"{production.name}\n")
-    assert re.search(r"shop +secrets +1 ", printed), printed
-    machines.run(NODE, restart)
-    assert (nodes.kubectl(machines, NODE, OBJECTS), len(uids.split())) == (uids, 3)
+def assert_order_is_enough_without_chains_and_encryption(stack: Stack, shop: Shop, before: Contents) -> None:
+    stack.operation(*RESTORE, "--without", "/registry/secrets/", "--without", "/registry/example.org/")
+    uids = {name: uid for name, uid in before.uids.items() if not name.startswith(("Secret", *CHAIN))}
+    assert shop.contents_a_minute_later() == Contents(uids, before.files)
 
-    for arguments in ("delete namespace shop", "delete secrets --all --all-namespaces"):
-        nodes.kubectl(machines, NODE, arguments)
+
+def replace_encryption_key(machines: Machines) -> None:
+    nodes.kubectl(machines, NODE, "delete secrets --all --all-namespaces")
     write_encryption_keys(machines, "new")
     previous = nodes.process(machines, NODE)
     machines.run(NODE, f"kill -KILL {previous}")
     wait_until("the API server restarts", lambda: nodes.process(machines, NODE) not in {"", previous})
     nodes.wait_until_ready(machines, NODE)
     nodes.kubectl(machines, NODE, "create secret generic later --from-literal word=new")
-    arguments = ("restore-keys", "--namespace", "shop", "--yes")
-    refused = production.attempt_operation(*arguments)
-    assert (refused.returncode, "encrypted with aescbc:v1:old" in refused.stderr) == (3, True), refused.stderr
-    assert "shop" not in nodes.kubectl(machines, NODE, "get namespaces")
-    production.operation(*arguments, "--without", "/registry/secrets/")
+
+
+def test_a_namespace_comes_back_whole_five_times_and_after_a_kill_but_no_secret_of_a_removed_key(
+    production: Stack, machines: Machines
+) -> None:
+    shop = Shop(machines, NODE)
+    before = shop.create()
+    production.operation("backup")
+    shop.delete()
+    assert_refused(production, RESTORE, indent(STOP, "  "), START)
+    for _ in range(5):
+        with stopped_controllers(shop):
+            restore_shop(production)
+        assert shop.contents_a_minute_later() == before
+        shop.delete()
+
+    with stopped_controllers(shop):
+        kill_a_run_between_its_writes(production)
+        assert 0 < len(shop.uids()) < len(before.uids)
+        printed = restore_shop(production)
+    undo = ("restore-keys", "--yes", "--undo", re.findall(r"--undo (\S+)", printed)[0])
+    assert_refused(production, undo, "kubectl delete")
+    assert shop.contents_a_minute_later() == before
+
+    shop.delete()
+    assert_order_is_enough_without_chains_and_encryption(production, shop, before)
+    replace_encryption_key(machines)
+    assert_refused(production, RESTORE, "encrypted with aescbc:v1:old")
     assert "later" in nodes.kubectl(machines, NODE, "get secrets --all-namespaces")
-    assert "web" in nodes.kubectl(machines, NODE, "--namespace shop get deployments")
 
 
 def test_the_rehearsal_works_as_written_and_says_where_it_is(
@@ -145,3 +157,15 @@ def test_the_rehearsal_works_as_written_and_says_where_it_is(
     assert machines.run("m2", "etcdctl get /app/word --print-value-only") == "kept\n"
     assert machines.run(STORE, "find /home/keeper/etcd -type f | sort") == stored
     rehearsal.forget()
+
+
+def test_a_deletion_that_is_noticed_late_leads_to_the_backup_before_it(production: Stack, machines: Machines) -> None:
+    machines.run("m1", "etcdctl put /late/word kept")
+    first = json.loads(machines.run("m1", "/opt/etcd/backup/bin/backup now"))["id"][:8]
+    deleted_at = machines.run("m1", "sleep 1; date --utc +%FT%TZ; sleep 1; etcdctl del /late/word >/dev/null").strip()
+    production.operation("backup")
+    restore = ("restore-keys", "/late/", "--yes")
+    assert_refused(production, restore, f"keys --from {first} /late/")
+    assert_refused(production, (*restore, "--from", "2001-01-01"), "no backup from before 2001-01-01 00:00 UTC")
+    production.operation(*restore, "--from", deleted_at)
+    assert machines.run("m1", "etcdctl get /late/word --print-value-only") == "kept\n"

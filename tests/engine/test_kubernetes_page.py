@@ -16,7 +16,9 @@ import yaml
 
 from tests.engine import nodes
 from tests.engine.conftest import Machines, made
+from tests.engine.keys_page import restore_shop, stopped_controllers
 from tests.engine.members import ETCDCTL, named, processes, set_members, voters
+from tests.engine.shop import Shop
 from tests.engine.stack import PROJECT, SECONDS, Stack
 
 NODE = "m5"
@@ -136,6 +138,18 @@ def assert_copy_of_manifest_is_named_before_the_first_stop(machines: Machines, s
     machines.run(NODE, f"cmp {nodes.API_SERVER} {copy} && mv {copy} /root && systemctl kill --signal CONT kubelet")
 
 
+def assert_deleted_namespace_comes_back_whole(machines: Machines, stack: Stack) -> None:
+    """The steps of docs/keys.md. This cluster has no backup store, so the source is a file."""
+    shop = Shop(machines, NODE)
+    before = shop.create()
+    machines.run("m2", f"{ETCDCTL} snapshot save /srv/shared/with-shop.db")
+    shop.delete()
+    with stopped_controllers(shop):
+        printed = restore_shop(stack, f"./.lab/machines/{machines.name}/shared/with-shop.db")
+    assert "out:\n  /registry/cronjobs/shop/report\n  /registry/jobs/shop/waiting\nPause" in printed, printed
+    assert shop.contents_a_minute_later() == before
+
+
 def test_the_page_leads_to_a_secret_that_outlives_a_replaced_member_and_a_restore(
     machines: Machines, stack: Stack
 ) -> None:
@@ -162,3 +176,4 @@ def test_the_page_leads_to_a_secret_that_outlives_a_replaced_member_and_a_restor
     assert_kubernetes_uses_later_members(machines, configuration)
     assert "kubeadm-config: current" in stack.operation("status").stdout
     assert_kernel_is_unchanged(machines, kernel)
+    assert_deleted_namespace_comes_back_whole(machines, stack)

@@ -21,15 +21,14 @@ ANSWER = 90.0  # seconds for one request
 FIRST_PAGE = 16
 LARGEST_PAGE = 512
 PAGE_BYTES = 4 << 20
+RANGES_AT_ONCE = 128
 READ_ATTEMPTS = 5  # for example, during an election
 ERROR = "error: "
 TOO_LARGE = ("too many operations", "request is too large", "larger than max")
 GONE = ("has been compacted", "is a future revision")
-_ESCAPES = {
-    byte: f"\\x{byte:02x}"
-    for byte in range(256)
-    if not ord(" ") <= byte <= ord("~") or chr(byte) in "\"'\\()"
-}
+_PLAIN = set(range(ord(" "), ord("~") + 1)) - set(b"\"'\\()")
+# With an entry for every byte, `translate` raises no exception for each plain character.
+_ESCAPES = [chr(byte) if byte in _PLAIN else f"\\x{byte:02x}" for byte in range(256)]
 
 
 class TooLargeError(OperationError):
@@ -55,10 +54,10 @@ class KeyStore:
         answer = await self._read([self._get(KeyRange.only(b"\0"))])
         return replace(self, revision=int(answer["header"]["revision"]))
 
-    async def first_key(self, keys: KeyRange) -> bytes | None:
-        """None if the range is empty."""
-        answer = await self._read([self._get(keys, "--limit=1", "--keys-only")])
-        return next((entry.key for entry in _entries(answer)), None)
+    async def first_keys(self, keys: KeyRange, limit: int = 1) -> list[bytes]:
+        """The first keys of the range, without their values."""
+        answer = await self._read([self._get(keys, f"--limit={limit}", "--keys-only")])
+        return [entry.key for entry in _entries(answer)]
 
     async def read_range(self, keys: KeyRange) -> AsyncIterator[KeyValue]:
         """The keys in their order. Only one page is in memory."""
@@ -75,15 +74,26 @@ class KeyStore:
 
     async def read_keys(self, keys: Sequence[bytes]) -> dict[bytes, KeyValue]:
         """Those of these keys that exist."""
-        if not keys:
-            return {}
+        return await self.read_ranges([KeyRange.only(key) for key in keys])
+
+    async def read_ranges(
+        self, ranges: Sequence[KeyRange], limit: int = 0
+    ) -> dict[bytes, KeyValue]:
+        """All keys of these ranges at once, or the first `limit` keys of each."""
+        entries: dict[bytes, KeyValue] = {}
+        for first in range(0, len(ranges), RANGES_AT_ONCE):
+            entries |= await self._read_together(ranges[first : first + RANGES_AT_ONCE], limit)
+        return entries
+
+    async def _read_together(self, ranges: Sequence[KeyRange], limit: int) -> dict[bytes, KeyValue]:
         try:
-            answer = await self._read([self._get(KeyRange.only(key)) for key in keys])
+            answer = await self._read([self._get(keys, f"--limit={limit}") for keys in ranges])
         except TooLargeError:
-            if len(keys) == 1:
+            if len(ranges) == 1:
                 raise
-            middle = len(keys) // 2
-            return await self.read_keys(keys[:middle]) | await self.read_keys(keys[middle:])
+            middle = len(ranges) // 2
+            first_half = await self._read_together(ranges[:middle], limit)
+            return first_half | await self._read_together(ranges[middle:], limit)
         return {entry.key: entry for entry in _entries(answer)}
 
     async def commit(self, writes: Sequence[KeyWrite]) -> int | None:
@@ -152,6 +162,7 @@ def _entries(answer: object) -> Iterator[KeyValue]:
         yield KeyValue(
             key=base64.b64decode(answer["key"]),
             value=base64.b64decode(answer.get("value") or ""),
+            create_revision=int(answer.get("create_revision", 0)),
             mod_revision=int(answer.get("mod_revision", 0)),
             lease=int(answer.get("lease", 0)),
         )

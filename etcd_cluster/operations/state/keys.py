@@ -1,6 +1,6 @@
 """Keys of etcd with their values, ranges of keys, and their names for people. Pure."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
@@ -13,6 +13,7 @@ class KeyValue:
 
     key: bytes
     value: bytes = field(default=b"", repr=False)  # a secret
+    create_revision: int = 0
     mod_revision: int = 0
     lease: int = 0
 
@@ -74,6 +75,12 @@ def key_prefix(key: bytes) -> bytes:
 def printable_key(key: bytes) -> str:
     """Keys can have any bytes, also commands for a terminal."""
     return "".join(map(_printable_character, key.decode(errors="backslashreplace")))
+
+
+def first_key_text(keys: Sequence[bytes]) -> str:
+    """The first of these keys, and the number of the others."""
+    others = f" and {len(keys) - 1} more" if len(keys) > 1 else ""
+    return f"{printable_key(keys[0])}{others}"
 
 
 def _printable_character(character: str) -> str:

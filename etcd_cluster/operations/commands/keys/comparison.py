@@ -1,51 +1,59 @@
 """Compares the chosen keys of a source with the live ones, a page at a time."""
 
 import os
+import shlex
 from collections.abc import AsyncIterator
 
 from etcd_cluster.operations.commands.keys.options import KeyOptions
+from etcd_cluster.operations.commands.keys.progress import KeyProgress
+from etcd_cluster.operations.commands.keys.roots import Roots, sample_objects
 from etcd_cluster.operations.commands.keys.source import OpenSource
 from etcd_cluster.operations.commands.shared.tables import draw_table
-from etcd_cluster.operations.commands.shared.transfer import QUIET
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.plan.keys import kubernetes
 from etcd_cluster.operations.plan.keys.differences import STATES, KeyComparison
-from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.ssh.key_store import KeyStore
+from etcd_cluster.operations.plan.keys.earlier import earlier_way
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import ByHand, Command, way
-from etcd_cluster.operations.state.keys import KeyRange, KeyValue, merged_ranges
+from etcd_cluster.operations.state.fixes import Again, Command, way
+from etcd_cluster.operations.state.keys import KeyRange, KeyValue, merged_ranges, printable_key
 
 
 async def compare_keys(options: KeyOptions, source: OpenSource, desired: Desired) -> KeyComparison:
     """RefusalError if a prefix or a namespace has no key in the source."""
     comparison = KeyComparison(lists_keys=not options.is_whole)
-    hosts = source.live.hosts
-    reported_at = hosts.clock()
+    roots = Roots(source.keys)
+    progress = KeyProgress(source.live.hosts, "compared")
     left_out = options.left_out
-    for keys in await _chosen_ranges(options, source, desired):
+    for keys in await _chosen_ranges(options, source, roots, desired):
+        comparison.skip()
         async for entry, live in _pairs(keys, source):
-            if not entry.key.startswith(left_out):
-                comparison.add(entry, live)
-            if hosts.clock() - reported_at > QUIET:
-                reported_at = hosts.clock()
-                print_progress(f"compared {sum(comparison.totals.values())} keys")
+            if entry is None or entry.key.startswith(left_out):
+                comparison.skip()
+            else:
+                comparison.add(entry, live, await roots.parse(entry))
+            progress.advance(1)
     return comparison
 
 
 async def _pairs(
     keys: KeyRange, source: OpenSource
-) -> AsyncIterator[tuple[KeyValue, KeyValue | None]]:
+) -> AsyncIterator[tuple[KeyValue | None, KeyValue | None]]:
+    """Each key in the source and in the cluster, up to the last one of the source."""
     live_entries = source.live.read_range(keys)
-    live: KeyValue | None = KeyValue(key=b"")
+    live = await anext(live_entries, None)
     async for entry in source.keys.read_range(keys):
         while live and live.key < entry.key:
+            yield None, live
             live = await anext(live_entries, None)
-        yield entry, live if live and live.key == entry.key else None
+        if live and live.key == entry.key:
+            yield entry, live
+            live = await anext(live_entries, None)
+        else:
+            yield entry, None
 
 
 async def _chosen_ranges(
-    options: KeyOptions, source: OpenSource, desired: Desired
+    options: KeyOptions, source: OpenSource, roots: Roots, desired: Desired
 ) -> list[KeyRange]:
     if options.is_whole:
         return [KeyRange.below(b"")]
@@ -53,31 +61,43 @@ async def _chosen_ranges(
         f"no key that begins with {prefix!r}": KeyRange.below(os.fsencode(prefix))
         for prefix in options.prefixes
     }
-    for name in options.namespaces:
-        named[f"no namespace {name}"] = KeyRange.only(kubernetes.NAMESPACES + name.encode())
-    for problem, keys in named.items():
-        if await source.keys.first_key(keys) is None:
-            listing = Command(arguments=("keys", "--from", options.source), stack=desired.stack)
-            choose = ByHand(task="choose_keys", words="choose what it lists, or an earlier source")
-            raise RefusalError(f"{source.words} has {problem}.", way(listing, choose))
-    ranges = list(named.values())
+    ranges = []
     if options.namespaces:
-        async for resource in _resources(source.keys):
-            if resource not in kubernetes.MADE_ANEW:
-                ranges += [
-                    KeyRange.below(resource + f"{name}/".encode()) for name in options.namespaces
-                ]
-    return merged_ranges(ranges)
+        root, resources = await _find_resources(options, roots)
+        for name in options.namespaces:
+            problem = f"no namespace {name} below {printable_key(root)}"
+            named[problem] = KeyRange.only(kubernetes.namespace_key(root, name.encode()))
+            ranges += [KeyRange.below(resource + f"{name}/".encode()) for resource in resources]
+    for problem, keys in named.items():
+        if not await source.keys.first_keys(keys):
+            earlier = earlier_way(source.earlier, options.choice, desired.stack)
+            arguments = ("keys", "--from", shlex.quote(options.source))
+            listing = way(
+                Command(arguments=arguments, stack=desired.stack),
+                when="you want to see all that is missing",
+            )
+            raise RefusalError(f"{source.words} has {problem}.", earlier, listing)
+    return merged_ranges([*named.values(), *ranges])
 
 
-async def _resources(store: KeyStore) -> AsyncIterator[bytes]:
-    """The prefix of each kind of object that has namespaces. It reads one key of each kind."""
-    start, end = KeyRange.below(kubernetes.REGISTRY)
-    while key := await store.first_key(KeyRange(start, end)):
-        parts = kubernetes.parse_object_key(key)
-        start = KeyRange.below(parts.resource).end if parts else key + b"\0"
-        if parts and parts.namespace:
-            yield parts.resource
+async def _find_resources(options: KeyOptions, roots: Roots) -> tuple[bytes, list[bytes]]:
+    """The root of Kubernetes, and the prefixes of the kinds that are part of a namespace."""
+    samples = await sample_objects(roots, options.root)
+    in_use = sorted({parts.root for parts in samples if parts.kind == kubernetes.NAMESPACES})
+    if len(in_use) > 1:
+        raise RefusalError(
+            f"the source has the keys of {len(in_use)} Kubernetes clusters.",
+            *(
+                way(Again(add=("--etcd-prefix", name)), when=f"you mean the one below {name}")
+                for name in map(printable_key, in_use)
+            ),
+        )
+    [root] = in_use or [options.root or kubernetes.REGISTRY]
+    return root, [
+        parts.resource
+        for parts in samples
+        if parts.root == root and parts.namespace and parts.kind not in kubernetes.MADE_ANEW
+    ]
 
 
 def summary_table(title: str, comparison: KeyComparison) -> str:

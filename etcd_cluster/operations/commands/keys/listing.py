@@ -8,6 +8,7 @@ from etcd_cluster.operations.commands.keys.source import open_source
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.plan.keys.differences import STATES, KeyComparison
+from etcd_cluster.operations.plan.keys.earlier import earlier_way
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.keys import printable_key
@@ -26,6 +27,8 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
         f"Of {sum(totals.values())} keys, {totals['missing']} are missing, {totals['changed']} "
         f"changed and {totals['same']} the same. {totals['leased']} have leases, and are left out."
     )
+    if not totals["missing"]:
+        lines.append(str(earlier_way(source.earlier, options.choice, desired.stack)).rstrip())
     return Answer("\n".join(lines))
 
 

@@ -1,16 +1,21 @@
 """The options that choose a source and its keys."""
 
 import os
+import posixpath
 import re
+import shlex
 from argparse import ArgumentParser
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
 
 from etcd_cluster.operations.commands.restore.options import LATEST, SWITCHES
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions
 from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH
 
 REVISION = re.compile(r"(rev(?:ision)?[ :=]*)?([0-9]{1,19})")
+TIME = re.compile(r"([0-9]{4}-[0-9]{2}-[0-9]{2}(?:[ T][0-9:.+-]+Z?)?)(?: ?UTC)?")
 NAMESPACE_NAME = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
 
 
@@ -21,6 +26,7 @@ class KeyOptions(CommandOptions):
     source: str
     prefixes: Sequence[str]
     namespaces: Sequence[str]
+    etcd_prefix: str | None
     without: Sequence[str]
     no_checksum: bool
 
@@ -35,7 +41,8 @@ class KeyOptions(CommandOptions):
             dest="source",
             default=LATEST,
             metavar="SOURCE",
-            help="'latest', the ID of a backup, a snapshot file on this machine, "
+            help="'latest', the ID of a backup, a time in UTC such as '2026-12-23 10:30' for the "
+            "last backup before it, a snapshot file on this machine, "
             "or a revision that etcd has not compacted, such as rev:4711 (default: latest)",
         )
         parser.add_argument(
@@ -46,6 +53,11 @@ class KeyOptions(CommandOptions):
             default=[],
             metavar="NAME",
             help="this namespace of Kubernetes, with its objects",
+        )
+        parser.add_argument(
+            "--etcd-prefix",
+            metavar="PREFIX",
+            help="with --namespace: the --etcd-prefix of its API servers (default: from the keys)",
         )
         parser.add_argument(
             "--without",
@@ -62,6 +74,10 @@ class KeyOptions(CommandOptions):
         for name in self.namespaces:
             if not NAMESPACE_NAME.fullmatch(name):
                 return f"--namespace: {name!r} is not the name of a namespace"
+        if self.etcd_prefix is not None and not self.namespaces:
+            return "--etcd-prefix needs --namespace"
+        if self._typed_time and self.time is None:
+            return f"--from: {self.source!r} is not a valid time; write it like '2026-12-23 10:30'"
         if "" in self.without:
             return "--without is empty, so it would leave out all keys"
         return "etcd's revisions begin with 1" if self.revision == 0 else ""
@@ -73,6 +89,39 @@ class KeyOptions(CommandOptions):
         if typed is None or (not typed[1] and len(typed[2]) == SHORT_ID_LENGTH):
             return None
         return int(typed[2])
+
+    @property
+    def _typed_time(self) -> str:
+        typed = TIME.fullmatch(self.source.strip().upper())
+        return typed[1] if typed and not Path(self.source).is_file() else ""
+
+    @property
+    def time(self) -> datetime | None:
+        """The time that --from names, in UTC; None if it names none."""
+        try:
+            time = datetime.fromisoformat(self._typed_time)
+            return time.replace(tzinfo=time.tzinfo or UTC).astimezone(UTC)
+        except (ValueError, OverflowError):
+            return None
+
+    @property
+    def root(self) -> bytes | None:
+        """The folder of --etcd-prefix, as an API server completes it."""
+        if self.etcd_prefix is None:
+            return None
+        return os.fsencode(posixpath.join("/", self.etcd_prefix.strip("/"), ""))
+
+    @property
+    def choice(self) -> tuple[str, ...]:
+        """The arguments that choose the same keys, for a shell."""
+        words = list(self.prefixes)
+        for name in self.namespaces:
+            words += ["--namespace", name]
+        if self.etcd_prefix is not None:
+            words += ["--etcd-prefix", self.etcd_prefix]
+        for prefix in self.without:
+            words += ["--without", prefix]
+        return tuple(map(shlex.quote, words))
 
     @property
     def is_whole(self) -> bool:

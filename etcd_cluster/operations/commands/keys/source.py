@@ -13,9 +13,15 @@ from etcd_cluster.operations.commands.backups.store import (
 )
 from etcd_cluster.operations.commands.keys.options import KeyOptions
 from etcd_cluster.operations.commands.restore.options import LATEST
-from etcd_cluster.operations.commands.restore.sources import ID, choose_source, deliver_snapshot
+from etcd_cluster.operations.commands.restore.sources import (
+    ID,
+    SnapshotSource,
+    choose_source,
+    deliver_snapshot,
+)
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.plan.keys.earlier import backups_before, refuse_time
 from etcd_cluster.operations.plan.keys.refusals import refuse_without_quorum
 from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore
@@ -24,6 +30,7 @@ from etcd_cluster.operations.snapshot.contents import read_on_host
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.key_store import KeyStore, NoRevisionError
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.backups.reports import Backup
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Again, ByHand, way
 from etcd_cluster.operations.state.names import known_spelling
@@ -44,6 +51,7 @@ class OpenSource:
     live: KeyStore
     seen: Observation
     is_of_other_cluster: bool = False
+    earlier: tuple[Backup, ...] = ()  # the backups before this one, the newest first
 
 
 async def observe_serving(desired: Desired, hosts: Hosts) -> Observation:
@@ -129,14 +137,13 @@ async def _start_sandbox(
             f"{options.source} is a member, so it has the same keys as the cluster.",
             way(Again(add=("--from", LATEST)), when="you want the newest backup"),
         )
-    if ID.fullmatch(options.source.strip().lower()) and not members_with_backups(seen):
+    is_backup = options.time or ID.fullmatch(options.source.strip().lower())
+    if is_backup and not members_with_backups(seen):
         other = ByHand(task="choose_source", words="name a file, or a revision such as rev:4711")
         raise RefusalError(f"{desired.cluster} has no backups.", way(other))
     hosts = live.hosts
     async with kept_open(live.session):
-        source = await choose_source(
-            options.source, desired, seen, hosts, no_checksum=options.no_checksum
-        )
+        source = await _choose_snapshot(options, desired, seen, hosts)
         try:
             await deliver_snapshot(source, [live.name], hosts, SNAPSHOT)
         finally:
@@ -152,7 +159,22 @@ async def _start_sandbox(
         live=live,
         seen=seen,
         is_of_other_cluster=source.other_cluster,
+        earlier=backups_before(source.backup, source.store),
     )
+
+
+async def _choose_snapshot(
+    options: KeyOptions, desired: Desired, seen: Observation, hosts: Hosts
+) -> SnapshotSource:
+    typed = options.source
+    if time := options.time:
+        latest = await choose_source(LATEST, desired, seen, hosts)
+        typed = next((backup.id for backup in latest.store if backup.time < time), "")
+        if not typed:
+            raise refuse_time(time, latest.store).error()
+        if typed == latest.backup:
+            return latest
+    return await choose_source(typed, desired, seen, hosts, no_checksum=options.no_checksum)
 
 
 def _no_revision_error(revision: int, seen: Observation, desired: Desired) -> RefusalError:

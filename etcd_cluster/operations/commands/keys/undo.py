@@ -3,21 +3,31 @@
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from etcd_cluster.operations.commands.keys.progress import KeyProgress
 from etcd_cluster.operations.commands.keys.question import confirm
+from etcd_cluster.operations.commands.keys.roots import Roots
 from etcd_cluster.operations.commands.keys.source import observe_serving, open_live
 from etcd_cluster.operations.commands.keys.undo_file import UndoEntry, read_undo_file, value_digest
 from etcd_cluster.operations.commands.keys.writer import KeyWriter
 from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.plan.keys.differences import batches
+from etcd_cluster.operations.plan.keys.kubernetes import encryption_of
+from etcd_cluster.operations.plan.keys.undo import CreatedObject, refuse_undo
 from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.key_store import KeyStore
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.keys import KeyValue, KeyWrite
-
-AT_ONCE = 32  # the file does not have the sizes of the live values
+from etcd_cluster.operations.state.keys import KeyValue, KeyWrite, printable_key
 
 
-async def undo_keys(path: Path, desired: Desired, hosts: Hosts, *, yes: bool) -> tuple[int, int]:
-    """How many keys were taken back, and how many stay."""
+async def undo_keys(
+    path: Path, prefixes: tuple[bytes, ...], desired: Desired, hosts: Hosts, *, yes: bool
+) -> tuple[int, int]:
+    """How many keys were taken back, and how many stay. No prefix means all keys of the file."""
     cluster_id, entries = read_undo_file(path)
+    for prefix in prefixes:
+        if not any(entry.key.startswith(prefix) for entry in entries):
+            raise RefusalError(f"{path} has no key that begins with '{printable_key(prefix)}'.")
+    entries = [entry for entry in entries if entry.key.startswith(prefixes or b"")]
     seen = await observe_serving(desired, hosts)
     if cluster_id not in seen.cluster_ids:
         raise RefusalError(
@@ -37,13 +47,38 @@ async def undo_keys(path: Path, desired: Desired, hosts: Hosts, *, yes: bool) ->
         "values. A key that a client has changed since then stays."
     )
     async with open_live(seen, desired, hosts) as live:
+        await _check_objects(entries, live, is_chosen=bool(prefixes))
         await confirm(proposal, desired, live.session, yes=yes)
+        if not yes:  # a person can take a long time
+            await _check_objects(entries, live, is_chosen=bool(prefixes))
         writer = KeyWriter(live=live)
-        for keys in _batches(entries):
-            await writer.write(keys, decide)
-    return writer.written, len(entries) - writer.written
+        progress = KeyProgress(hosts, "took back", len(entries))
+        for keys in _key_batches(entries):
+            await writer.write([keys], decide)
+            await writer.read_back(keys, await live.read_keys(keys))
+            progress.advance(len(keys))
+    return len(writer.written), len(entries) - len(writer.written)
 
 
-def _batches(entries: Sequence[UndoEntry]) -> Iterator[list[bytes]]:
-    for first in range(0, len(entries), AT_ONCE):
-        yield [entry.key for entry in entries[first : first + AT_ONCE]]
+async def _check_objects(entries: Sequence[UndoEntry], live: KeyStore, *, is_chosen: bool) -> None:
+    """RefusalError if only Kubernetes can delete the objects that the run has created."""
+    created = {entry.key: entry for entry in entries if entry.previous is None}
+    roots = Roots(live)
+    await roots.find_above(created)
+    below_roots = [entry for entry in created.values() if roots.parse_key(entry.key)]
+    progress = KeyProgress(live.hosts, "checked", len(below_roots))
+    objects = []
+    for keys in _key_batches(below_roots):
+        for key, entry in (await live.read_keys(keys)).items():
+            if parts := roots.parse_key(key):
+                is_changed = value_digest(entry.value) != created[key].written
+                is_encrypted = bool(encryption_of(entry.value))
+                objects.append(CreatedObject(key, parts, is_changed, is_encrypted))
+        progress.advance(len(keys))
+    if refusal := refuse_undo(objects, is_chosen=is_chosen):
+        raise refusal.error()
+
+
+def _key_batches(entries: Sequence[UndoEntry]) -> Iterator[list[bytes]]:
+    for batch in batches(entries, lambda entry: entry.request_size):
+        yield [entry.key for entry in batch]

@@ -16,6 +16,8 @@ from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.keys import KeyWrite
 
+UNKNOWN_SIZE = 32 << 10  # the files of version 0.5.0 have no sizes
+
 
 class UndoEntry(NamedTuple):
     """One key that was written."""
@@ -23,6 +25,12 @@ class UndoEntry(NamedTuple):
     key: bytes
     written: str  # the digest of the value
     previous: bytes | None  # None: the key did not exist
+    size: int  # bytes of the value that was written
+
+    @property
+    def request_size(self) -> int:
+        """The bytes that it adds to a request or to its answer."""
+        return 2 * len(self.key) + self.size + len(self.previous or b"")
 
 
 def value_digest(value: bytes) -> str:
@@ -43,6 +51,7 @@ class UndoFile:
             {
                 "key": _text(write.key),
                 "written": value_digest(write.value or b""),
+                "size": len(write.value or b""),
                 "previous": _text(write.previous.value) if write.previous else None,
             }
             for write in writes
@@ -77,7 +86,8 @@ def read_undo_file(path: Path) -> tuple[str, list[UndoEntry]]:
             entries.pop(key, None)
             if line["written"]:
                 previous = None if line["previous"] is None else base64.b64decode(line["previous"])
-                entries[key] = UndoEntry(key, line["written"], previous)
+                size = int(line.get("size", UNKNOWN_SIZE))
+                entries[key] = UndoEntry(key, line["written"], previous, size)
         return str(head["cluster_id"]), list(reversed(entries.values()))
     except OSError as error:
         raise InvalidInputError(f"{path} cannot be read: {error.strerror}") from None

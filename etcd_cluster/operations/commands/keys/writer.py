@@ -1,11 +1,14 @@
 """Writes keys while clients go on. No write of a client is lost without a record."""
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import chain
+from typing import NamedTuple
 
-from etcd_cluster.operations.commands.keys.undo_file import UndoFile
+from etcd_cluster.operations.commands.keys.undo_file import UndoFile, value_digest
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.ssh.key_store import KeyStore, TooLargeError
+from etcd_cluster.operations.ssh.key_store import KeyStore, NoRevisionError, TooLargeError
 from etcd_cluster.operations.state.fixes import AGAIN, UP, RaiseKey, way
 from etcd_cluster.operations.state.keys import KeyValue, KeyWrite, printable_key
 
@@ -15,18 +18,30 @@ ATTEMPTS = 5  # for a key that clients change all the time
 Decide = Callable[[bytes, KeyValue | None], KeyWrite | None]
 
 
+class DoneWrite(NamedTuple):
+    """A write that etcd has acknowledged."""
+
+    revision: int
+    digest: str | None  # of the value. None: the key was deleted
+
+
 @dataclass(kw_only=True)
 class KeyWriter:
     """Each transaction is done only if all its keys are still as they were read."""
 
     live: KeyStore
     undo: UndoFile | None = None
-    written: int = 0
+    written: dict[bytes, DoneWrite] = field(default_factory=dict)
+    busy: set[bytes] = field(default_factory=set)  # not written: clients were always faster
 
     async def write(
-        self, keys: Sequence[bytes], decide: Decide, *, are_missing: bool = False
+        self, groups: Sequence[Sequence[bytes]], decide: Decide, *, are_missing: bool = False
     ) -> None:
-        """Writes what `decide` returns, in the order of the keys, and reads it back."""
+        """Writes what `decide` returns, in the order of the keys.
+
+        A group is divided only if etcd does not take it in a transaction of its own.
+        """
+        keys = list(chain.from_iterable(groups))
         for attempt in range(ATTEMPTS):
             current = {} if are_missing and not attempt else await self.live.read_keys(keys)
             writes = list(filter(None, (decide(key, current.get(key)) for key in keys)))
@@ -34,10 +49,11 @@ class KeyWriter:
                 return
             # One busy or large key must not stop the others.
             if len(writes) > 1 and attempt:
-                keys = [write.key for write in writes]
-                await self.write(keys[: len(keys) // 2], decide)
-                await self.write(keys[len(keys) // 2 :], decide)
+                parts = groups if len(groups) > 1 else [[write.key] for write in writes]
+                await self.write(parts[: len(parts) // 2], decide)
+                await self.write(parts[len(parts) // 2 :], decide)
                 return
+        self.busy.update(write.key for write in writes)
 
     async def _commit(self, writes: Sequence[KeyWrite]) -> bool:
         if self.undo:
@@ -55,15 +71,35 @@ class KeyWriter:
             if self.undo:
                 self.undo.withdraw(writes)
             return False
-        self.written += len(writes)
-        await self._read_back(writes, revision)
+        for write in writes:
+            digest = None if write.value is None else value_digest(write.value)
+            self.written[write.key] = DoneWrite(revision, digest)
         return True
 
-    async def _read_back(self, writes: Sequence[KeyWrite], revision: int) -> None:
-        at_write = replace(self.live, revision=revision)
-        stored = await at_write.read_keys([write.key for write in writes])
-        for write in writes:
-            value = stored[write.key].value if write.key in stored else None
-            if value != write.value:
-                key = printable_key(write.key)
-                raise OperationError(f"etcd does not return the value that was written to {key}.")
+    async def read_back(self, keys: Iterable[bytes], current: Mapping[bytes, KeyValue]) -> None:
+        """OperationError unless etcd has stored what was written to these keys.
+
+        If a key has another value in `current`, it is read at the revision of its write.
+        """
+        differing = defaultdict(list)
+        for key in keys:
+            if key in self.written and not self._is_as_written(key, current):
+                differing[self.written[key].revision].append(key)
+        for revision, own_keys in differing.items():
+            try:
+                stored = await replace(self.live, revision=revision).read_keys(own_keys)
+            except NoRevisionError:  # compacted, so only the writes that still stand are left
+                stored = {key: one for key, one in current.items() if one.mod_revision == revision}
+                self._check_values(stored.keys() & own_keys, stored)
+            else:
+                self._check_values(own_keys, stored)
+
+    def _check_values(self, keys: Iterable[bytes], stored: Mapping[bytes, KeyValue]) -> None:
+        for key in keys:
+            if not self._is_as_written(key, stored):
+                name = printable_key(key)
+                raise OperationError(f"etcd does not return the value that was written to {name}.")
+
+    def _is_as_written(self, key: bytes, stored: Mapping[bytes, KeyValue]) -> bool:
+        digest = value_digest(stored[key].value) if key in stored else None
+        return digest == self.written[key].digest

@@ -1,12 +1,12 @@
 """How the keys of a source differ from those of the cluster, and what to write. Pure."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, TypeVar
 
 from etcd_cluster.operations.plan.keys import kubernetes
-from etcd_cluster.operations.state.keys import KeyValue, key_prefix, printable_key
+from etcd_cluster.operations.state.keys import KeyRange, KeyValue, key_prefix, printable_key
 
 KeyState = Literal["missing", "changed", "same", "leased"]
 STATES: tuple[KeyState, ...] = ("missing", "changed", "same", "leased")
@@ -14,6 +14,9 @@ MOST_OPERATIONS = 128  # etcd's default for one transaction
 MOST_BYTES = 1 << 20  # its default for one request is 1.5 MiB
 OVERHEAD = 64  # bytes that etcd stores with each key
 PAGE_WASTE = 2  # in the worst case, values fill half of their pages
+READ_BYTES = 4 << 20  # of the values that are in memory at one time
+
+Item = TypeVar("Item")
 
 
 class KeyGroup(NamedTuple):
@@ -30,7 +33,18 @@ class Difference(NamedTuple):
     state: KeyState
     size: int  # bytes of the key and its value in the source
     live_size: int
-    form: kubernetes.StoredForm | None
+    position: int  # two keys have no other key between them if this differs by 1
+    stored: kubernetes.StoredObject | None  # None: it is no object of Kubernetes
+
+    @property
+    def kind(self) -> bytes:
+        """The kind of the object; empty for another key."""
+        return self.stored.parts.kind if self.stored else b""
+
+    @property
+    def request_size(self) -> int:
+        """The bytes that it adds to a request or to its answer, at most."""
+        return self.size + self.live_size + len(self.key) + OVERHEAD
 
 
 @dataclass
@@ -42,17 +56,26 @@ class KeyComparison:
         default_factory=lambda: defaultdict(Counter)
     )
     differences: list[Difference] = field(default_factory=list)
+    _position: int = 0
 
-    def add(self, source: KeyValue, live: KeyValue | None) -> None:
+    def skip(self) -> None:
+        """Notes that other keys lie between the last key and the next one."""
+        self._position += 1
+
+    def add(
+        self, source: KeyValue, live: KeyValue | None, parts: kubernetes.ObjectKey | None
+    ) -> None:
         """Counts this key of the source."""
         state = key_state(source, live)
-        parts = kubernetes.parse_object_key(source.key)
+        self._position += 1
         self.counts[_group_of(source.key, parts)][state] += 1
         if self.lists_keys and state in {"missing", "changed"}:
             size = len(source.key) + len(source.value)
-            form = kubernetes.stored_form(parts, source.value) if parts else None
+            stored = kubernetes.stored_object(parts, source.value, live) if parts else None
             live_size = len(live.value) if live else 0
-            self.differences.append(Difference(source.key, state, size, live_size, form))
+            self.differences.append(
+                Difference(source.key, state, size, live_size, self._position, stored)
+            )
 
     @property
     def totals(self) -> dict[KeyState, int]:
@@ -66,9 +89,8 @@ class KeyComparison:
         return {group: counts for group, counts in groups if counts["missing"] or counts["changed"]}
 
     def to_write(self, *, overwrites: bool) -> list[Difference]:
-        """The keys to put back, in their order."""
-        chosen = [one for one in self.differences if overwrites or one.state == "missing"]
-        return sorted(chosen, key=lambda difference: kubernetes.write_order(difference.key))
+        """The keys to put back."""
+        return [one for one in self.differences if overwrites or one.state == "missing"]
 
 
 def key_state(source: KeyValue, live: KeyValue | None) -> KeyState:
@@ -83,23 +105,52 @@ def key_state(source: KeyValue, live: KeyValue | None) -> KeyState:
 def _group_of(key: bytes, parts: kubernetes.ObjectKey | None) -> KeyGroup:
     if parts is None:
         return KeyGroup("", printable_key(key_prefix(key)))
-    namespace = parts.name if parts.resource == kubernetes.NAMESPACES else parts.namespace
-    return KeyGroup(printable_key(namespace), printable_key(parts.kind))
+    is_usual = parts.root == kubernetes.REGISTRY
+    kind = parts.kind.removesuffix(b"/specs") if is_usual else parts.resource
+    return KeyGroup(printable_key(parts.home), printable_key(kind))
 
 
-def batches(differences: Iterable[Difference]) -> Iterator[list[bytes]]:
-    """The keys in their order, as many at a time as fit into one transaction."""
-    batch: list[bytes] = []
-    size = 0
-    for difference in differences:
-        own_size = difference.size + difference.live_size + len(difference.key) + OVERHEAD
-        if batch and (len(batch) == MOST_OPERATIONS or size + own_size > MOST_BYTES):
+def objects_of(differences: Iterable[Difference]) -> dict[bytes, kubernetes.StoredObject]:
+    """The objects of Kubernetes among these keys."""
+    return {one.key: one.stored for one in differences if one.stored}
+
+
+def request_size(differences: Iterable[Difference]) -> int:
+    """The bytes of a request with these keys, at most."""
+    return sum(difference.request_size for difference in differences)
+
+
+def batches(
+    items: Iterable[Item],
+    size_of: Callable[[Item], int],
+    count_of: Callable[[Item], int] = lambda _: 1,
+    most_bytes: int = MOST_BYTES,
+) -> Iterator[list[Item]]:
+    """The items in their order, as many at a time as fit into one transaction."""
+    batch: list[Item] = []
+    size = count = 0
+    for item in items:
+        own_size = size_of(item)
+        if batch and (count + count_of(item) > MOST_OPERATIONS or size + own_size > most_bytes):
             yield batch
-            batch, size = [], 0
-        batch.append(difference.key)
+            batch = []
+            size = count = 0
+        batch.append(item)
         size += own_size
+        count += count_of(item)
     if batch:
         yield batch
+
+
+def ranges_of(differences: Iterable[Difference]) -> list[KeyRange]:
+    """Few ranges that have these keys, and had no others at the comparison."""
+    ranges: list[KeyRange] = []
+    following = None
+    for difference in sorted(differences, key=lambda one: one.position):
+        start = ranges.pop().start if difference.position == following else difference.key
+        ranges.append(KeyRange(start, KeyRange.only(difference.key).end))
+        following = difference.position + 1
+    return ranges
 
 
 def size_after(differences: Sequence[Difference], *, file_size: int, used: int) -> int:

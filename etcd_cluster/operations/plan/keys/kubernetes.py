@@ -1,67 +1,83 @@
-"""How Kubernetes stores its objects, and which of them can do harm when they come back. Pure.
+"""How Kubernetes stores its objects. Pure.
 
-Values are never decoded from protobuf: only their beginning, and JSON, are read.
+A root is the `--etcd-prefix` of API servers, with a slash at its end.
 """
 
 import json
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Iterable
 from typing import NamedTuple
 
+from etcd_cluster.operations.plan.keys import metadata
+from etcd_cluster.operations.plan.keys.metadata import ObjectMetadata, OwnerReference
 from etcd_cluster.operations.state.keys import KeyValue
 
-REGISTRY = b"/registry/"
-NAMESPACES = b"/registry/namespaces/"
-DEFINITIONS = b"/registry/apiextensions.k8s.io/customresourcedefinitions/"
-OWN_GROUPS = (b"/registry/apiextensions.k8s.io/", b"/registry/apiregistration.k8s.io/")
-# `services` and the groups of custom resources have one more folder.
-KEY = re.compile(
-    rb"(/registry/(?:(?:services|[^/]*\.[^/]*)/)?[^/]+/)(?:([^/]+)/)?([^/]+)", re.DOTALL
+REGISTRY = b"/registry/"  # the default root
+# Below a root. `services` and the groups of custom resources have one more folder.
+KEY = re.compile(rb"((?:(?:services|[^/]*\.[^/]*)/)?[^/]+)/(?:([^/]+)/)?([^/]+)", re.DOTALL)
+CONTROLLERS_LEASE = b"leases/kube-system/kube-controller-manager"
+# Kinds, by their folders.
+NAMESPACES = b"namespaces"
+DEFINITIONS = b"apiextensions.k8s.io/customresourcedefinitions"
+ACCOUNTS = b"serviceaccounts"
+CLAIMS = b"persistentvolumeclaims"
+VOLUMES = b"persistentvolumes"
+SERVICES = b"services/specs"
+STATEFUL_SETS = b"statefulsets"
+JOBS = b"jobs"
+CRON_JOBS = b"cronjobs"
+PODS = b"pods"
+MADE_ANEW = (PODS, b"services/endpoints", b"endpointslices")
+WORKLOADS = (
+    b"deployments",
+    b"replicasets",
+    b"daemonsets",
+    b"controllers",
+    STATEFUL_SETS,
+    JOBS,
+    CRON_JOBS,
 )
+OWN_GROUPS = (b"apiextensions.k8s.io", b"apiregistration.k8s.io")
+IRREGULAR_FOLDERS = {
+    "Node": b"minions",
+    "ReplicationController": b"controllers",
+    "Endpoints": b"services/endpoints",
+}
+# Controllers create these two in every namespace, as soon as it exists.
+DEFAULT_ACCOUNT = (ACCOUNTS, b"default")
+ROOT_CERTIFICATE = (b"configmaps", b"kube-root-ca.crt")
+
+CBOR = b"\xd9\xd9\xf7"
+BEGINNINGS = (metadata.PROTOBUF, b"k8s:enc:", CBOR)
 ENCRYPTION = re.compile(rb"k8s:enc:[^:]+:v\d+:[^:]*:")
 TERMINATING = b"\x0a\x0bTerminating"  # the field `phase` of a namespace, in protobuf
-MADE_ANEW = (b"/registry/pods/", b"/registry/services/endpoints/", b"/registry/endpointslices/")
-OWNERS = tuple(
-    REGISTRY + kind + b"/"
-    for kind in (b"deployments", b"statefulsets", b"daemonsets", b"cronjobs", b"services/specs")
-)
-NOTES = {
-    b"/registry/services/specs/": (
-        "A newer Service can have the address or the node port of a restored one. "
-        "Look for the event ClusterIPAlreadyAllocated."
-    ),
-    b"/registry/persistentvolumeclaims/": "A claim whose volume is gone gets the phase Lost.",
-    b"/registry/serviceaccounts/": "Tokens of the restored service accounts work again.",
-}
-FOR_ALL_OBJECTS = (
-    "Kubernetes deletes an object again if its owner is missing, or if its deletion had begun.",
-    "Afterwards, restart kube-controller-manager: its garbage collector remembers deleted owners.",
-)
-LEFT_OUT = (
-    "Pods, Endpoints and EndpointSlices are left out, because controllers create them again. "
-    "If one has no controller, name its key as a PREFIX."
-)
 
 
 class ObjectKey(NamedTuple):
     """The parts of the key of an object."""
 
-    resource: bytes  # the prefix of all keys of its kind
+    root: bytes
+    kind: bytes  # its folders
     namespace: bytes  # empty if it has none
     name: bytes
 
     @property
-    def kind(self) -> bytes:
-        """The resource for people."""
-        return self.resource.removeprefix(REGISTRY).removesuffix(b"/").removesuffix(b"/specs")
+    def resource(self) -> bytes:
+        """The prefix of all keys of its kind."""
+        return self.root + self.kind + b"/"
+
+    @property
+    def home(self) -> bytes:
+        """The name of the namespace that it is in, or that it is."""
+        return self.name if self.kind == NAMESPACES else self.namespace
 
     @property
     def definition(self) -> bytes:
         """The key of its CustomResourceDefinition; empty if Kubernetes itself has this kind."""
         group, _, plural = self.kind.partition(b"/")
-        if b"." not in group or not plural or self.resource.startswith(OWN_GROUPS):
+        if b"." not in group or not plural or group in OWN_GROUPS:
             return b""
-        return DEFINITIONS + plural + b"." + group
+        return self.root + DEFINITIONS + b"/" + plural + b"." + group
 
 
 class StoredForm(NamedTuple):
@@ -73,10 +89,59 @@ class StoredForm(NamedTuple):
     version: str  # of a custom resource that is not encrypted
 
 
-def parse_object_key(key: bytes) -> ObjectKey | None:
-    """None if this is no key of Kubernetes."""
-    parts = KEY.fullmatch(key)
-    return ObjectKey(parts[1], parts[2] or b"", parts[3]) if parts else None
+class StoredObject(NamedTuple):
+    """What a restore must know of an object in the source."""
+
+    parts: ObjectKey
+    form: StoredForm
+    metadata: ObjectMetadata  # empty if it is not readable
+    is_readable: bool
+    is_replaced: bool  # the live object of this name has another UID
+    is_transient: bool  # Kubernetes deletes it or creates it anew in its normal work
+    runs_again: bool
+
+
+def namespace_key(root: bytes, name: bytes) -> bytes:
+    """The key of the namespace itself."""
+    return root + NAMESPACES + b"/" + name
+
+
+def parse_object_key(key: bytes, roots: Iterable[bytes]) -> ObjectKey | None:
+    """The parts of the key below the longest root; None if it is no key of Kubernetes."""
+    for root in sorted(roots, key=len, reverse=True):
+        if key.startswith(root) and (parts := KEY.fullmatch(key, len(root))):
+            return ObjectKey(root, parts[1], parts[2] or b"", parts[3])
+    return None
+
+
+def possible_roots(key: bytes) -> list[bytes]:
+    """The folders below which this is the key of an object, the shortest first."""
+    if not key.startswith(b"/"):
+        return []
+    ends = [slash.end() for slash in re.finditer(b"/", key)]
+    return [key[:end] for end in ends if KEY.fullmatch(key, end)]
+
+
+def is_like_object(value: bytes) -> bool:
+    """Whether an API server can have written this value."""
+    return value.startswith(BEGINNINGS) or (value.startswith(b"{") and b'"apiVersion"' in value)
+
+
+def possible_owner_keys(
+    owner: OwnerReference, dependent: ObjectKey, samples: Iterable[ObjectKey]
+) -> list[bytes]:
+    """The keys that the owner can have. `samples` has one object of each kind.
+
+    A reference has the kind in the singular, and a key has it in the plural.
+    """
+    group = owner.api_version.rpartition("/")[0].encode() + b"/"
+    stem = IRREGULAR_FOLDERS.get(owner.kind, owner.kind.lower().encode()[:-1])
+    keys = []
+    for sample in samples:
+        if sample.kind.startswith((group, stem)):
+            folder = dependent.namespace + b"/" if sample.namespace else b""
+            keys.append(sample.resource + folder + owner.name.encode())
+    return keys
 
 
 def encryption_of(value: bytes) -> bytes:
@@ -85,12 +150,37 @@ def encryption_of(value: bytes) -> bytes:
     return beginning[0] if beginning else b""
 
 
-def stored_form(parts: ObjectKey, value: bytes) -> StoredForm:
-    """The form of this object."""
+def stored_object(parts: ObjectKey, value: bytes, live: KeyValue | None) -> StoredObject:
+    """The facts of the object with this value."""
     version = ""
     if parts.definition:
         version = str(_json_field(value, "apiVersion") or "").rpartition("/")[2]
-    return StoredForm(parts.resource, encryption_of(value), parts.definition, version)
+    own = metadata.read_metadata(value)
+    other = metadata.read_metadata(live.value) if live else None
+    is_unfinished_job = parts.kind == JOBS and not metadata.is_finished_job(value)
+    return StoredObject(
+        parts=parts,
+        form=StoredForm(parts.resource, encryption_of(value), parts.definition, version),
+        metadata=own or ObjectMetadata(),
+        is_readable=own is not None,
+        is_replaced=bool(own and other and own.uid != other.uid),
+        is_transient=_is_transient(parts, value, own or ObjectMetadata()),
+        runs_again=is_unfinished_job or parts.kind == CRON_JOBS,
+    )
+
+
+def _is_transient(parts: ObjectKey, value: bytes, own: ObjectMetadata) -> bool:
+    owners = {owner.kind for owner in own.owners}
+    if parts.kind == JOBS:
+        expires = metadata.number_at(value, metadata.JOB_TIME_TO_LIVE) is not None
+        return expires or "CronJob" in owners
+    if parts.kind == PODS:
+        return bool(owners)
+    return (
+        parts.kind in {*MADE_ANEW, b"leases"}
+        or (parts.kind, parts.name) == ROOT_CERTIFICATE
+        or owners == {"Pod"}
+    )
 
 
 def defined_versions(definition: KeyValue) -> set[str] | None:
@@ -116,26 +206,3 @@ def is_terminating(namespace: KeyValue) -> bool:
         case {"phase": "Terminating"}:
             return True
     return False
-
-
-def write_order(key: bytes) -> tuple[int, bytes]:
-    """Owners come first: the garbage collector deletes an object whose owner is missing."""
-    parts = parse_object_key(key)
-    ranks = (
-        key.startswith((NAMESPACES, DEFINITIONS)),
-        bool(parts and parts.definition),
-        key.startswith(OWNERS),
-        not key.startswith(MADE_ANEW),
-        True,
-    )
-    return ranks.index(True), key
-
-
-def object_notes(forms: Collection[StoredForm]) -> Iterator[str]:
-    """What a person has to know before these objects come back."""
-    resources = {form.resource for form in forms}
-    yield from (note for resource, note in NOTES.items() if resource in resources)
-    if any(form.definition and not form.version for form in forms):
-        yield "The versions of encrypted custom resources are not checked."
-    if forms:
-        yield from FOR_ALL_OBJECTS

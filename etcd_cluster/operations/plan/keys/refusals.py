@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from etcd_cluster.etcd.quantities import SIZES
 from etcd_cluster.operations.plan.keys import kubernetes
-from etcd_cluster.operations.plan.keys.differences import Difference, size_after
+from etcd_cluster.operations.plan.keys.differences import Difference, objects_of, size_after
 from etcd_cluster.operations.plan.keys.kubernetes import StoredForm
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.alarms import cluster_alarms
@@ -21,9 +21,21 @@ from etcd_cluster.operations.state.fixes import (
     Way,
     way,
 )
-from etcd_cluster.operations.state.keys import KeyValue, printable_key
+from etcd_cluster.operations.state.keys import KeyValue, first_key_text, printable_key
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import size_text
+
+NEW_CLAIMS_WAY = way(
+    ByHand(
+        task="delete_claims",
+        words="use kubectl to delete the new claims and the workloads that mount them",
+    ),
+    Wait(until="the claims are gone, which needs kube-controller-manager"),
+    AGAIN,
+    when="you want the former volumes",
+    note="First save what pods have written since: a volume with the reclaim policy Delete is "
+    "deleted with its claim.",
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -75,29 +87,48 @@ def refuse_full_cluster(
 
 def needed_containers(writes: Sequence[Difference]) -> set[bytes]:
     """The keys of the namespaces and the definitions of these objects."""
-    keys = set()
-    for difference in writes:
-        if parts := kubernetes.parse_object_key(difference.key):
-            keys.add(parts.definition)
-            keys.add(parts.namespace and kubernetes.NAMESPACES + parts.namespace)
-            keys.add(difference.key if parts.resource == kubernetes.NAMESPACES else b"")
-    return keys - {b""}
+    definitions = {stored.parts.definition for stored in objects_of(writes).values()}
+    return (definitions - {b""}) | _needed_namespaces(writes)
+
+
+def _needed_namespaces(writes: Sequence[Difference]) -> set[bytes]:
+    objects = [stored.parts for stored in objects_of(writes).values()]
+    return {kubernetes.namespace_key(parts.root, parts.home) for parts in objects if parts.home}
+
+
+def refuse_replaced_claims(differences: Sequence[Difference]) -> Refusal | None:
+    """A new claim has another volume. To overwrite the claim would only hide that."""
+    objects = objects_of(one for one in differences if one.kind == kubernetes.CLAIMS)
+    replaced = [key for key, one in objects.items() if one.is_replaced and not one.is_transient]
+    if not replaced:
+        return None
+    names = list(map(printable_key, replaced))
+    ways = [NEW_CLAIMS_WAY]
+    # --without data-1 would also leave out data-10.
+    if not any(key.startswith(tuple(replaced)) for key in objects.keys() - replaced):
+        without = Again(add=tuple(f"--without={name}" for name in names))
+        ways.append(way(without, when="you want to keep the new volumes"))
+    lines = "".join(f"  {name}\n" for name in names)
+    return Refusal(
+        problem=f"these claims exist with another UID, so their volumes can be empty:\n{lines}",
+        fix=tuple(ways),
+    )
 
 
 def refuse_objects(writes: Sequence[Difference], live: LiveObjects) -> Refusal | None:
     """The first reason why Kubernetes would suffer from these keys, or would delete them again."""
-    forms = sorted({difference.form for difference in writes if difference.form})
+    forms = sorted({stored.form for stored in objects_of(writes).values()})
     refusals = (
-        *_namespace_refusals(needed_containers(writes), live),
+        *_namespace_refusals(_needed_namespaces(writes), live),
         *(_refuse_encryption(form, writes, live) for form in forms),
         *(_refuse_version(form, writes, live) for form in forms),
     )
     return next(filter(None, refusals), None)
 
 
-def _namespace_refusals(containers: Collection[bytes], live: LiveObjects) -> Iterator[Refusal]:
-    for key in sorted(key for key in containers if key.startswith(kubernetes.NAMESPACES)):
-        name = printable_key(key.removeprefix(kubernetes.NAMESPACES))
+def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[Refusal]:
+    for key in sorted(keys):
+        name = printable_key(key.rpartition(b"/")[2])
         if key not in live.containers:
             create = ByHand(task="create_namespace", words=f"run 'kubectl create namespace {name}'")
             yield Refusal(
@@ -119,9 +150,7 @@ def _namespace_refusals(containers: Collection[bytes], live: LiveObjects) -> Ite
 
 
 def _first_of(form: StoredForm, writes: Sequence[Difference]) -> str:
-    keys = [difference.key for difference in writes if difference.form == form]
-    others = f" and {len(keys) - 1} more" if len(keys) > 1 else ""
-    return f"{printable_key(keys[0])}{others}"
+    return first_key_text([key for key, one in objects_of(writes).items() if one.form == form])
 
 
 def _without_way(form: StoredForm) -> Way:

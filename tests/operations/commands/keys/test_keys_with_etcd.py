@@ -15,12 +15,14 @@ from etcd_cluster.operations.commands.keys import restore, undo
 from etcd_cluster.operations.commands.keys import source as sources
 from etcd_cluster.operations.commands.keys.listing import list_keys
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
+from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.ssh.key_store import KeyStore
 from etcd_cluster.operations.state.desired import DesiredPreflight
 from etcd_cluster.operations.state.keys import KeyRange, KeyWrite
 from tests.etcd.cases import RELEASES
 from tests.etcd.releases import clean, release
+from tests.operations.kubernetes_objects import ENCRYPTED, below, built_in, custom
 from tests.operations.observations import confirmed
 from tests.operations.ssh.real_member import Running, running
 
@@ -46,6 +48,8 @@ class Cluster:
     member: Running
     quota: int = 1 << 30
     before_write: list[Callable[[], None]] = field(default_factory=list)
+    during_sleep: list[Callable[[], None]] = field(default_factory=list)
+    seconds: float = 0
 
     async def open_session(self, *_: object) -> "Cluster":
         return self
@@ -54,7 +58,12 @@ class Cluster:
         pass
 
     def clock(self) -> float:
-        return 0
+        return self.seconds
+
+    async def sleep(self, seconds: float) -> None:
+        self.seconds += seconds
+        if self.during_sleep:
+            await asyncio.to_thread(self.during_sleep.pop(0))
 
     async def ask(self, question: str, _: float) -> str:
         text = question.partition("\n")[2].replace("\t", "\n") + "\n"
@@ -81,11 +90,17 @@ class Cluster:
             revision = asyncio.run(replace(self, before_write=[]).store.commit(writes[first : first + 100]))
         return f"rev:{revision}"
 
-    def run(self, *arguments: str) -> Any:
-        _, options = parse_arguments([*arguments, "--stack", "s", "--json"])
+    def answer(self, *arguments: str) -> Answer:
+        _, options = parse_arguments([*arguments, "--stack", "s"])
         work = list_keys if arguments[0] == "keys" else restore.restore_keys
         wanted = copy_with(confirmed()[1], preflight=DesiredPreflight(quota=self.quota))
-        return json.loads(asyncio.run(work(options, wanted, self)).text)
+        return asyncio.run(work(options, wanted, self))
+
+    def run(self, *arguments: str) -> Any:
+        answer = self.answer(*arguments, "--json")
+        result = json.loads(answer.text)
+        assert answer.code == bool(result.get("not_back"))
+        return result
 
     def restore(self, source: str, *arguments: str) -> Any:
         return self.run("restore-keys", "--yes", "--from", source, *arguments)
@@ -136,6 +151,7 @@ def test_a_key_that_a_client_creates_at_that_moment_stays_also_after_an_undo(clu
     cluster.before_write.append(lambda: cluster.put({b"/a/1": b"new", b"/a/2": b"old"}))
     done = cluster.restore(source, "/a/")
     assert cluster.read() == {b"/a/1": b"new", b"/a/2": b"old", b"/a/3": b"old"}
+    assert done["not_back"] == [{"key": "/a/1", "reason": "created"}]
     cluster.run("restore-keys", "--yes", "--undo", done["undo"])
     assert cluster.read() == {b"/a/1": b"new", b"/a/2": b"old"}
 
@@ -191,8 +207,8 @@ def test_a_namespace_comes_back_with_owners_first_and_without_its_pods(cluster: 
     kept = {DEFINITION: b'{"spec": {"versions": [{"name": "v1"}]}}', b"/registry/secrets/shop2/db": b"plain"}
     objects = {
         NAMESPACE: b"k8s\0",
-        SECRET: b"k8s\0",
-        THING: b'{"apiVersion": "example.org/v1"}',
+        SECRET: built_in("db", "Thing/one"),
+        THING: custom("Thing/one"),
         b"/registry/services/specs/shop/web": b"k8s\0",
     }
     source = cluster.put(kept | objects | {b"/registry/pods/shop/web-1": b"", b"/registry/pods/other/x": b""})
@@ -230,3 +246,116 @@ def test_an_object_that_would_harm_kubernetes_is_refused_also_by_prefix(
     else:
         cluster.restore(source, "/registry/")
     assert (key in cluster.read()) == (not problem)
+
+
+SHOP = {
+    "namespaces/shop": built_in("shop"),
+    "secrets/shop/db": built_in("db"),
+    "persistentvolumeclaims/shop/data": built_in("data"),
+    "deployments/shop/web": built_in("Deployment/web"),
+    "replicasets/shop/web": built_in("ReplicaSet/web", "Deployment/web"),
+}
+
+
+def deleted(cluster: Cluster, values: dict[bytes, bytes]) -> str:
+    """The source that has these keys. The cluster is empty."""
+    source = cluster.put(values)
+    cluster.delete("/")
+    return source
+
+
+@pytest.mark.parametrize("root", ["/prod/", "/", "/kubernetes.io/", "/clusters/eu/prod/", "/registry/prod/"])
+def test_a_namespace_is_found_and_guarded_below_every_etcd_prefix(cluster: Cluster, root: str) -> None:
+    foreign = {b"/app/%03d" % number: b"x" for number in range(60)} | {b"/zoo/namespaces/shop": b"x"}
+    neighbour = {"namespaces/namespaces": built_in("odd"), "secrets/namespaces/shop": ENCRYPTED}
+    source = deleted(cluster, foreign | below(root, SHOP | neighbour))
+    cluster.restore(source, "--namespace", "shop")
+    assert cluster.read() == below(root, SHOP)
+    cluster.restore(source, f"{root}namespaces/")
+    with pytest.raises(RefusalError, match="encrypted with aescbc:v1:old"):
+        cluster.restore(source, f"{root}secrets/")
+
+
+def test_of_two_kubernetes_clusters_a_person_chooses_one(cluster: Cluster) -> None:
+    source = deleted(cluster, below("/prod/", SHOP) | below("/registry/", SHOP))
+    with pytest.raises(RefusalError, match=r"(?s)--etcd-prefix /prod/.*--etcd-prefix /registry/"):
+        cluster.restore(source, "--namespace", "shop")
+    cluster.restore(source, "--namespace", "shop", "--etcd-prefix", "prod")
+    assert cluster.read() == below("/prod/", SHOP)
+
+
+def test_a_race_is_refused_until_no_node_renews_or_takes_over_the_lease(cluster: Cluster) -> None:
+    lease = "/prod/leases/kube-system/kube-controller-manager"
+    source = deleted(cluster, below("/prod/", SHOP | {"configmaps/shop/a": built_in("a", "ReplicaSet/web")}))
+    cluster.member.etcdctl("put", lease, "cp1")
+    cluster.during_sleep += [*[lambda: None] * 18, lambda: cluster.member.etcdctl("put", lease, "cp2")]
+    with pytest.raises(RefusalError, match="kube-controller-manager runs"):
+        cluster.restore(source, "--namespace", "shop")
+    assert (cluster.read(), list(Path().iterdir())) == ({lease.encode(): b"cp2"}, [])
+    answer = cluster.answer("restore-keys", "--yes", "--from", source, "--namespace", "shop")
+    assert (answer.code, "Now start kube-controller-manager" in answer.text) == (0, True)
+
+
+def test_objects_that_do_not_stay_are_named_but_none_that_is_only_changed(cluster: Cluster) -> None:
+    def act_as_controllers() -> None:
+        cluster.delete("/prod/secrets/")
+        cluster.delete("/prod/replicasets/")
+        cluster.put({b"/prod/replicasets/shop/web": built_in("new")})
+        cluster.member.etcdctl("put", "/prod/deployments/shop/web", "with a status")
+
+    source = deleted(cluster, below("/prod/", SHOP))
+    cluster.during_sleep.append(act_as_controllers)
+    assert cluster.restore(source, "--namespace", "shop")["not_back"] == [
+        {"key": "/prod/replicasets/shop/web", "reason": "created"},
+        {"key": "/prod/secrets/shop/db", "reason": "vanished"},
+    ]
+
+
+@pytest.mark.parametrize(("uid", "reasons"), [("Deployment/web", []), ("another", ["doomed"])])
+def test_a_dependent_stays_only_with_the_owner_that_it_names(cluster: Cluster, uid: str, reasons: list[str]) -> None:
+    source = deleted(cluster, below("/prod/", SHOP))
+    cluster.put(below("/prod/", {"namespaces/shop": built_in("shop"), "deployments/shop/web": built_in(uid)}))
+    assert [one["reason"] for one in cluster.restore(source, "/prod/replicasets/")["not_back"]] == reasons
+
+
+def test_a_key_that_is_too_busy_to_overwrite_is_named_and_stops_no_other(cluster: Cluster) -> None:
+    source = deleted(cluster, {b"/a/busy": b"old", b"/a/calm": b"old"})
+    cluster.before_write += [lambda: cluster.member.etcdctl("put", "/a/busy", "new")] * 20
+    assert cluster.restore(source, "/a/", "--overwrite")["not_back"] == [{"key": "/a/busy", "reason": "busy"}]
+    assert cluster.read() == {b"/a/busy": b"new", b"/a/calm": b"old"}
+
+
+def test_a_value_that_changes_on_its_way_is_noticed(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    source = deleted(cluster, {b"/a/1": b"whole"})
+    ask = cluster.ask
+    monkeypatch.setattr(cluster, "ask", lambda question, seconds: ask(question.replace("whole", "cut"), seconds))
+    with pytest.raises(OperationError, match="does not return the value that was written to /a/1"):
+        cluster.restore(source, "/a/")
+
+
+def test_a_claim_with_another_uid_is_not_overwritten(cluster: Cluster) -> None:
+    source = deleted(cluster, below("/prod/", SHOP))
+    new = {b"/prod/persistentvolumeclaims/shop/data": built_in("new")}
+    cluster.put(new)
+    with pytest.raises(RefusalError, match="another UID"):
+        cluster.restore(source, "--namespace", "shop", "--overwrite")
+    assert cluster.read() == new
+
+
+def test_an_undo_leaves_a_namespace_to_kubernetes_but_takes_back_its_secrets(cluster: Cluster) -> None:
+    objects = below("/prod/", SHOP)
+    done = cluster.restore(deleted(cluster, objects), "--namespace", "shop")
+    undoing = ("restore-keys", "--yes", "--undo", done["undo"])
+    with pytest.raises(RefusalError, match=r"(?s)kubectl delete namespace shop.*Retain.*with /prod/secrets/"):
+        cluster.run(*undoing)
+    with pytest.raises(RefusalError, match="kubectl delete"):
+        cluster.run(*undoing, "/prod/persistentvolumeclaims/")
+    assert cluster.read() == objects
+    cluster.run(*undoing, "/prod/secrets/")
+    assert objects.keys() - cluster.read().keys() == {b"/prod/secrets/shop/db"}
+
+
+def test_a_run_that_writes_nothing_says_why(cluster: Cluster) -> None:
+    arguments = ("restore-keys", "--yes", "--from", cluster.put({b"/a/1": b"same"}), "/a/")
+    assert "none of the chosen keys of this source is missing" in cluster.answer(*arguments).text
+    assert "--without leaves out all keys" in cluster.answer(*arguments, "--without", "/a").text

@@ -1,0 +1,50 @@
+"""Finds out whether kube-controller-manager runs: it renews its Lease every few seconds.
+
+The time in the Lease is that of another machine's clock, so only a new revision counts.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from etcd_cluster.operations.plan.keys import races
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.key_store import KeyStore
+from etcd_cluster.operations.state.keys import KeyValue
+
+
+@dataclass
+class ControllerWatch:
+    """Watches the controllers that could win a race against the writes."""
+
+    live: KeyStore
+    reasons: Mapping[bytes, str]  # a race, by the key of the Lease
+    leases: Mapping[bytes, KeyValue] = field(default_factory=dict)
+
+    async def require_stopped(self) -> None:
+        """RefusalError if a Lease is renewed, or if another node takes it over."""
+        self.leases = await self.live.read_keys(list(self.reasons))
+        if not self.leases:
+            return
+        hosts = self.live.hosts
+        seconds = max(map(races.takeover_seconds, self.leases.values()))
+        print_progress(f"checking for {seconds} s that kube-controller-manager is stopped")
+        end = hosts.clock() + seconds
+        while hosts.clock() < end:
+            await hosts.sleep(1)
+            await self.require_still_stopped()
+
+    async def require_still_stopped(self) -> None:
+        """RefusalError if a Lease was written since the first look."""
+        for key, lease in (await self.live.read_keys(list(self.reasons))).items():
+            if lease != self.leases.get(key):
+                raise races.refuse_running_controllers(self.reasons[key]).error()
+
+    @property
+    def warnings(self) -> list[str]:
+        """A sentence for each race whose controllers have no Lease."""
+        return [
+            "Warning: kube-controller-manager has no Lease, so it was not checked. "
+            f"Stop it before you continue, because {reason}."
+            for key, reason in self.reasons.items()
+            if key not in self.leases
+        ]

@@ -1,0 +1,23 @@
+"""A line of progress from time to time, during work on many keys."""
+
+from etcd_cluster.operations.commands.shared.transfer import QUIET
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.interface import Hosts
+
+
+class KeyProgress:
+    """Counts the keys of one task."""
+
+    def __init__(self, hosts: Hosts, verb: str, total: int = 0) -> None:
+        self._clock = hosts.clock
+        self._verb = verb
+        self._of_total = f" of {total}" if total else ""
+        self._done = 0
+        self._reported_at = hosts.clock()
+
+    def advance(self, count: int) -> None:
+        """Adds keys that are done."""
+        self._done += count
+        if self._clock() - self._reported_at > QUIET:
+            self._reported_at = self._clock()
+            print_progress(f"{self._verb} {self._done}{self._of_total} keys")

@@ -1,0 +1,45 @@
+"""Leads to the backup that still has the keys: a deletion is often noticed late. Pure."""
+
+from collections.abc import Sequence
+from datetime import UTC, datetime
+
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.backups.reports import Backup
+from etcd_cluster.operations.state.fixes import Again, ByHand, Command, Way, way
+
+SHOWN_BACKUPS = 5
+
+
+def backups_before(backup_id: str, history: Sequence[Backup]) -> tuple[Backup, ...]:
+    """The backups that were made before this one. A history has the newest one first."""
+    ids = [backup.id for backup in history]
+    return tuple(history[ids.index(backup_id) + 1 :]) if backup_id in ids else ()
+
+
+def earlier_way(earlier: Sequence[Backup], choice: Sequence[str], stack: str) -> Way:
+    """What to try if a source lacks the keys that the arguments of `choice` name."""
+    when = "the keys were deleted before this source was made"
+    if not earlier:
+        return way(ByHand(task="choose_source", words="name an earlier one with --from"), when=when)
+    lines = ["--from also takes a time, for the last backup before it. The earlier backups are:"]
+    lines += [f"  {one.short_id}  {_minute(one.time)}" for one in earlier[:SHOWN_BACKUPS]]
+    if len(earlier) > SHOWN_BACKUPS:
+        lines.append(
+            f"  and {len(earlier) - SHOWN_BACKUPS} more, back to {_minute(earlier[-1].time)}"
+        )
+    listing = Command(arguments=("keys", "--from", earlier[0].short_id, *choice), stack=stack)
+    return way(listing, when=when, note="\n".join(lines))
+
+
+def refuse_time(time: datetime, history: Sequence[Backup]) -> Refusal:
+    """The refusal of a time before the oldest backup."""
+    oldest = history[-1]
+    when = f"you want the oldest one, of {_minute(oldest.time)}"
+    return Refusal(
+        problem=f"the store has no backup from before {_minute(time)}.",
+        fix=(way(Again(add=("--from", oldest.short_id)), when=when),),
+    )
+
+
+def _minute(time: datetime) -> str:
+    return f"{time.astimezone(UTC):%Y-%m-%d %H:%M} UTC"

@@ -1,0 +1,110 @@
+"""When no order of the writes is safe while kube-controller-manager runs. Pure."""
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from etcd_cluster.operations.plan.keys import kubernetes, metadata
+from etcd_cluster.operations.plan.keys.differences import Difference, objects_of
+from etcd_cluster.operations.plan.keys.kubernetes import StoredObject
+from etcd_cluster.operations.plan.keys.order import (
+    Relations,
+    Transaction,
+    restored_owners,
+    writes_of,
+)
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.keys import KeyValue, printable_key
+
+USUAL_LEASE = 15  # seconds
+RETRIES = 10  # seconds in which another node sees the last renewal, and later tries to take over
+STOP = (
+    "  mv /etc/kubernetes/manifests/kube-controller-manager.yaml /etc/kubernetes/\n"
+    "  while pgrep -x kube-controller >/dev/null; do sleep 1; done"
+)
+START = "  mv /etc/kubernetes/kube-controller-manager.yaml /etc/kubernetes/manifests/"
+EVERYWHERE = "kube-controller-manager on every control plane node. With kubeadm:"
+
+Objects = Mapping[bytes, StoredObject]
+Turns = Mapping[bytes, int]  # the number of the transaction of each key
+Races = Iterator[tuple[bytes, str]]  # a key, and the rest of a sentence about it
+
+
+def find_races(transactions: Sequence[Transaction]) -> dict[bytes, str]:
+    """One race for each Kubernetes that has any, by the key of the Lease of its controllers."""
+    writes = writes_of(transactions)
+    objects = objects_of(writes)
+    owners = restored_owners(list(filter(_is_absent, writes)))
+    turns: dict[bytes, int] = {}
+    for turn, transaction in enumerate(transactions):
+        turns |= {one.key: turn for one in writes_of([transaction]) if one.stored}
+    reasons: dict[bytes, str] = {}
+    for key, reason in (
+        *_owner_races(objects, owners, turns),
+        *_claim_races(objects, turns),
+        *_unreadable_races(objects, owners, turns),
+    ):
+        lease = objects[key].parts.root + kubernetes.CONTROLLERS_LEASE
+        reasons.setdefault(lease, f"{printable_key(key)} {reason}")
+    return reasons
+
+
+def _is_absent(write: Difference) -> bool:
+    return write.state == "missing" or (write.stored is not None and write.stored.is_replaced)
+
+
+def _owner_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
+    """The races between objects and their owners.
+
+    The garbage collector watches each kind on its own, so it can see a dependent before its owner
+    even if both come at once. It then checks the owners of that owner, and trusts its memory that
+    they were deleted.
+    """
+    for key, own_owners in owners.items():
+        for owner in own_owners:
+            if objects[owner].metadata.owners:
+                yield key, "has a chain of owners, which the garbage collector can take for deleted"
+            is_workload = objects[owner].parts.kind in kubernetes.WORKLOADS
+            if turns[key] < turns[owner] or (is_workload and turns[key] != turns[owner]):
+                yield key, "does not fit into one transaction with its owner"
+
+
+def _claim_races(objects: Objects, turns: Turns) -> Races:
+    """A StatefulSet creates the claims that it lacks. A volume without its claim is released."""
+    claims = {key: one.parts for key, one in objects.items() if one.parts.kind == kubernetes.CLAIMS}
+    for key, stored in objects.items():
+        _, kind, namespace, name = stored.parts
+        if kind not in {kubernetes.STATEFUL_SETS, kubernetes.VOLUMES}:
+            continue
+        later = [parts for claim, parts in claims.items() if turns[claim] > turns[key]]
+        if kind == kubernetes.STATEFUL_SETS:
+            later = [
+                one for one in later if one.namespace == namespace and b"-%b-" % name in one.name
+            ]
+        if later:
+            yield key, f"comes back before the claim {printable_key(later[0].name)}"
+
+
+def _unreadable_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
+    """Unknown owners do no harm if all comes at once, and nothing shows a chain of owners."""
+    unreadable = [key for key, stored in objects.items() if not stored.is_readable]
+    kinds = {objects[key].parts.kind for key in unreadable}
+    if owners or len(kinds) > 1 or len(set(turns.values())) > 1:
+        for key in unreadable:
+            cause = "is encrypted" if objects[key].form.encryption else "has an unknown format"
+            yield key, f"{cause}, so its owners are not known"
+
+
+def takeover_seconds(lease: KeyValue) -> int:
+    """How long a Lease can stay unchanged although a kube-controller-manager runs."""
+    return (metadata.number_at(lease.value, metadata.LEASE_SECONDS) or USUAL_LEASE) + RETRIES
+
+
+def refuse_running_controllers(reason: str) -> Refusal:
+    """The refusal for this race."""
+    stop = ByHand(task="stop_controllers", words=f"stop {EVERYWHERE}\n{STOP}\n")
+    note = f"Pods and API servers keep running. Afterwards, start it:\n{START}"
+    return Refusal(
+        problem="kube-controller-manager runs, and can delete or replace objects while they come "
+        f"back:\n  {reason}\nNo key was written.\n",
+        fix=(way(stop, AGAIN, note=note),),
+    )

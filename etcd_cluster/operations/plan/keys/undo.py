@@ -1,0 +1,62 @@
+"""When `--undo` would leave a part of an application behind. Pure.
+
+A deletion in etcd skips the finalizers: pods keep running, and a mounted claim loses its volume.
+"""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from etcd_cluster.operations.plan.keys import kubernetes
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.fixes import Again, ByHand, Way, way
+from etcd_cluster.operations.state.keys import first_key_text, printable_key
+
+NEED_KUBERNETES = (
+    kubernetes.NAMESPACES,
+    kubernetes.DEFINITIONS,
+    kubernetes.CLAIMS,
+    kubernetes.VOLUMES,
+    kubernetes.PODS,
+    *kubernetes.WORKLOADS,
+)
+
+
+class CreatedObject(NamedTuple):
+    """An object that a run has created, and that still exists."""
+
+    key: bytes
+    parts: kubernetes.ObjectKey
+    is_changed: bool  # since that run, so an undo keeps it
+    is_encrypted: bool  # so it can be unreadable, and then kubectl cannot delete it
+
+
+def refuse_undo(objects: Sequence[CreatedObject], *, is_chosen: bool) -> Refusal | None:
+    """The refusal to delete these objects. `is_chosen`: a person has named their prefixes."""
+    deleted = [one for one in objects if not one.is_changed]
+    guarded = [one for one in deleted if not (is_chosen and one.is_encrypted)]
+    changed = [one.key for one in objects if one.is_changed]
+    if active := [one.key for one in guarded if one.parts.kind in NEED_KUBERNETES]:
+        problem = f"{first_key_text(active)}: pods and other objects can depend on these."
+    elif changed and deleted and not is_chosen:
+        problem = f"{first_key_text(changed)}: clients have changed these objects since the run."
+    else:
+        return None
+    ways = [_kubectl_way(objects)]
+    suspects = [one for one in deleted if one.is_encrypted or one.parts.kind == b"secrets"]
+    for resource in sorted({printable_key(one.parts.resource) for one in suspects}):
+        when = "API servers cannot read the restored objects of this kind"
+        ways.append(way(Again(add=(resource,)), when=when))
+    problem += " An undo in etcd deletes only a part of an application. No key was changed."
+    return Refusal(problem=problem, fix=tuple(ways))
+
+
+def _kubectl_way(objects: Sequence[CreatedObject]) -> Way:
+    names = sorted(one.parts.name for one in objects if one.parts.kind == kubernetes.NAMESPACES)
+    words = "delete the objects with 'kubectl delete'"
+    if names:
+        words = f"run 'kubectl delete namespace {printable_key(b' '.join(names))}'"
+    return way(
+        ByHand(task="delete_objects", words=words),
+        note="With a claim, Kubernetes deletes its volume and the data, unless the reclaim policy "
+        "is Retain: see 'kubectl get pv' first.",
+    )
