@@ -10,6 +10,7 @@ from pydantic import AfterValidator, Field
 from etcd_cluster.config.served_names import ServedName
 from etcd_cluster.config.types import ClientName
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.effects import Caution, Effect
 from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.quantities import Days
 
@@ -69,34 +70,48 @@ class LeafLifetime(Lifetime):
 class AuthorityLifetime(Lifetime):
     """The two certificate authorities, one for peers and one for clients."""
 
-    validity: Days = Field(
+    validity: Annotated[
+        Days,
+        Effect.RESTART,
+        Caution("clients without `hosts` need the new ca.crt before their copy expires"),
+    ] = Field(
         default=timedelta(days=3650),
         description="How long a certificate authority (CA) is valid.",
     )
-    renew: Days = Field(
+    renew: Annotated[Days, Effect.RUNS] = Field(
         default=timedelta(days=365),
         description="The time before expiry in which every `pulumi up` prints a warning. "
         "Authorities are not rotated automatically.",
     )
-    generation: int = Field(
+    generation: Annotated[
+        int,
+        Effect.RESTART,
+        Caution("clients without `hosts` are locked out unless they get new files in the rotation"),
+    ] = Field(
         default=1,
         ge=1,
         description="To rotate both authorities while the cluster runs, "
         "raise this number by one, and run `pulumi up` until it prints no further phase "
         "([certificates.md](certificates.md)).",
     )
-    revoke_former: Literal["now"] | None = Field(
+    revoke_former: Annotated[
+        Literal["now"] | None,
+        Effect.RESTART,
+        Caution(
+            "clients with a certificate of the previous authority are locked out at once", to="now"
+        ),
+    ] = Field(
         default=None,
         description="`now`: "
         "the rotation does not wait for clients, for example because a key was stolen. Clients "
         "with a certificate of the previous authority are refused from the first `pulumi up` on.",
     )
-    company_folder: str | None = Field(
+    company_folder: Annotated[str | None, Effect.RUNS] = Field(
         default=None,
         description="If your company's certificate authority (CA) has to sign the authorities "
-        "of the next generation: a local folder, "
+        "of a new cluster, or of the next generation: a local folder, "
         "into which `pulumi up` writes the requests, and you write the signed certificates "
-        "([certificates.md](certificates.md#a-company-authority)).",
+        "with their chains ([certificates.md](certificates.md#a-company-authority)).",
         examples=["company-ca"],
     )
 
@@ -107,20 +122,20 @@ class Certificates(Strict):
     authority: AuthorityLifetime = Field(
         default=AuthorityLifetime(), description="The certificate authorities."
     )
-    leaf: LeafLifetime = Field(
+    leaf: Annotated[LeafLifetime, Effect.LIVE] = Field(
         default=LeafLifetime(), description="The certificates of members and clients."
     )
-    clients: tuple[ClientName, ...] = Field(
+    clients: Annotated[tuple[ClientName, ...], Effect.LIVE] = Field(
         default=("apiserver",),
         description="The clients that get their own certificate. `admin` always gets one.",
     )
-    names: tuple[ServedName, ...] = Field(
+    names: Annotated[tuple[ServedName, ...], Effect.LIVE] = Field(
         default=(),
         description="Further DNS names and IP addresses in the server certificates of all members, "
-        "for example of a load balancer ([names.md](names.md)). A change restarts no member.",
+        "for example of a load balancer ([names.md](names.md)).",
         examples=[["etcd.example.org", "192.0.2.100"]],
     )
-    copied: Annotated[dict[ClientName, Day], Kind("mapping of dates")] = Field(
+    copied: Annotated[dict[ClientName, Day], Kind("mapping of dates"), Effect.LIVE] = Field(
         default={},
         description="For each client, the last day of its current certificate. "
         "This confirms that you have replaced all copies of the previous one. It ends the warning "

@@ -30,58 +30,67 @@ from etcd_cluster.config.types import (
     Uri,
     User,
 )
+from etcd_cluster.etcd.effects import Caution, Effect, RefusedIf
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import Gibibytes, Mebibytes
+
+MOVES_NO_VM = Caution(
+    "another `uri` moves no VM. If it names another machine, "
+    'first follow "If a hypervisor is lost" in the manual (members.md)'
+)
+OTHER_NETWORK = Caution(
+    "the VMs keep their addresses, so the new network must reach the previous one"
+)
 
 
 class HypervisorSpec(Strict):
     """A libvirt host that runs VMs."""
 
-    uri: Uri = Field(
+    uri: Annotated[Uri, Effect.RUNS, MOVES_NO_VM] = Field(
         description="The libvirt URI: "
         "qemu:///system for this machine, or qemu+ssh://user@host/system for another machine.",
         examples=["qemu:///system"],
     )
-    accelerator: Literal["kvm", "qemu"] = Field(
+    accelerator: Annotated[Literal["kvm", "qemu"], Effect.NEW_VM] = Field(
         default="kvm",
         description="`kvm`: hardware virtualisation. "
         "`qemu`: emulation, which is many times slower.",
     )
-    pool: Text = Field(
+    pool: Annotated[Text, Effect.FIXED] = Field(
         default="default", description="The storage pool for the volumes of the VMs."
     )
-    network: Text | None = Field(
+    network: Annotated[Text | None, Effect.NEW_VM, OTHER_NETWORK] = Field(
         default=None,
         description="The libvirt network of the VMs. Set either `network` or `bridge`. "
         "If the libvirt network only forwards to a bridge of the host, set `bridge`.",
         examples=["default"],
     )
-    bridge: Text | None = Field(
+    bridge: Annotated[Text | None, Effect.NEW_VM, OTHER_NETWORK] = Field(
         default=None,
         description="The bridge of the hypervisor for the VMs. Set either `network` or `bridge`.",
         examples=["br0"],
     )
-    subnet: HostSubnet = Field(
+    subnet: Annotated[HostSubnet, Effect.NEW_VM] = Field(
         description="The subnet of the addresses of the VMs.", examples=["192.0.2.0/24"]
     )
-    gateway: HostAddress | None = Field(
+    gateway: Annotated[HostAddress | None, Effect.NEW_VM] = Field(
         default=None,
         description="The default gateway of the VMs. "
         "If not set, the VMs reach only their own subnet.",
         examples=["192.0.2.1"],
     )
-    nameservers: tuple[HostAddress, ...] = Field(
+    nameservers: Annotated[tuple[HostAddress, ...], Effect.NEW_VM] = Field(
         default=(),
         description="The name servers of the VMs. "
         "etcd needs none, but downloads by the VMs, such as that of nftables, "
         "and time servers with a host name do.",
     )
-    jump: Jump | None = Field(
+    jump: Annotated[Jump | None, Effect.RUNS] = Field(
         default=None,
         description="The jump host for the logins to its VMs, for example the hypervisor itself. "
         "It has the keys of `ssh.jump`, which does not apply to VMs.",
     )
-    proxy_command: ProxyCommand | None = Field(
+    proxy_command: Annotated[ProxyCommand | None, Effect.RUNS] = Field(
         default=None,
         description="Like `ssh.proxy_command`, but for the logins to its VMs.",
     )
@@ -95,29 +104,29 @@ class HypervisorSpec(Strict):
 class Image(Strict):
     """The image of the VMs: any Linux with systemd, cloud-init and sshd."""
 
-    source: Text = Field(
+    source: Annotated[Text, Effect.REBUILD] = Field(
         description="A qcow2 file or its https URL.",
         examples=["https://example.org/images/debian-12-genericcloud-amd64.qcow2"],
     )
-    sha256: Sha256 | None = Field(
+    sha256: Annotated[Sha256 | None, Effect.REBUILD] = Field(
         default=None,
         description=f"The SHA-256 checksum of `source`. {CHECKSUM_HELP}",
     )
-    kernel: Text | None = Field(
+    kernel: Annotated[Text | None, Effect.NEW_VM] = Field(
         default=None,
         description="The kernel that libvirt boots, for an image without a boot loader.",
         examples=["vmlinuz"],
     )
-    kernel_sha256: Sha256 | None = Field(
+    kernel_sha256: Annotated[Sha256 | None, Effect.NEW_VM] = Field(
         default=None, description=f"The SHA-256 checksum of `kernel`. {CHECKSUM_HELP}"
     )
-    initrd: Text | None = Field(
+    initrd: Annotated[Text | None, Effect.NEW_VM] = Field(
         default=None, description="The initial RAM disk for `kernel`.", examples=["initrd.img"]
     )
-    initrd_sha256: Sha256 | None = Field(
+    initrd_sha256: Annotated[Sha256 | None, Effect.NEW_VM] = Field(
         default=None, description=f"The SHA-256 checksum of `initrd`. {CHECKSUM_HELP}"
     )
-    cmdline: Text | None = Field(
+    cmdline: Annotated[Text | None, Effect.NEW_VM] = Field(
         default=None,
         description="The command line for `kernel`.",
         examples=["root=/dev/vda rw console=ttyS0"],
@@ -127,20 +136,24 @@ class Image(Strict):
 class MachineSpec(Strict):
     """The settings of every VM."""
 
-    vcpus: int = Field(default=2, ge=1, description="The number of virtual CPUs.")
-    memory: Mebibytes = Field(default=4096, description="The memory of each VM.")
-    root_disk: Gibibytes = Field(
+    vcpus: Annotated[int, Effect.NEW_VM] = Field(
+        default=2, ge=1, description="The number of virtual CPUs."
+    )
+    memory: Annotated[Mebibytes, Effect.NEW_VM] = Field(
+        default=4096, description="The memory of each VM."
+    )
+    root_disk: Annotated[Gibibytes, Effect.REBUILD] = Field(
         default=10,
         description="The size of the root volume, which is replaced together with the VM.",
     )
-    data_disk: Gibibytes = Field(
+    data_disk: Annotated[Gibibytes, Effect.REBUILD, RefusedIf("the volumes are protected")] = Field(
         default=10, description="The size of the data volume, which stays when the VM is replaced."
     )
-    protect_data: bool = Field(
+    protect_data: Annotated[bool, Effect.RUNS] = Field(
         default=True,
         description="If `true`, Pulumi refuses to delete data volumes, even in `pulumi destroy`.",
     )
-    user: User = Field(
+    user: Annotated[User, Effect.NEW_VM] = Field(
         default="etcd-admin",
         description="The user that cloud-init creates for SSH logins. "
         "Pulumi creates the key for these logins.",
@@ -150,39 +163,41 @@ class MachineSpec(Strict):
 class LibvirtMember(Strict):
     """A member on a VM that Pulumi creates."""
 
-    kind: Literal["libvirt"] = Field(description="Pulumi creates a VM.")
-    hypervisor: Text = Field(
+    kind: Annotated[Literal["libvirt"], Effect.REBUILD] = Field(description="Pulumi creates a VM.")
+    hypervisor: Annotated[Text, Effect.FIXED] = Field(
         description="The hypervisor of the VM: a name from `hypervisors`.", examples=["lab"]
     )
-    address: HostAddress = Field(
+    address: Annotated[HostAddress, Effect.REBUILD, RefusedIf("`rebuild` stays the same")] = Field(
         description="The static address of the VM, in the subnet of the hypervisor.",
         examples=["192.0.2.11"],
     )
-    mac: Mac | None = Field(
+    mac: Annotated[Mac | None, Effect.NEW_VM] = Field(
         default=None,
         description="The MAC address of the VM. If not set, it is made from `address`. "
         "Another MAC address replaces the VM.",
         examples=["52:54:00:77:00:11"],
     )
-    rebuild: int = Field(
+    rebuild: Annotated[int, Effect.REBUILD] = Field(
         default=0,
         ge=0,
         description="Raise this number to rebuild the VM: "
         "the member leaves the cluster, Pulumi replaces the VM, and the member joins again. "
         "It gets its data from the other members.",
     )
-    vcpus: int | None = Field(
+    vcpus: Annotated[int | None, Effect.NEW_VM] = Field(
         default=None,
         ge=1,
         description="The number of virtual CPUs of this VM. If not set, `machine.vcpus` applies.",
     )
-    memory: Mebibytes | None = Field(
+    memory: Annotated[Mebibytes | None, Effect.NEW_VM] = Field(
         default=None,
         description="The memory of this VM. If not set, `machine.memory` applies.",
         examples=["8GiB"],
     )
-    names: tuple[ServedName, ...] = Field(default=(), description=NAMES_HELP)
-    endpoint_name: EndpointName | None = Field(
+    names: Annotated[tuple[ServedName, ...], Effect.LIVE] = Field(
+        default=(), description=NAMES_HELP
+    )
+    endpoint_name: Annotated[EndpointName | None, Effect.LIVE] = Field(
         default=None, description=ENDPOINT_HELP, examples=["etcd1.example.org"]
     )
 
@@ -195,20 +210,22 @@ class LibvirtMember(Strict):
 class SshMember(Strict):
     """A member on an existing host, with access over SSH."""
 
-    kind: Literal["ssh"] = Field(description="The member runs on an existing host.")
-    rebuild: int = Field(
+    kind: Annotated[Literal["ssh"], Effect.REBUILD] = Field(
+        description="The member runs on an existing host."
+    )
+    rebuild: Annotated[int, Effect.REBUILD] = Field(
         default=0,
         ge=0,
         description="Raise this number to make the member leave the cluster "
         "and join again with an empty data directory. "
         "The old data stay on the host, in a directory with the date in its name.",
     )
-    address: HostAddress = Field(
+    address: Annotated[HostAddress, Effect.REBUILD, RefusedIf("the host stays the same")] = Field(
         description="The address of the host for clients and for the other members, "
         "and for SSH if `ssh_address` is not set.",
         examples=["192.0.2.22"],
     )
-    ssh_address: LoginAddress | None = Field(
+    ssh_address: Annotated[LoginAddress | None, Effect.RUNS] = Field(
         default=None,
         description="The address of the host for SSH, if SSH uses a management network. "
         "For a [forwarded port](logins.md#forwarded-ports), it is 127.0.0.1. "
@@ -216,33 +233,41 @@ class SshMember(Strict):
         "If not set, `address` applies.",
         examples=["198.51.100.22"],
     )
-    port: int = Field(default=22, ge=1, le=65535, description="The port of sshd.")
-    user: LoginUser = Field(default="root", description=USER_HELP)
-    host_key: HostKey = Field(
+    port: Annotated[int, Effect.RUNS] = Field(
+        default=22, ge=1, le=65535, description="The port of sshd."
+    )
+    user: Annotated[LoginUser, Effect.RUNS] = Field(default="root", description=USER_HELP)
+    host_key: Annotated[HostKey, Effect.REBUILD] = Field(
         description=f"The SSH host key of the host. {HOST_KEY_HELP}", examples=[EXAMPLE_KEY]
     )
-    former_host_key: HostKey | None = Field(
+    former_host_key: Annotated[HostKey | None, Effect.REBUILD] = Field(
         default=None,
         description="The first `host_key` of this machine, "
         "if only the key was replaced and not the machine. If not set, "
         "another `host_key` means another machine, and the member joins again there without data.",
         examples=[EXAMPLE_KEY],
     )
-    names: tuple[ServedName, ...] = Field(default=(), description=NAMES_HELP)
-    endpoint_name: EndpointName | None = Field(
+    names: Annotated[tuple[ServedName, ...], Effect.LIVE] = Field(
+        default=(), description=NAMES_HELP
+    )
+    endpoint_name: Annotated[EndpointName | None, Effect.LIVE] = Field(
         default=None, description=ENDPOINT_HELP, examples=["etcd1.example.org"]
     )
-    machine_id: Text | None = Field(
+    machine_id: Annotated[Text | None, Effect.REBUILD] = Field(
         default=None,
         description="The ID of the machine, for example of a VM that another resource creates "
         "([component.md](component.md)). If it is set, another ID means another machine, "
         "and another `host_key` does not. To add or remove this key rebuilds the member.",
         examples=["vm-104"],
     )
-    key: Label | None = Field(default=None, description=KEY_HELP)
-    identity_file: Text | None = Field(default=None, description=IDENTITY_HELP)
-    proxy_command: ProxyCommand | None = Field(default=None, description=PROXY_HELP)
-    jump: Jump | None = Field(
+    key: Annotated[Label | None, Effect.RUNS] = Field(default=None, description=KEY_HELP)
+    identity_file: Annotated[Text | None, Effect.RUNS] = Field(
+        default=None, description=IDENTITY_HELP
+    )
+    proxy_command: Annotated[ProxyCommand | None, Effect.RUNS] = Field(
+        default=None, description=PROXY_HELP
+    )
+    jump: Annotated[Jump | None, Effect.RUNS] = Field(
         default=None,
         description="The jump host of this member. "
         "It has the keys of `ssh.jump`, which applies if this key is not set.",

@@ -1,4 +1,4 @@
-"""Limits on the length of keys and texts. They come first, so no other check reads a huge text."""
+"""Limits on the length of keys, texts and lists. They come first, so no check reads a huge one."""
 
 from collections.abc import Iterator, Mapping
 
@@ -9,6 +9,9 @@ LONGEST_KEY = 253  # a member can have the name of its host
 LONGEST_TEXT = 65_536  # enough for every private key, and for a URL with a token
 LONGEST_PATH = 4096  # Linux opens no longer one
 LONGEST_BUNDLE = 1_048_576  # enough for all authorities that a distribution trusts
+MOST_ENTRIES = 1000  # of a list or a mapping
+MOST_CLIENTS = 500  # each one has four resources, which every run registers
+CLIENTS = {("clients",), ("certificates", "clients")}
 LONGEST = {  # by the last part of the key
     "archive": LONGEST_PATH,
     "bridge": LONGEST_PATH,
@@ -24,11 +27,14 @@ LONGEST = {  # by the last part of the key
 
 
 def length_violations(value: object, place: Place = ()) -> Iterator[Violation]:
-    """An error for each key and text that is too long. It hides the text, which can be a secret."""
+    """An error for each value or key that is too long. It hides the text, which can be a secret."""
+    most = MOST_CLIENTS if place in CLIENTS else MOST_ENTRIES
     if isinstance(value, str):
         limit = LONGEST.get(str(place[-1]), LONGEST_TEXT)
         if len(value) > limit:
             yield _violation(key_path(place), f"has {len(value):,} characters", limit)
+    elif place and isinstance(value, Mapping | list) and len(value) > most:
+        yield _violation(key_path(place), f"has {len(value):,} entries", most)
     elif isinstance(value, Mapping):
         for key, inner in value.items():
             yield from _entry_violations(str(key), inner, place)

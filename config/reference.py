@@ -11,7 +11,13 @@ from typing import Literal, get_args, get_origin
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
-from etcd_cluster.config.lengths import LONGEST, LONGEST_KEY, LONGEST_TEXT
+from etcd_cluster.config.lengths import (
+    LONGEST,
+    LONGEST_KEY,
+    LONGEST_TEXT,
+    MOST_CLIENTS,
+    MOST_ENTRIES,
+)
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import (
@@ -19,10 +25,12 @@ from etcd_cluster.config.schema_walk import (
     is_model,
     keys_of,
     kind_of,
+    marks_of,
     tag_field,
     variants,
 )
 from etcd_cluster.config.types import CHECKSUM_HELP, HOST_KEY_HELP
+from etcd_cluster.etcd.effects import Effect, RefusedIf
 from etcd_cluster.etcd.model import Kind
 
 INTRODUCTION = f"""\
@@ -52,8 +60,27 @@ LENGTHS = """\
 A text has at most {text:,} characters, and a key at most {key}. These keys have other limits:
 {others}
 
-If a text or key is too long, other errors are reported only after you have corrected it.
+`clients` and `certificates.clients` have at most {clients:,} entries each.
+`client_networks`, `metrics_networks` and all other lists and mappings have at most {entries:,}.
+
+If one of these limits is exceeded, other errors are reported only after you have corrected that.
 """
+EDITS = """\
+## Edits
+
+Each key names the most that its edit does to a running cluster.
+[The preview](previews.md) has the steps for your cluster, its cautions, or the refusal.
+
+| edit | meaning |
+| --- | --- |"""
+EFFECTS = {
+    Effect.RUNS: "Changes how runs log in, check, wait or decide. Members stay as they are.",
+    Effect.LIVE: "Applied while all members run.",
+    Effect.RESTART: "The members restart, one at a time.",
+    Effect.NEW_VM: "The VMs are replaced, one at a time. They keep their data.",
+    Effect.REBUILD: "The member leaves, joins again, and gets its data from the other members.",
+    Effect.FIXED: "Refused. The preview prints another way.",
+}
 # Errors print these texts with the description of a key. The page has them once, under "Values".
 SHARED_TEXTS = (HOST_KEY_HELP, CHECKSUM_HELP)
 # The description of such a mapping names the place where the page lists its keys.
@@ -66,13 +93,13 @@ CONSENTS = {
     "no_backups": "a cluster without `backup`, without a warning",
     "one_hypervisor": "a quorum that ends with one hypervisor, without a warning",
 }
-TABLE_HEAD = "| key | type | default | description |\n| --- | --- | --- | --- |"
+TABLE_HEAD = "| key | type | default | edit | description |\n| --- | --- | --- | --- | --- |"
 TYPE_NAMES: dict[object, str] = {str: "text", int: "number", bool: "boolean"}
 
 
 def reference() -> str:
     """The whole page."""
-    blocks = [INTRODUCTION, _length_limits()]
+    blocks = [INTRODUCTION, _length_limits(), _effects_table()]
     for name, field in Configuration.model_fields.items():
         blocks += _section(name, field)
     # `allow` is the last key, so its values end the page.
@@ -86,7 +113,25 @@ def _length_limits() -> str:
     for limit in sorted(set(LONGEST.values())):
         keys = [f"`{key}`" for key in LONGEST if LONGEST[key] == limit]
         lines.append(f"- {limit:,}: {', '.join(keys)}")
-    return LENGTHS.format(text=LONGEST_TEXT, key=LONGEST_KEY, others="\n".join(lines))
+    return LENGTHS.format(
+        text=LONGEST_TEXT,
+        key=LONGEST_KEY,
+        others="\n".join(lines),
+        clients=MOST_CLIENTS,
+        entries=MOST_ENTRIES,
+    )
+
+
+def _effects_table() -> str:
+    rows = [f"| {effect.value} | {EFFECTS[effect]} |" for effect in Effect]
+    return "\n".join([EDITS, *rows, ""])
+
+
+def _edit_text(field: FieldInfo, inherited: str = "") -> str:
+    """What an edit does. `inherited` is the text of the mapping that has the key."""
+    effects = [effect.value for effect in marks_of(field, Effect)] or [inherited]
+    conditions = [f"refused if {one.words}" for one in marks_of(field, RefusedIf)]
+    return "; ".join([*effects, *conditions])
 
 
 def _section(name: str, field: FieldInfo) -> Iterator[str]:
@@ -96,10 +141,10 @@ def _section(name: str, field: FieldInfo) -> Iterator[str]:
     if get_origin(annotation) is dict:
         yield from _entry_tables(bare_type(get_args(annotation)[1]))
     elif is_model(annotation):
-        yield _table("", annotation)
+        yield _table("", annotation, _edit_text(field))
     else:
         default = "Required" if field.is_required() else f"Default: {_default(field)}"
-        yield f"Type: {_type_name(field)}. {default}.{_example(field)}\n"
+        yield f"Type: {_type_name(field)}. {default}. Edit: {_edit_text(field)}.{_example(field)}\n"
 
 
 def _entry_tables(entry: object) -> Iterator[str]:
@@ -111,32 +156,33 @@ def _entry_tables(entry: object) -> Iterator[str]:
         yield _table("<name>.", variant)
 
 
-def _table(prefix: str, model: type[BaseModel]) -> str:
-    return "\n".join([TABLE_HEAD, *_rows(prefix, model), ""])
+def _table(prefix: str, model: type[BaseModel], edit: str = "") -> str:
+    return "\n".join([TABLE_HEAD, *_rows(prefix, model, edit), ""])
 
 
-def _rows(prefix: str, model: type[BaseModel]) -> Iterator[str]:
+def _rows(prefix: str, model: type[BaseModel], inherited: str) -> Iterator[str]:
     for name, field in keys_of(model).items():
         key = f"{prefix}{name}"
+        edit = _edit_text(field, inherited)
         annotation = bare_type(field.annotation)
         if key in LISTED_ELSEWHERE:
-            yield _row(key, field)
+            yield _row(key, field, edit)
         elif is_model(annotation):
             if field.get_default() is None:  # its keys are required only if it is set
-                yield _row(key, field)
-            yield from _rows(f"{key}.", annotation)
+                yield _row(key, field, edit)
+            yield from _rows(f"{key}.", annotation, edit)
         elif get_origin(annotation) is dict and is_model(entry := get_args(annotation)[1]):
-            yield _row(key, field)
-            yield from _rows(f"{key}.<{name.removesuffix('s')}>.", entry)
+            yield _row(key, field, edit)
+            yield from _rows(f"{key}.<{name.removesuffix('s')}>.", entry, edit)
         else:
-            yield _row(key, field)
+            yield _row(key, field, edit)
             for variant in variants(annotation).values():
-                yield from _rows(f"{key}.", variant)
+                yield from _rows(f"{key}.", variant, edit)
 
 
-def _row(key: str, field: FieldInfo) -> str:
+def _row(key: str, field: FieldInfo, edit: str) -> str:
     description = _description(field) + _example(field)
-    return f"| `{key}` | {_type_name(field)} | {_default(field)} | {description} |"
+    return f"| `{key}` | {_type_name(field)} | {_default(field)} | {edit} | {description} |"
 
 
 def _description(field: FieldInfo) -> str:

@@ -1,38 +1,41 @@
 """The configuration of the release of etcd."""
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field
 
 from etcd_cluster.config.types import CHECKSUM_HELP, Release, Sha256, Text, WebUrl
+from etcd_cluster.etcd.effects import Effect, RefusedIf
 from etcd_cluster.etcd.model import Strict
 
 
 class ReleaseSource(Strict):
     """The release of etcd that every member runs, and the source of its binaries."""
 
-    version: Release = Field(description="The version of etcd.", examples=["3.6.18"])
-    directory: Text | None = Field(
+    version: Annotated[Release, Effect.RESTART, RefusedIf("it leaves out a minor version")] = Field(
+        description="The version of etcd.", examples=["3.6.18"]
+    )
+    directory: Annotated[Text | None, Effect.RESTART] = Field(
         default=None,
         description="A local directory with etcd, etcdctl, etcdutl and a SHA256SUMS file. "
         "Set only one of `directory`, `archive` and `url`.",
         examples=[".cache/release/3.6.18"],
     )
-    archive: Text | None = Field(
+    archive: Annotated[Text | None, Effect.RESTART] = Field(
         default=None,
         description="A local archive from the etcd project, "
         "or a local Debian package with etcd and etcdctl.",
         examples=["etcd-v3.6.18-linux-amd64.tar.gz"],
     )
-    url: WebUrl | None = Field(
+    url: Annotated[WebUrl | None, Effect.LIVE] = Field(
         default=None,
         description="The URL of such an archive or package.",
         examples=["https://example.org/etcd-v3.6.18-linux-amd64.tar.gz"],
     )
-    sha256: Sha256 | None = Field(
+    sha256: Annotated[Sha256 | None, Effect.RESTART] = Field(
         default=None, description=f"The SHA-256 checksum of the archive or package. {CHECKSUM_HELP}"
     )
-    delivery: Literal["pull", "push"] | None = Field(
+    delivery: Annotated[Literal["pull", "push"] | None, Effect.LIVE] = Field(
         default=None,
         description="`pull`: each host downloads `url`. "
         "`push`: this machine downloads `url` once and uploads the file to the hosts, "
@@ -40,7 +43,7 @@ class ReleaseSource(Strict):
         "A local `directory` or `archive` is always uploaded.",
     )
 
-    downgrade: Literal["3.5", "3.6"] | None = Field(
+    downgrade: Annotated[Literal["3.5", "3.6"] | None, Effect.RUNS] = Field(
         default=None,
         description="To go back one minor version after all members were upgraded, "
         "set this key to the minor version of `version`. "

@@ -1,6 +1,6 @@
 """The keys of Pulumi.<stack>.yaml, each with its type, default and description."""
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field
 
@@ -25,6 +25,7 @@ from etcd_cluster.config.types import (
     ServerName,
     Text,
 )
+from etcd_cluster.etcd.effects import Caution, Effect
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.settings import Settings
 
@@ -36,11 +37,15 @@ Consent = Literal[
 class PortsConfig(Strict):
     """The ports of every member."""
 
-    client: Port = Field(default=2379, description="The port for clients, with TLS.")
-    peer: Port = Field(default=2380, description="The port for other members, with TLS.")
-    metrics: Port = Field(
-        default=2381, description="The port for metrics and health checks, without TLS."
+    client: Annotated[Port, Effect.FIXED] = Field(
+        default=2379, description="The port for clients, with TLS."
     )
+    peer: Annotated[Port, Effect.FIXED] = Field(
+        default=2380, description="The port for other members, with TLS."
+    )
+    metrics: Annotated[
+        Port, Effect.RESTART, Caution("Prometheus and health checks need the new ports.metrics")
+    ] = Field(default=2381, description="The port for metrics and health checks, without TLS.")
 
 
 class Time(Strict):
@@ -59,7 +64,9 @@ class Time(Strict):
 class Configuration(Strict):
     """All keys of a stack."""
 
-    name: Label = Field(description="The name of the cluster.", examples=["production"])
+    name: Annotated[Label, Effect.FIXED] = Field(
+        description="The name of the cluster.", examples=["production"]
+    )
     release: ReleaseSource = Field(description="The release of etcd.")
     members: dict[str, DeclaredMember] = Field(
         description="The members, by name: one, three or five. "
@@ -71,31 +78,34 @@ class Configuration(Strict):
         default=None, description="The image of the VMs. Required for members of kind libvirt."
     )
     machine: MachineSpec = Field(default=MachineSpec(), description="The settings of the VMs.")
-    ssh: Ssh = Field(
+    ssh: Annotated[Ssh, Effect.RUNS] = Field(
         default=Ssh(),
         description="The SSH login to members of kind ssh, and to the hosts of clients.",
     )
-    client_networks: tuple[HostSubnet, ...] = Field(
+    client_networks: Annotated[tuple[HostSubnet, ...], Effect.LIVE] = Field(
         default=(),
         description="The networks that can reach the client port, "
         "in addition to the hosts of the members. "
         "If not set, every address can reach it, but etcd always requires a client certificate.",
         examples=[["10.20.0.0/16"]],
     )
-    metrics_networks: tuple[HostSubnet, ...] = Field(
+    metrics_networks: Annotated[tuple[HostSubnet, ...], Effect.LIVE] = Field(
         default=(),
         description="The networks that can reach the metrics port, which requires no certificate. "
         "If not set, no network can.",
         examples=[["10.20.9.0/24"]],
     )
-    open_firewall: bool = Field(
+    open_firewall: Annotated[
+        bool,
+        Effect.LIVE,
+        Caution("firewalld and ufw lose their rules for etcd, and can block it", to="false"),
+    ] = Field(
         default=False,
         description="If `true`, `pulumi up` keeps rules in firewalld and ufw that let members, "
         "clients and `metrics_networks` reach etcd ([firewall.md](firewall.md)). "
-        "It changes no other rule, and `pulumi destroy` removes these. "
-        "A change restarts no member.",
+        "It changes no other rule, and `pulumi destroy` removes these.",
     )
-    metrics_textfile: Directory | None = Field(
+    metrics_textfile: Annotated[Directory | None, Effect.LIVE] = Field(
         default=None,
         description="The directory on each host from which node_exporter reads metrics "
         "(`--collector.textfile.directory`). "
@@ -104,22 +114,25 @@ class Configuration(Strict):
         "A host without this directory writes nothing.",
         examples=["/var/lib/prometheus/node-exporter"],
     )
-    on_leave: Literal["keep_data", "delete_data"] = Field(
+    on_leave: Annotated[Literal["keep_data", "delete_data"], Effect.RUNS] = Field(
         default="keep_data",
         description="What happens to the data on an existing host "
         "when its member is removed from the configuration, or when the stack is destroyed. "
         "`keep_data`: the data stay in /opt/etcd/data, in a directory with the date in its name. "
         "`delete_data`: the data are deleted. (For VMs, see `machine.protect_data`.)",
     )
-    time: Time = Field(default=Time(), description="Time servers of the hosts.")
+    time: Annotated[Time, Effect.LIVE] = Field(
+        default=Time(), description="Time servers of the hosts."
+    )
     ports: PortsConfig = Field(default=PortsConfig(), description="The ports of every member.")
-    settings: Settings = Field(default=Settings(), description="The settings of etcd itself.")
-    profile: Profile | None = Field(
+    settings: Annotated[Settings, Effect.RESTART] = Field(
+        default=Settings(), description="The settings of etcd itself."
+    )
+    profile: Annotated[Profile | None, Effect.RESTART] = Field(
         default=None,
         description="The values of settings that `settings` does not have. "
         "`kubernetes`: those that Kubernetes needs ([kubernetes.md](kubernetes.md)). "
-        "`etcd`: the defaults of `settings`. If not set, a new cluster has `kubernetes`. "
-        "A change restarts the members, one at a time.",
+        "`etcd`: the defaults of `settings`. If not set, a new cluster has `kubernetes`.",
     )
     certificates: Certificates = Field(
         default=Certificates(),
@@ -130,48 +143,54 @@ class Configuration(Strict):
         description="Clients by name. Each one gets its own certificate, "
         "in addition to those of `certificates.clients`.",
     )
-    authentication: bool | None = Field(
+    authentication: Annotated[
+        bool | None,
+        Effect.LIVE,
+        Caution("only the configured clients can use keys from now on", to="true"),
+    ] = Field(
         default=None,
         description="`true`: each client can use only the keys of its `access` "
         "([access.md](access.md)). `false`: every client can use all keys. "
         "If not set, `pulumi up` turns etcd's authentication neither on nor off, "
-        "and a new cluster has it off. A change restarts no member.",
+        "and a new cluster has it off.",
     )
-    limits: Limits = Field(default=Limits(), description="Time limits of an operation.")
-    preflight: PreflightConfig = Field(
+    limits: Annotated[Limits, Effect.RUNS] = Field(
+        default=Limits(), description="Time limits of an operation."
+    )
+    preflight: Annotated[PreflightConfig, Effect.RUNS] = Field(
         default=PreflightConfig(),
         description="The checks of hosts before anything is installed on them.",
     )
-    pause_after: int = Field(
+    pause_after: Annotated[int, Effect.RUNS] = Field(
         default=0,
         ge=0,
         description="A change that restarts members pauses after this number of members "
         "(less than half). "
         "To continue, raise or remove `pause_after` and run `pulumi up`. 0: no pause.",
     )
-    probe: bool = Field(
+    probe: Annotated[bool, Effect.RUNS] = Field(
         default=True,
         description="If `true`, `pulumi preview` checks the running cluster and prints the plan, "
         "or why the change is refused. "
         "`pulumi up` then also repairs the cluster if the configuration did not change.",
     )
-    promotion: Promotion | None = Field(
+    promotion: Annotated[Promotion | None, Effect.RUNS] = Field(
         default=None,
         description="Changes of `release` and `settings` wait until another stack has run them, "
         "for example staging ([environments.md](environments.md)).",
     )
-    backup: BackupConfig | None = Field(
+    backup: Annotated[BackupConfig | None, Effect.LIVE] = Field(
         default=None,
         description="Regular backups of the cluster into a store. "
         "If you remove this key, the next `pulumi up` removes its timers and files from the hosts. "
         "The backups in the store stay.",
     )
-    defrag: bool = Field(
+    defrag: Annotated[bool, Effect.LIVE] = Field(
         default=True,
         description="If `true`, the hosts defragment their members when that is worth it, "
-        "one member at a time ([maintenance.md](maintenance.md)). A change restarts no member.",
+        "one member at a time ([maintenance.md](maintenance.md)).",
     )
-    restored_cluster: str | None = Field(
+    restored_cluster: Annotated[str | None, Effect.RUNS] = Field(
         default=None,
         pattern="^[0-9a-f]{1,16}$",
         description="The ID of the cluster after you restored it from a snapshot. "
@@ -180,27 +199,31 @@ class Configuration(Strict):
         "The line accepts only this one cluster, so it can stay.",
         examples=["cdf818194e3a8c32"],
     )
-    adopt: ClusterId | None = Field(
+    adopt: Annotated[ClusterId | None, Effect.FIXED] = Field(
         default=None,
         description="The ID of a running cluster that this stack takes over, "
         "instead of bootstrapping one ([adoption.md](adoption.md)). "
         "`pulumi preview` prints the line. It adopts only this one cluster, so it can stay.",
         examples=["cdf818194e3a8c32"],
     )
-    adopt_without: tuple[Text, ...] = Field(
+    adopt_without: Annotated[tuple[Text, ...], Effect.RUNS] = Field(
         default=(),
         description="What the cluster to adopt offers, and no client needs: `gateway`, URLs, "
         "names in certificates, and options of etcd. The adoption is refused until each of them "
         "is kept or is in this list ([adoption.md](adoption.md#keep-or-give-up)).",
         examples=[["gateway", "http://127.0.0.1:2379"]],
     )
-    adopted_certificates: Literal["keep", "replace"] = Field(
+    adopted_certificates: Annotated[
+        Literal["keep", "replace"],
+        Effect.RESTART,
+        Caution("clients with their former certificates are locked out", to="replace"),
+    ] = Field(
         default="keep",
         description="`keep`: adopted members use the certificates that they had before. "
         "`replace`: each `pulumi up` does one phase, until they have only those of this stack. "
         "Give every client its new files first ([adoption.md](adoption.md)).",
     )
-    allow: tuple[Consent, ...] = Field(
+    allow: Annotated[tuple[Consent, ...], Effect.RUNS] = Field(
         default=(),
         description="Exceptions: each entry accepts what is an error or a warning otherwise.",
         examples=[["even_size"]],

@@ -3,7 +3,7 @@
 import json
 import types
 from collections.abc import Sequence
-from typing import Annotated, Literal, NamedTuple, TypeGuard, Union, get_args, get_origin
+from typing import Annotated, Literal, NamedTuple, TypeGuard, TypeVar, Union, get_args, get_origin
 
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
@@ -11,6 +11,7 @@ from pydantic.fields import FieldInfo
 from etcd_cluster.etcd.model import Kind
 
 Place = tuple[str | int, ...]
+Mark = TypeVar("Mark")
 
 
 class Location(NamedTuple):
@@ -125,6 +126,24 @@ def field_below(annotation: object, step: str | int) -> tuple[FieldInfo | None, 
     if get_origin(annotation) is tuple:
         return None, bare_type(get_args(annotation)[0])
     return None, None
+
+
+def marks_of(field: FieldInfo, kind: type[Mark]) -> list[Mark]:
+    """The entries of this type in the annotation of a field."""
+    return [entry for entry in field.metadata if isinstance(entry, kind)]
+
+
+def marks_at(annotation: object, place: Place, kind: type[Mark]) -> list[Mark]:
+    """The entries of this type that a key and the mappings above it declare, in any variant."""
+    if not place:
+        return []
+    marks: list[Mark] = []
+    models: list[object] = [*variants(annotation).values()]
+    for model in models or [annotation]:
+        field, below = field_below(model, place[0])
+        marks += marks_of(field, kind) if field else []
+        marks += marks_at(below, place[1:], kind)
+    return list(dict.fromkeys(marks))
 
 
 def keys_at(root: type[BaseModel], loc: Sequence[str | int]) -> list[str]:

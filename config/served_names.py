@@ -13,7 +13,7 @@ DNS_NAME = rf"(?=.{{1,253}}$){PART}(\.{PART})*"
 WILDCARD = "*."
 NAMES_HELP = (
     "Further DNS names and IP addresses in the server certificate of this member "
-    "([names.md](names.md)). A change restarts no member."
+    "([names.md](names.md))."
 )
 ENDPOINT_HELP = (
     "The DNS name of this member in the endpoints of outputs and clients. "

@@ -105,12 +105,13 @@ def _accept_rules(sources: Sequence[str], ports: str) -> Iterator[str]:
 def _widest(sources: Iterable[str], version: int) -> list[str]:
     """Those of this IP version that are not inside another: nft refuses ranges that overlap."""
     ranges = [one for one in dict.fromkeys(map(ip_network, sources)) if one.version == version]
-    return [_format_network(one) for one in ranges if not _is_inside_another(one, ranges)]
-
-
-def _is_inside_another(network: Network, ranges: list[Network]) -> bool:
-    """All ranges must have the IP version of the network."""
-    return any(network != other and network.subnet_of(other) for other in ranges)  # type: ignore[arg-type]
+    widest: list[Network] = []
+    for network in sorted(ranges):  # each one comes before those inside of it
+        if not widest or network.network_address not in widest[-1]:
+            widest.append(network)
+    kept = set(widest)
+    # Another order would change the rules on all hosts.
+    return [_format_network(one) for one in ranges if one in kept]
 
 
 def _format_network(network: Network) -> str:

@@ -5,6 +5,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from etcd_cluster.etcd.effects import Caution, RefusedIf
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import SIZES, Duration, Size
 
@@ -54,7 +55,11 @@ class Settings(Strict):
             "at least 5 heartbeat intervals, better 10, and at most 50s."
         ),
     )
-    quota: Size = Field(
+    quota: Annotated[
+        Size,
+        RefusedIf("the database does not fit"),
+        Caution("etcd accepts no writes when the database reaches the lower quota", if_lower=True),
+    ] = Field(
         default=2 * SIZES["GiB"],
         description=(
             "The database size at which etcd refuses writes (quota-backend-bytes). "
@@ -80,12 +85,12 @@ class Settings(Strict):
         ),
         examples=[{"mode": "periodic", "retention": "8h"}],
     )
-    max_request_bytes: Size = Field(
-        default=1536 * SIZES["KiB"], description="The largest request that etcd accepts."
-    )
-    max_txn_ops: Count = Field(
-        default=128, description="The largest number of operations in one transaction."
-    )
+    max_request_bytes: Annotated[
+        Size, Caution("requests above settings.max_request_bytes fail", if_lower=True)
+    ] = Field(default=1536 * SIZES["KiB"], description="The largest request that etcd accepts.")
+    max_txn_ops: Annotated[
+        Count, Caution("transactions above settings.max_txn_ops fail", if_lower=True)
+    ] = Field(default=128, description="The largest number of operations in one transaction.")
     max_concurrent_streams: Count | None = Field(
         default=None,
         description=(
@@ -159,9 +164,9 @@ class Settings(Strict):
             "`member`: also on the address of the member."
         ),
     )
-    tls_min_version: Literal["TLS1.2", "TLS1.3"] = Field(
-        default="TLS1.2", description="The oldest TLS version that etcd accepts."
-    )
+    tls_min_version: Annotated[
+        Literal["TLS1.2", "TLS1.3"], Caution("clients without TLS 1.3 are locked out", to="TLS1.3")
+    ] = Field(default="TLS1.2", description="The oldest TLS version that etcd accepts.")
     cipher_suites: tuple[CipherSuite, ...] = Field(
         default=(),
         description=(

@@ -10,6 +10,8 @@ from etcd_cluster.config.reference import reference
 from tests.config.fixtures import CERTIFICATE, SHA256, FakeFiles, base, changed
 
 HUGE = "x" * 5_000_000
+NETWORKS = [f"10.{number // 256}.{number % 256}.0/24" for number in range(1001)]
+CLIENTS = [f"app{number}" for number in range(20_000)]
 BACKUP = {
     "store": "s3:https://store.example.org/etcd",
     "credentials": "id:key",
@@ -42,13 +44,29 @@ def test_what_is_too_long_is_refused_without_being_printed(change: dict[str, Any
     [
         {"release": {"directory": None, "url": f"https://mirror/etcd.tar.gz?token={'x' * 30_000}", "sha256": SHA256}},
         {"backup": BACKUP | {"ca": CERTIFICATE * 5000}},
-        {"client_networks": ", ".join(f"10.{number // 256}.{number % 256}.0/24" for number in range(5000))},
+        {"client_networks": (", " + " " * 60).join(NETWORKS[:1000])},
         {"metrics_textfile": "/x" * 2048},
     ],
     ids=["a URL with a token", "a bundle of authorities", "a list in one text", "the longest path"],
 )
 def test_a_long_text_that_can_work_is_accepted(change: dict[str, Any]) -> None:
     assert parse(changed(base(), change), secrets=["backup"], files=FakeFiles())
+
+
+@pytest.mark.parametrize(
+    ("change", "message"),
+    [
+        ({"clients": {name: {} for name in CLIENTS}}, ":clients\n +has 20,000 entries; write at most 500"),
+        ({"certificates": {"clients": CLIENTS[:501]}}, "certificates.clients\n +has 501 entries"),
+        ({"client_networks": NETWORKS}, "client_networks\n +has 1,001 entries; write at most 1,000"),
+        ({"metrics_networks": ", ".join(NETWORKS)}, "metrics_networks\n +has 1,001 entries"),
+    ],
+    ids=["clients", "their certificates", "networks", "networks in one text"],
+)
+def test_too_many_entries_are_refused_before_any_other_check(change: dict[str, Any], message: str) -> None:
+    with pytest.raises(InvalidConfigError, match=message) as caught:
+        parse(changed(base(), change | {"name": "Not valid"}), files=FakeFiles())
+    assert len(caught.value.violations) == 1
 
 
 def test_a_file_name_that_linux_cannot_open_is_an_error_of_its_key() -> None:
