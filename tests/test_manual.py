@@ -39,9 +39,10 @@ def test_every_source_file_that_a_page_names_exists(page: Path) -> None:
     assert [path for path in paths if not any((start / path).exists() for start in starts)] == []
 
 
-def test_the_readme_lists_every_page() -> None:
-    readme = (PROJECT / "README.md").read_text()
-    assert [page.name for page in MANUAL if f"| [{page.stem}](docs/{page.name}) |" not in readme] == []
+def test_the_index_lists_every_other_page_once() -> None:
+    index = PROJECT / "docs/index.md"
+    listed = re.findall(r"^\| \[(.+)\]\(\1\.md\) \|", index.read_text(), re.MULTILINE)
+    assert sorted(listed) == sorted(page.stem for page in MANUAL if page != index)
 
 
 def test_only_the_page_for_maintainers_names_the_command_that_stacks_have_recorded() -> None:
