@@ -108,8 +108,11 @@ soak: venv ## walk random histories on container machines, and follow the advice
 	$(BIN)/python -m tests.soak $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES))
 	$(if $(SEED)$(MINUTES),,$(MAKE) --no-print-directory soak-scenarios)
 
-soak-scenarios: venv ## run the tests on container machines and VMs that are too long for CI (root)
-	code=0; $(ENGINE_TESTS) -m "engine and soak" || code=1; $(PYTEST) -m "soak and not engine" && exit $$code
+PASSED ?= .cache/scenarios/$(shell git describe --always --dirty)
+soak-scenarios: venv ## run the tests that are too long for CI, and have not passed on this commit (root). MINUTES=
+	code=0; part="-p tests.resume --passed=$(PASSED) $(if $(MINUTES),--until=$$((EPOCHSECONDS + 60 * $(MINUTES))))"; \
+	$(ENGINE_TESTS) $$part -m "engine and soak" || code=1; \
+	$(PYTEST) $$part -m "soak and not engine" && exit $$code
 
 ONLY ?= dev hosts roll large restore keys members machines
 bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks
