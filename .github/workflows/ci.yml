@@ -1,11 +1,31 @@
 name: CI
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "17 2 * * 6"
 permissions:
   contents: read
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # tests run earlier releases, from the history
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - name: Run the tests without machines, as root so that none is skipped
+        run: sudo env "PATH=$PATH" CI=true make test
+  machines:
+    strategy:
+      fail-fast: false
+      matrix:
+        targets: ${{ fromJSON(github.event_name == 'schedule' && '["engine-builds soak-scenarios"]' || '["lint-go test-vm", "engine-builds test-engine"]') }}
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -25,13 +45,13 @@ jobs:
         uses: actions/cache/restore@v4
         with:
           path: ${{ runner.temp }}/builds.tar
-          key: builds-${{ runner.os }}-${{ hashFiles('toolchain/**', 'lab/**', 'tests/writer/**', 'requirements.txt') }}
+          key: builds-${{ runner.os }}-${{ matrix.targets }}-${{ hashFiles('toolchain/**', 'lab/**', 'tests/writer/**', 'requirements.txt') }}
       # The action runs without root. It could not read the images, or give their files back to their owners.
       - name: Unpack them
         if: steps.builds.outputs.cache-hit == 'true'
         run: sudo .ci/builds unpack "$RUNNER_TEMP/builds.tar"
-      - name: Run all tests, as root for the namespaces and mounts of the lab
-        run: sudo env "PATH=$PATH" "GOCACHE=$PWD/.cache/go" .ci/run
+      - name: Run the tests, as root for the namespaces and mounts of the lab
+        run: sudo env "PATH=$PATH" "GOCACHE=$PWD/.cache/go" CI=true LAB_ETCD=built make ${{ matrix.targets }}
       - name: Pack the builds
         if: steps.builds.outputs.cache-hit != 'true'
         run: sudo .ci/builds pack "$RUNNER_TEMP/builds.tar"
