@@ -189,6 +189,7 @@ class SettingsArgs(TypedDict, total=False):
     metrics_listen: Literal["loopback", "member"]
     tls_min_version: Literal["TLS1.2", "TLS1.3"]
     cipher_suites: Sequence[Literal["TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256"]]
+    extra: Mapping[str, str]
 
 
 class AuthorityArgs(TypedDict, total=False):

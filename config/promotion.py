@@ -8,6 +8,8 @@ from pydantic import AfterValidator, Field
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.types import Text
 from etcd_cluster.etcd.model import Kind, Malformed, Strict
+from etcd_cluster.etcd.options.extra import OPTIONS
+from etcd_cluster.etcd.options.names import option_name
 from etcd_cluster.etcd.quantities import Duration
 from etcd_cluster.etcd.settings import Settings
 
@@ -22,12 +24,21 @@ def parse_exception_key(text: str) -> str:
         return first
     if text in {"profile", "etcd-cluster:profile"}:
         return "profile"
+    if [first, *rest[:-1]] == ["settings", "extra"]:
+        return _extra_key(option_name(rest[-1]))
     if first == "settings" and (not rest or rest[0] in Settings.model_fields):
         return ".".join([first, *rest])
     raise Malformed(
         "is not a key that waits for another stack",
         "write release, or a setting such as settings.quota",
     )
+
+
+def _extra_key(name: str) -> str:
+    if name not in OPTIONS:
+        fix = "write one option or one feature gate, such as settings.extra.max-learners"
+        raise Malformed("is not a key that waits for another stack", fix)
+    return f"settings.extra.{name}"
 
 
 ExceptionKey = Annotated[str, AfterValidator(parse_exception_key), Kind("key")]

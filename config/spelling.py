@@ -15,10 +15,7 @@ from etcd_cluster.config.schema_walk import (
     tag_field,
     variants,
 )
-
-# In YAML 1.2, `yes` is text.
-BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
-NUMBER = "0|-?[1-9][0-9]{0,17}"  # not 010, which can be 8
+from etcd_cluster.etcd.quantities import BOOLEANS, WHOLE_NUMBER
 
 
 def normalize_mapping(mapping: Mapping[str, object], annotation: object) -> Mapping[str, object]:
@@ -66,7 +63,7 @@ def _normalize_value(value: object, annotation: object) -> object:
         return {text.lower(): True}
     if annotation is bool:
         return BOOLEANS.get(text.lower(), text)
-    if annotation is int and re.fullmatch(NUMBER, text):
+    if annotation is int and re.fullmatch(WHOLE_NUMBER, text):
         return int(text)
     return text
 

@@ -20,6 +20,9 @@ from etcd_cluster.config.schema_walk import (
     variants,
 )
 from etcd_cluster.etcd.model import Malformed
+from etcd_cluster.etcd.options.extra import OPTIONS
+from etcd_cluster.etcd.options.names import GATES, option_name
+from etcd_cluster.etcd.options.reserved import reservation
 
 # By the type of pydantic's error. Names in braces are keys of the context of the error.
 PROBLEMS_AND_FIXES = {
@@ -119,13 +122,26 @@ def _problem_and_fix(detail: ErrorDetails, root: type[BaseModel]) -> tuple[str, 
     if detail["type"] == "union_tag_not_found":
         return "is missing", f"write {' or '.join(variants(location.annotation))}"
     if detail["type"] == "extra_forbidden":
-        return "is not a valid key", _unknown_key_fix(str(loc[-1]), keys_at(root, loc[:-1]))
+        return _unknown_key(loc, root)
     if detail["type"] == "model_type" and shorthand_of(location.annotation):
         return "is not a valid value", write_value
     if detail["type"] in PROBLEMS_AND_FIXES:
         problem, fix = PROBLEMS_AND_FIXES[detail["type"]]
         return problem, fix.format_map(context)
     return "cannot be used here", f"write {description}"
+
+
+def _unknown_key(loc: Sequence[str | int], root: type[BaseModel]) -> tuple[str, str]:
+    """The problem and the fix. In `settings`, the key can be an option of etcd."""
+    key = str(loc[-1])
+    valid_keys = keys_at(root, loc[:-1])
+    if loc[:-1] == ("settings",) and key.replace("-", "_") not in valid_keys:
+        name = option_name(key)
+        if name in {*OPTIONS, GATES}:
+            return "is not a valid key", f"write this option of etcd as settings.extra.{name}"
+        if reserved := reservation(name):
+            return reserved.problem, reserved.fix
+    return "is not a valid key", _unknown_key_fix(key, valid_keys)
 
 
 def _unknown_key_fix(key: str, valid_keys: Sequence[str]) -> str:

@@ -6,8 +6,10 @@ from datetime import timedelta
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.etcd.options.names import key_in
 from etcd_cluster.etcd.quantities import SIZES, format_duration, format_size
 from etcd_cluster.etcd.settings import LARGE_QUOTA
+from etcd_cluster.etcd.versions import MINORS, is_known
 
 HEARTBEATS = 5  # per election timeout; etcd does not start with fewer
 LONGEST_ELECTION = timedelta(seconds=50)  # etcd does not start with more
@@ -131,6 +133,34 @@ def check_reachable_metrics(draft: Draft) -> Iterator[Violation]:
         )
 
 
+def check_options_of_release(draft: Draft) -> Iterator[Violation]:
+    """The release has each option of `extra`."""
+    if draft.settings is None or draft.release is None or not is_known(draft.release.version):
+        return
+    version = draft.release.version
+    for name in draft.settings.extra:
+        minors = [minor for minor in MINORS if key_in(minor, name)]
+        if version.minor not in minors:
+            yield Violation(
+                key=f"settings.extra.{name}",
+                value=None,
+                problem=f"is not an option of etcd {version}",
+                fix=f"remove this option, or choose a release of {' or '.join(minors)}",
+            )
+
+
+def check_lease_checkpoints(draft: Draft) -> Iterator[Violation]:
+    """One feature gate needs another."""
+    extra = draft.settings.extra if draft.settings else {}
+    if extra.get("LeaseCheckpointPersist") == "true" and extra.get("LeaseCheckpoint") != "true":
+        yield Violation(
+            key="settings.extra.LeaseCheckpointPersist",
+            value="true",
+            problem="needs the feature gate LeaseCheckpoint, or etcd does not start",
+            fix="add `LeaseCheckpoint: true` to settings.extra",
+        )
+
+
 RULES = (
     check_election_timeout,
     check_large_quota,
@@ -138,4 +168,6 @@ RULES = (
     check_quota_in_memory,
     check_cipher_suites,
     check_reachable_metrics,
+    check_options_of_release,
+    check_lease_checkpoints,
 )

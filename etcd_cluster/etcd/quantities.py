@@ -18,6 +18,9 @@ DURATIONS = {
 MAXIMUM = timedelta(days=36500)
 LARGEST = 1024 * SIZES["TiB"]
 
+# In YAML 1.2, `yes` is text.
+BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
+WHOLE_NUMBER = "0|-?[1-9][0-9]{0,17}"  # not 010, which can be 8
 NUMBER = r"\d{1,16}(?:\.\d{1,2})?"  # with three decimals, 1.500 could be 1500
 # The unit in SIZES or DURATIONS for each spelling. Sizes are read in lower case.
 BINARY = {

@@ -3,35 +3,18 @@
 import json
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
-from functools import cache
-from pathlib import Path
 from typing import Literal
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK, Member, initial_cluster, url
+from etcd_cluster.etcd.options.extra import file_values
+from etcd_cluster.etcd.options.kinds import Scalar
+from etcd_cluster.etcd.options.names import GATES, key_in, supported_keys
 from etcd_cluster.etcd.quantities import milliseconds, nanoseconds
 from etcd_cluster.etcd.settings import PeriodicCompaction, Settings
 from etcd_cluster.etcd.versions import Version
 
-Scalar = str | int | bool
 Value = Scalar | tuple[str, ...] | Mapping[str, Scalar]
-
-KEYS = Path(__file__).parent / "config_keys"
-GATES = "feature-gates"
-
-# Keys that were experimental in 3.5. Since 3.6 they have no prefix.
-EXPERIMENTAL_IN_3_5 = (
-    "compact-hash-check-time",
-    "corrupt-check-time",
-    "warning-apply-duration",
-    "watch-progress-notify-interval",
-)
-# Feature gates since 3.6, and their keys in 3.5.
-KEYS_OF_GATES_IN_3_5 = {
-    "CompactHashCheck": "experimental-compact-hash-check-enabled",
-    "InitialCorruptCheck": "experimental-initial-corrupt-check",
-    "StopGRPCServiceOnDefrag": "experimental-stop-grpc-service-on-defrag",
-}
 
 
 class UnknownKeys(ValueError):  # noqa: N818
@@ -41,7 +24,7 @@ class UnknownKeys(ValueError):  # noqa: N818
 def render_config(
     settings: Settings, member: Member, version: Version, *, gateway: bool = False
 ) -> str:
-    """The member's etcd.yml, without any `initial-*` key.
+    """The member's etcd.yml, without the keys of `render_initial`.
 
     Raises UnknownKeys if the minor version would ignore a key.
     """
@@ -51,8 +34,10 @@ def render_config(
         **_raft_keys(settings),
         **_storage_keys(settings),
         **_limit_and_log_keys(settings, gateway=gateway),
+        **_feature_gates(settings),
+        **file_values(settings.extra),
     }
-    for_minor = _translate_keys(keys, _feature_gates(settings), version.minor)
+    for_minor = _translate_keys(keys, version.minor)
     return _format_yaml(require_supported(for_minor, version.minor))
 
 
@@ -72,7 +57,7 @@ def render_initial(
 
 def require_supported(keys: Mapping[str, Value], minor: str) -> Mapping[str, Value]:
     """The same keys; UnknownKeys if this minor version does not support all of them."""
-    unknown = [key for key in _key_paths(keys) if key not in _supported_keys(minor)]
+    unknown = [key for key in _key_paths(keys) if key not in supported_keys(minor)]
     if unknown:
         raise UnknownKeys(
             f"etcd {minor} does not support {', '.join(unknown)} and would silently ignore it"
@@ -89,11 +74,6 @@ def _key_paths(keys: Mapping[str, Value]) -> list[str]:
     gates = str(keys.get(GATES, "")).split(",")
     key_paths += [f"{GATES}.{gate.partition('=')[0]}" for gate in gates if gate]
     return key_paths
-
-
-@cache
-def _supported_keys(minor: str) -> frozenset[str]:
-    return frozenset((KEYS / minor).read_text().split())
 
 
 def _address_keys(member: Member, settings: Settings) -> dict[str, Value]:
@@ -184,20 +164,17 @@ def _feature_gates(settings: Settings) -> dict[str, bool]:
     }
 
 
-def _translate_keys(
-    keys: Mapping[str, Value], gates: Mapping[str, bool], minor: str
-) -> dict[str, Value]:
-    """The keys and the feature gates under the names that this minor version has for them."""
-    if minor != "3.5":
-        switches = [f"{gate}={str(is_on).lower()}" for gate, is_on in gates.items()]
-        return {**keys, GATES: ",".join(switches)}
+def _translate_keys(keys: Mapping[str, Value], minor: str) -> dict[str, Value]:
+    """The options and feature gates under the names that this minor version has for them."""
     translated: dict[str, Value] = {}
-    for key, value in keys.items():
-        prefix = "experimental-" if key in EXPERIMENTAL_IN_3_5 else ""
-        translated[prefix + key] = value
-    for gate, is_on in gates.items():
-        translated[KEYS_OF_GATES_IN_3_5[gate]] = is_on
-    return translated
+    switches = []
+    for name, value in keys.items():
+        key = key_in(minor, name) or name
+        if key.startswith(GATES):
+            switches.append(f"{name}={json.dumps(value)}")
+        else:
+            translated[key] = value
+    return translated | _if_set(GATES, ",".join(switches))
 
 
 def _go_duration(duration: timedelta) -> str:

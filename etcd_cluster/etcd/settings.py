@@ -7,6 +7,7 @@ from pydantic import Field
 
 from etcd_cluster.etcd.effects import Caution, RefusedIf
 from etcd_cluster.etcd.model import Strict
+from etcd_cluster.etcd.options.extra import ExtraOptions
 from etcd_cluster.etcd.quantities import SIZES, Duration, Size
 
 LARGE_QUOTA = 8 * SIZES["GiB"]  # etcd warns above it
@@ -172,4 +173,12 @@ class Settings(Strict):
         description=(
             "Cipher suites for TLS 1.2. If not set, those of the release apply, which is best."
         ),
+    )
+    extra: ExtraOptions = Field(
+        default={},
+        description=(
+            "Other options of etcd, under etcd's own names. "
+            "Names and values are checked against the configured release."
+        ),
+        examples=[{"max-learners": 2, "auth-token-ttl": "10m"}],
     )

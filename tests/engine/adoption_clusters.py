@@ -136,6 +136,7 @@ def set_up_by_hand(machines: Machines) -> None:
             "data-dir": "/opt/etcd/data",
             "wal-dir": "/opt/etcd/data",
             "quota-backend-bytes": 3 << 30,
+            "initial-election-tick-advance": False,
             "election-timeout": 1500,
             "client-transport-security": security,
             "peer-transport-security": dict(security),

@@ -185,7 +185,7 @@ def test_a_cluster_of_etcd_3_4_with_its_own_users_is_adopted(tmp_path: Path) -> 
     with made("users") as machines:
         former.set_up_by_hand(machines)
         cluster_id, _ = former.former_members(machines)
-        settings = {"quota": "3GiB", "election_timeout": "1500ms"}
+        settings = {"quota": "3GiB", "election_timeout": "1500ms", "extra": {"initial-election-tick-advance": False}}
         stack = former.new_stack("access-users", machines, tmp_path, adopt=cluster_id, settings=settings)
         by_hand = ["user add root:theirs", "user grant-role root root", "role add pg"]
         by_hand += ["role grant-permission pg readwrite --prefix /service/"]

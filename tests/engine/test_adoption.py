@@ -33,6 +33,8 @@ def test_a_cluster_by_hand_is_adopted_with_what_init_writes(machines: Machines, 
     assert client.failed + client.unknown <= MOST_FAILED
     assert (stack.output("cluster_id"), listed(machines)) == (cluster_id, members)
     assert former.on_all(machines, "ps -o user= -C etcd") == ["etcd\n"] * 4
+    for start in former.on_all(machines, "journalctl -u etcd -o cat | grep 'starting an etcd server' | tail -1"):
+        assert '"initial-election-tick-advance":false' in start
     stack.pulumi("preview", "--expect-no-changes")
     stack.forget()
 
@@ -59,7 +61,7 @@ def test_a_cluster_by_hand_is_adopted_from_init_to_its_own_certificates_and_the_
         stack.configure(written | {"adopt": cluster_id, "adopt_without": [], "settings": {}})
         refused = stack.failed_up()
         assert 'Set settings.quota to "3GiB"' in refused
-        assert former.printed_losses(refused) == ["gateway", "election-timeout"]
+        assert former.printed_losses(refused) == ["gateway", "election-timeout", "initial-election-tick-advance"]
         stack.configure(written | {"adopt_without": ["gateway"]})
         assert "after a snapshot (this cannot be undone)" in plan(stack.pulumi("preview"))
         assert former.on_all(machines, former.FILES) == before

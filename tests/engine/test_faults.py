@@ -24,6 +24,7 @@ TABLE = f"""table inet fault {{
   chain out {{ type filter hook output priority -10; oif lo accept; {PEERS}; }}
 }}
 """
+LAST_START = "journalctl -u etcd -o cat | grep 'starting an etcd server' | tail -1"
 STEP = 25  # seconds
 
 
@@ -63,6 +64,7 @@ def expect_rollback(cluster: Breakable, bad: DesiredState, *, restarted: bool = 
 def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(cluster: Breakable) -> None:
     before = cluster.starts()
     cluster.stack.set_key("settings.heartbeat_interval", "150ms")
+    cluster.stack.set_key("settings.extra.max-learners", "2")
     for name in cluster.names:
         cluster.drop_in(name, REFUSES)
     failed = cluster.stack.run("up", "--yes")
@@ -73,9 +75,12 @@ def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(c
     assert "Traceback" not in failed.text
     assert len([name for name, start in cluster.starts().items() if start != before[name]]) == 1
     for name in cluster.names:
+        assert '"max-learners":1' in cluster.machines.run(name, LAST_START)
         cluster.drop_in(name, "")
     cluster.stack.up()
     assert not set(cluster.starts().values()) & set(before.values())
+    for name in cluster.names:
+        assert '"max-learners":2' in cluster.machines.run(name, LAST_START)
 
 
 @pytest.mark.soak

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.etcd.render import KEYS
+from etcd_cluster.etcd.options.names import KEYS
 from etcd_cluster.etcd.versions import MINORS, Version
 from tests.etcd.cases import RELEASES
 

@@ -46,14 +46,16 @@ class Running:
 
 
 @contextmanager
-def running(version: str, settings: Settings, home: Path, *, gateway: bool = False) -> Iterator[Running]:
+def running(
+    version: str, settings: Settings, home: Path, *, gateway: bool = False, further_lines: str = ""
+) -> Iterator[Running]:
     member = Member(name="y", address=ADDRESS, ports=free_ports())
     binaries = release(version)
     write_credentials(home / "ssl", [ADDRESS, "127.0.0.1"])
     text = render_config(settings, member, Version.parse(version), gateway=gateway) + render_initial(
         [member], member, state="new", token="t"
     )
-    (home / "etcd.yml").write_text(text.replace(str(paths.ROOT), str(home)))
+    (home / "etcd.yml").write_text(text.replace(str(paths.ROOT), str(home)) + further_lines)
     with (home / "log").open("w") as log:
         process = subprocess.Popen([binaries / "etcd", "--config-file", home / "etcd.yml"], stderr=log, env=clean())
     try:

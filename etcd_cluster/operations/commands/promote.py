@@ -213,6 +213,7 @@ def _find_changes(
     draft = parse_draft(configuration, files=files, secrets=frozenset())
     source_draft = parse_draft(source_configuration, files=files, secrets=frozenset())
     changes = config_changes.settings_changes(draft, running, exceptions, profile)
+    changes = config_changes.with_written_options(changes, configuration.get("settings"))
     if not gate.is_excepted("release", exceptions):
         changes |= config_changes.release_changes(draft, source_draft, running, files)
     if image and not gate.is_excepted("image", exceptions):

@@ -11,6 +11,8 @@ from etcd_cluster.config.hosts import Image
 from etcd_cluster.config.parse import image_spec, release_spec
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.release import ReleaseSource
+from etcd_cluster.etcd.model import Malformed
+from etcd_cluster.etcd.options.extra import parse_option
 from etcd_cluster.operations.environments import values
 from etcd_cluster.operations.environments.gate import is_excepted
 from etcd_cluster.operations.environments.profiles import effective_values, profile_value
@@ -25,6 +27,7 @@ from etcd_cluster.operations.environments.values import (
 from etcd_cluster.operations.errors import OperationError
 
 ConfigChanges = dict[str, str | None]  # key of the configuration -> value; None: the key is removed
+EXTRA = f"{SETTINGS}extra."
 SOURCES = ("directory", "archive", "url")
 
 
@@ -62,6 +65,24 @@ def settings_changes(
         if current.get(key) != wanted.get(key) and not is_excepted(key, exceptions):
             changes[key] = wanted.get(key)
     return changes
+
+
+def with_written_options(changes: ConfigChanges, settings: object) -> ConfigChanges:
+    """The changes, which also replace a changed option that the file has under another name."""
+    extra = settings.get("extra") if isinstance(settings, Mapping) else None
+    if not isinstance(extra, Mapping):
+        return changes
+    renamed: ConfigChanges = {}
+    for written, value in extra.items():
+        try:
+            options = {EXTRA + name: text for name, text in parse_option(str(written), value)}
+        except Malformed:  # the preview reports it
+            continue
+        key = f"{EXTRA}{written}"
+        if key not in options and options.keys() & changes.keys():
+            renamed |= options
+            renamed |= dict.fromkeys(leaf for leaf, _ in _leaves(key, value))
+    return renamed | changes
 
 
 def release_changes(

@@ -143,6 +143,7 @@ def _next_names(spec: ClusterSpec, member: str) -> list[str]:
 def _option_losses(spec: ClusterSpec, options: Options) -> Iterator[Loss]:
     """The value of an unknown option is not printed: it can be a secret."""
     expressed = settings.former_settings(options)
+    extra = settings.former_extra(options, spec.release.version.minor)
     differing = settings.differing_settings(options, spec.etcd_settings)
     # A written value is a decision, and a lower limit has a refusal of its own.
     settled = {*spec.settings.model_fields_set, *settings.LIMITS}
@@ -151,6 +152,11 @@ def _option_losses(spec: ClusterSpec, options: Options) -> Iterator[Loss]:
             key, value = expressed[name]
             if key in differing and key not in settled:
                 yield Loss(name, "an option of etcd", f"set settings.{key} to {json.dumps(value)}")
+        elif name in extra:
+            key, text = extra[name]
+            if key not in spec.settings.extra:
+                to_keep = f"set settings.extra.{key} to {json.dumps(text)}"
+                yield Loss(name, "an option of etcd", to_keep)
         elif name == settings.QUOTA and settings.has_no_quota(options):
             quota = format_size(spec.settings.quota)
             yield Loss(name, f"a database without a limit. It gets settings.quota, {quota}")

@@ -2,7 +2,8 @@
 
 from collections.abc import Mapping
 
-from etcd_cluster.etcd.render import KEYS_OF_GATES_IN_3_5
+from etcd_cluster.etcd.options.names import NAMES_IN_3_5
+from etcd_cluster.etcd.options.reserved import OWN_KEYS
 
 Options = Mapping[str, str]
 
@@ -33,8 +34,10 @@ REPLACED = {
     "peer-cert-file", "peer-key-file", "peer-trusted-ca-file", "peer-client-cert-auth",
     "peer-auto-tls", "self-signed-cert-validity", "enable-grpc-gateway", "auto-compaction-mode",
     "compact-hash-check-enabled", "strict-reconfig-check", "pre-vote", "max-snapshots", "logger",
+    "initial-corrupt-check",
 }  # fmt: skip
-WITHOUT_EFFECT = ("initial-", "discovery", "proxy")  # on a member that runs
+# On a member that has data.
+WITHOUT_EFFECT = ("initial-advertise-", "initial-cluster", "discovery", "proxy")
 # With these values, an option is the same as none.
 DEFAULTS = {
     "auth-token": {"simple"},
@@ -54,6 +57,7 @@ DEFAULTS = {
     "grpc-keepalive-min-time": {"5s"},
     "grpc-keepalive-timeout": {"20s"},
     "host-whitelist": {"*"},
+    "initial-election-tick-advance": {"true"},
     "log-output": {"default", "stderr", "stdout"},
     "log-outputs": {"default", "stderr", "stdout", "systemd/journal"},
     "quota-backend-bytes": {"0"},
@@ -73,7 +77,7 @@ def chosen_options(options: Options) -> dict[str, str]:
     named = dict(options)
     for switch in filter(None, named.pop("feature-gates", "").split(",")):
         gate, _, value = switch.strip().partition("=")
-        named[KEYS_OF_GATES_IN_3_5.get(gate, gate)] = value
+        named[NAMES_IN_3_5.get(gate, gate) if gate in OWN_KEYS else gate] = value
     named = {name.removeprefix("experimental-"): value for name, value in named.items()}
     return {name: one for name, one in named.items() if one.lower() not in DEFAULTS.get(name, ())}
 

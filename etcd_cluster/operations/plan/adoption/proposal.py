@@ -17,7 +17,11 @@ from etcd_cluster.operations.plan.adoption.names import (
     peer_addresses,
     served_names,
 )
-from etcd_cluster.operations.plan.adoption.settings import differing_settings, lowered_limits
+from etcd_cluster.operations.plan.adoption.settings import (
+    differing_settings,
+    former_extra,
+    lowered_limits,
+)
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.operations.state.adoption.urls import host_of, is_loopback, split_urls
 from etcd_cluster.operations.state.client_hosts.endpoints import has_name
@@ -56,6 +60,9 @@ def _settings(formers: Collection[FormerEtcd]) -> Keys:
     for former in formers:
         so_far = Settings.model_validate_json(json.dumps(settings))
         settings |= lowered_limits(former.process.options, so_far)
+        extra = former_extra(former.process.options, minor_for_takeover(former.version))
+        if extra:
+            settings.setdefault("extra", {}).update(extra.values())
     return settings
 
 

@@ -5,9 +5,18 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import partial
 
+from etcd_cluster.etcd.options import kinds
+from etcd_cluster.etcd.options.extra import OPTIONS, parse_option
+from etcd_cluster.etcd.options.names import key_in, option_name
 from etcd_cluster.etcd.quantities import format_size
 from etcd_cluster.etcd.settings import Settings
-from etcd_cluster.operations.plan.adoption.options import Options, chosen_options, is_on
+from etcd_cluster.etcd.versions import MINORS
+from etcd_cluster.operations.plan.adoption.options import (
+    Options,
+    chosen_options,
+    is_on,
+    offered_options,
+)
 
 QUOTA = "quota-backend-bytes"
 RETENTION = "auto-compaction-retention"
@@ -63,6 +72,20 @@ def former_settings(options: Options) -> dict[str, tuple[str, object]]:
                 _parse({key: value})
                 settings[name] = (key, value)
     return settings
+
+
+def former_extra(options: Options, minor: str) -> dict[str, tuple[str, str]]:
+    """The name and the value in `settings.extra`, for each option that it can keep."""
+    chosen = chosen_options(options)
+    extra = {}
+    for offered in offered_options(options):
+        name, text = option_name(offered), chosen[offered]
+        if OPTIONS.get(name) in (kinds.DURATION, kinds.DURATION_OR_ZERO):
+            text = _duration(text)
+        if minor in MINORS and key_in(minor, name):
+            with suppress(ValueError):
+                [extra[offered]] = parse_option(name, text)
+    return extra
 
 
 def differing_settings(options: Options, settings: Settings) -> dict[str, object]:

@@ -36,6 +36,8 @@ MEMBERS = {
     for member in WANTED.voters
 }
 PLAIN = "http://127.0.0.1:2379"
+TICKS = "initial-election-tick-advance"
+CHECKPOINTS = {"settings": {"extra": {"feature-gates": "LeaseCheckpoint=true"}}}
 METRICS = {"settings": {"metrics_listen": "member"}, "metrics_networks": ["192.0.2.0/24"]}
 
 
@@ -97,7 +99,10 @@ def proposed(seen: Observation) -> dict[str, Any]:
         ("max-wals", "0", "max-wals", None),
         ("auth-token", "jwt,priv-key=/key", "auth-token", None),
         ("cipher-suites", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "cipher-suites", None),
-        ("feature-gates", "InitialCorruptCheck=true,LeaseCheckpoint=true", "LeaseCheckpoint", None),
+        ("feature-gates", "InitialCorruptCheck=true,LeaseCheckpoint=true", "LeaseCheckpoint", CHECKPOINTS),
+        ("experimental-enable-lease-checkpoint", "true", "enable-lease-checkpoint", CHECKPOINTS),
+        (TICKS, "false", TICKS, {"settings": {"extra": {TICKS: False}}}),
+        ("unsafe-no-fsync", "true", "unsafe-no-fsync", None),
         ("of-a-later-release", "false", "of-a-later-release", None),
     ],
 )
@@ -124,11 +129,24 @@ def test_the_proposal_keeps_all_options_of_a_member_of_this_program(version: str
         "corrupt_check_time": "12h",
         "stop_grpc_service_on_defrag": True,
         "auto_compaction": {"mode": "revision", "retention": 9},
+        "extra": {
+            TICKS: False,
+            "LeaseCheckpoint": True,
+            "auth-token-ttl": "10m",
+            "compaction-sleep-interval": "20ms",
+            "grpc-keepalive-timeout": 0,
+            "snapshot-catchup-entries": 9000,
+        },
     }
     spec = configured(settings=settings, allow=["large_quota"], profile="etcd")
     seen = running(options_in_file(render_config(spec.settings, spec.etcd_member("m3"), Version.parse(version))))
     assert judged(seen, **proposed(seen)) == ""
     assert dict(configured(**proposed(seen)).settings) == dict(spec.settings)
+
+
+def test_an_option_that_the_release_ignores_is_not_proposed() -> None:
+    seen = with_former(running({"max-learners": "2", "grpc-keepalive-interval": "1h0m0s"}), "m3", version="3.5.37")
+    assert proposed(seen)["settings"]["extra"] == {"grpc-keepalive-interval": "1h"}
 
 
 def test_the_highest_limit_of_all_members_is_proposed() -> None:
