@@ -125,10 +125,12 @@ def _answer_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionOb
             "install etcdctl on the host (on Debian, the package etcd-client)",
         )
     elif former.is_denied and former.tools:
-        if not is_on(former.process.options.get("client-cert-auth", "")):
+        reads_certificates = is_on(former.process.options.get("client-cert-auth", ""))
+        if not reads_certificates:
             yield IGNORED_CERTIFICATES
         is_of_stack = former.process.starter == "stack"
-        yield _denial_obstacle(tools_user(member.name) if is_of_stack else former.tools.common_name)
+        user = tools_user(member.name) if is_of_stack else former.tools.common_name
+        yield _denial_obstacle(user, is_checked=reads_certificates)
     elif not former.is_answering:
         yield AdoptionObstacle(
             "repair_former",
@@ -137,7 +139,7 @@ def _answer_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionOb
         )
 
 
-def _denial_obstacle(user: str) -> AdoptionObstacle:
+def _denial_obstacle(user: str, *, is_checked: bool) -> AdoptionObstacle:
     if not user:
         return AdoptionObstacle(
             "disable_authentication",
@@ -145,13 +147,18 @@ def _denial_obstacle(user: str) -> AdoptionObstacle:
             "run 'etcdctl auth disable' as the user root of etcd. Users and roles stay",
         )
     word = shlex.quote(user)
+    problem = f"the common name {word} does not have the role root"
+    condition = ""
+    if not is_checked:
+        problem = f"it was not checked whether the common name {word} has the role root"
+        condition = f", unless 'etcdctl user get {word}' shows that role"
     return AdoptionObstacle(
         "grant_root",
-        f"authentication is enabled, and the common name {word} does not have the role root. "
+        f"authentication is enabled, and {problem}. "
         "This program asks etcd with that certificate of the member. "
         "Until the takeover has ended, clients of etcd's gateway can use that role too",
         f"run 'etcdctl user add {word} --no-password' and 'etcdctl user grant-role {word} root' "
-        "as the user root of etcd",
+        f"as the user root of etcd{condition}",
     )
 
 

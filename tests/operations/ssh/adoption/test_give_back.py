@@ -39,8 +39,11 @@ def taken(place: Place) -> Iterator[Place]:
         process.kill()
 
 
-def give_back(place: Place, former_answer: str, needs: str = "/") -> subprocess.CompletedProcess[str]:
-    write_program(place.root / "releases/1/etcdctl", f'[[ "$*" != *--cert=1* ]] || {{ {former_answer}; }}')
+def give_back(
+    place: Place, former_answer: str, needs: str = "/", member_list: str = "echo m1, false"
+) -> subprocess.CompletedProcess[str]:
+    etcdctl = f'case "$*" in *--cert=1*) {former_answer} ;; *"member list"*) {member_list} ;; esac'
+    write_program(place.root / "releases/1/etcdctl", etcdctl)
     any_value = dict.fromkeys(("ENDPOINT", "CLIENT_CA", "TOOLS_CRT", "TOOLS_KEY", "METRICS_PORT"), "1")
     former = {"STARTER": "stack", "FORMER_REVISION": "theirs", "PROGRAM": "/bin/sh", "MINOR": "3.6", "NEEDS": needs}
     return place.run(
@@ -70,6 +73,14 @@ def test_no_member_stops_if_the_former_etcd_lacks_a_file(taken: Place) -> None:
     done = give_back(taken, "true", needs="/\n/deleted/server.key")
     assert (done.returncode, "do not exist: /deleted/server.key." in done.stdout) == (3, True)
     assert owner(taken) == ("ours", IDENTITY, True)
+
+
+def test_no_member_stops_without_the_member_list_unless_it_has_no_leader(taken: Place) -> None:
+    done = give_back(taken, "true", member_list="false")
+    assert (done.returncode, "the other members were not checked" in done.stdout) == (3, True)
+    assert owner(taken) == ("ours", IDENTITY, True)
+    write_program(taken.bin / "timeout", f"{TIMEOUT}; echo etcd_server_has_leader 0")
+    assert give_back(taken, "true", member_list="false").returncode == 0
 
 
 def test_no_member_stops_while_a_run_has_locked_the_host(taken: Place, tmp_path: Path) -> None:

@@ -28,7 +28,11 @@ cluster_version() { metrics | sed -n 's/^etcd_cluster_version{cluster_version="\
 # A member that was given back refuses the certificates of this program. So its connections count.
 require_other_members() {
   local size connected
-  size=$(here member list 2>/dev/null | grep -c ', false$') || return 0 # no quorum can be lost
+  if ! size=$(here member list 2>/dev/null | grep -c ', false$'); then
+    [[ "$(metrics)" != *$'\netcd_server_has_leader 0'* ]] || return 0 # no quorum can be lost
+    refuse "the other members were not checked, because 'etcdctl member list' fails on this host. \
+Repair that first"
+  fi
   connected=$(metrics | grep -c '^etcd_network_active_peers{.*} 1$') || true
   ((connected >= size - 1 || connected > size / 2)) ||
     refuse "only $connected of the $((size - 1)) other members are connected, so the cluster would lose \
