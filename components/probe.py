@@ -16,12 +16,12 @@ from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.plan.findings.findings import findings
+from etcd_cluster.operations.plan.findings.verdict import judge_cluster
 from etcd_cluster.operations.plan.planner import plan, refuse_hosts
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.plan.preview.summary import (
     NOTHING_TO_CHANGE,
     describe_cluster,
-    health_summary,
 )
 from etcd_cluster.operations.plan.steps import Pause, Refusal
 from etcd_cluster.operations.plan.unreachable import can_leave_out, left_out_text
@@ -129,9 +129,10 @@ def print_warnings(result: ProbeResult) -> None:
 
 def with_state(output: RolloutOutput, result: ProbeResult) -> RolloutOutput:
     """What a rollout without steps would report."""
-    seen, desired = result.observation, result.desired
-    warnings = len(findings(seen, desired)) + bool(seen.unreachable)
-    return replace(output, state=health_summary(seen, desired), warnings=warnings)
+    desired = copy_with(result.desired, known_cluster=output.cluster_id)
+    verdict = judge_cluster(result.observation, desired)
+    warnings = len(verdict.findings) + bool(result.observation.unreachable)
+    return replace(output, state=verdict.state, warnings=warnings, problems=verdict.problems)
 
 
 async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:

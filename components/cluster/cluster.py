@@ -37,7 +37,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.invocation import command_line as typed_line
 from etcd_cluster.operations.review.changes import Changes
-from etcd_cluster.operations.review.result import result_lines
+from etcd_cluster.operations.review.result import result_lines, result_text
 from etcd_cluster.operations.stack.recorded import BOOTSTRAP, MEMBERSHIP, STASH, RolloutOutput
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import WITH_FORMER
@@ -140,7 +140,7 @@ class RunningCluster(Component):
             run = self._check.finish_run(rollout)
             run = replace(run, warnings=(run.warnings or 0) + len(risk_warnings(spec)))
             lines = result_lines(spec.name, changes, run, typed_line(status, pulumi.get_stack()))
-            pulumi.log.info("\n".join([f"the result for {spec.name}:", *lines]))
+            pulumi.log.info(result_text(spec.name, lines))
             return lines
 
         if pulumi.runtime.is_dry_run():

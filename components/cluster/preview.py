@@ -109,7 +109,7 @@ class ClusterCheck:
         """The result of this run. If the rollout has not run, this also prints the warnings."""
         if self.has_rolled_out:
             return output
-        output = replace(output, done=None, state=None, warnings=None)
+        output = replace(output, done=None, state=None, warnings=None, problems=None)
         result = self._result.result() if self._result and self._result.done() else None
         if result is None:
             return output

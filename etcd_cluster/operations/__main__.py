@@ -13,6 +13,7 @@ from typing import Any
 
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions, Subcommand
+from etcd_cluster.operations.commands.shared.ending import end_with_verdict, followed_run
 from etcd_cluster.operations.commands.shared.failures import reason_first
 from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal, read_selected_stack
@@ -53,13 +54,16 @@ def _read_command_line(arguments: list[str]) -> tuple[Subcommand[Any], CommandOp
 
 
 def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
-    try:
-        answer = _run_command(command, options)
-    except OperationError as error:
-        _print_error(error, options)
-        return error.exit_code
+    with followed_run() as run:
+        try:
+            answer = _run_command(command, options)
+        except OperationError as error:
+            _print_error(error, options)
+            end_with_verdict(command, run, error)
+            return error.exit_code
     _print_result(answer.text)
-    return answer.code
+    verdict_code = end_with_verdict(command, run)
+    return answer.code or verdict_code
 
 
 def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
@@ -93,6 +97,7 @@ def _print_ending(text: str) -> None:
 def _print_result(text: str) -> None:
     with suppress(BrokenPipeError):  # the reader has enough, such as `head`
         sys.stdout.write(f"{text}\n")
+    _flush_output()  # the verdict comes after it, on standard error
 
 
 def _flush_output() -> None:

@@ -36,6 +36,12 @@ class OperationError(Exception):
         self.fix = fix
         self.issues = tuple(issues)
 
+    def reword(self, problem: str, *fix: "Way") -> None:
+        """Replaces the problem and the fix. The kind of the error stays."""
+        self.args = (problem_with_fix(problem, fix),)
+        self.problem = problem
+        self.fix = fix
+
 
 class RefusalError(OperationError):
     """The request is unsafe or impossible; the text names the danger and the fix."""

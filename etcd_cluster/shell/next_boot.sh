@@ -4,6 +4,11 @@ source "$LIBRARY/host_firewall_facts.sh"
 
 print_unreadable_files() {
   local as_etcd=(setpriv --reuid=etcd --regid=etcd --clear-groups find -L) found=(-printf 'unreadable %p\n')
+  local trial # the exit code of find is also 1 for a file that it cannot read
+  trial=$("${as_etcd[@]}" / -maxdepth 0 -printf 'has run' 2>&1) || true
+  if [[ "$trial" != *'has run'* ]] && getent passwd etcd >/dev/null; then # a missing user is a finding
+    echo "unchecked access 'setpriv' cannot run 'find' as this user${trial:+ (${trial%%$'\n'*})}"
+  fi
   {
     "${as_etcd[@]}" "$ROOT"/{cfg/etcd.yml,ssl/{{client,peer}-ca.crt,{server,peer}.{crt,key}}} ! -readable "${found[@]}"
     "${as_etcd[@]}" "$ROOT"/current/{bin/etcd,settings/guard} ! -executable "${found[@]}"
@@ -33,27 +38,57 @@ is_mounted_by_container_manager() { # MOUNT_POINT: then it is older than the fir
 
 print_passing_mount() {
   local kind place
-  read -r kind place < <(findmnt --noheadings --list --output FSTYPE,TARGET --target "$REAL/data" 2>/dev/null) || return 0
+  [[ -e "$REAL/data" ]] || return 0
+  if ! read -r kind place < <(findmnt --noheadings --list --output FSTYPE,TARGET --target "$REAL/data"); then
+    echo "unchecked mounts 'findmnt' fails"
+    return
+  fi
   [[ "$place" != / && "$kind" != zfs ]] || return 0 # ZFS keeps its mount points itself
   is_in_fstab "$place" || has_mount_unit "$place" || is_mounted_by_container_manager "$place" ||
     echo "passing_mount $place"
 }
 
-# firewall-cmd is slow, so it runs only if firewalld has a rule for a port that no zone file names.
 # With `open_firewall`, the plan compares the rules.
 print_passing_ports() { # needs PORTS
-  local rules port zones=(/etc/firewalld/{zones,policies,services}/*.xml) passing=()
-  rules=$(nft list table inet firewalld 2>/dev/null) || return 0
-  for port in $PORTS; do
-    if grep -qE "tcp dport $port( .*)? accept" <<<"$rules" && ! grep -qs "port=\"$port\"" "${zones[@]}"; then
-      passing+=("$port")
-    fi
-  done
-  ((${#passing[@]})) && is_firewalld_running || return 0
-  # A service of the distribution, such as etcd-client, can have the port.
-  [[ "$(firewalld_openings)" == "$(firewalld_openings --permanent)" ]] || printf 'passing_port %s\n' "${passing[@]}"
+  local now lasting port zone
+  type -P firewall-cmd >/dev/null && ! are_rules_in_zone_files && is_firewalld_running || return 0
+  if ! now=$(timeout 10 firewall-cmd --list-all-zones) ||
+    ! lasting=$(timeout 10 firewall-cmd --permanent --list-all-zones); then
+    echo "unchecked firewalld 'firewall-cmd --list-all-zones' fails"
+    return
+  fi
+  now=$(firewalld_openings <<<"$now")
+  lasting=$(firewalld_openings <<<"$lasting")
+  while read -r port zone; do
+    [[ -z "$port" ]] || grep -qxF "$port $zone" <<<"$lasting" || echo "passing_port $port"
+  done <<<"$now" | sort -u
 }
 
-firewalld_openings() { # [--permanent]: those that can be for etcd
-  timeout 10 firewall-cmd "$@" --list-all-zones 2>/dev/null | grep -oE "etcd-[a-z]+|\b(${PORTS// /|})\b" | sort || true
+# Whether a file names each port or range that opens one of PORTS. It saves the slow firewall-cmd.
+are_rules_in_zone_files() {
+  local ranges range port
+  ranges=$(nft list table inet firewalld 2>/dev/null |
+    sed -nE 's/.*tcp dport ([0-9-]+)( .*)? accept.*/\1/p' | sort -u) || return 1
+  for range in $ranges; do
+    for port in $PORTS; do
+      ((port < ${range%-*} || port > ${range#*-})) ||
+        grep -qs "port=\"$range\"" /etc/firewalld/{zones,policies,services}/*.xml || return 1
+    done
+  done
+}
+
+firewalld_openings() { # < the output of --list-all-zones: prints "PORT ZONE" for those of PORTS
+  awk -v ports="$PORTS" '
+    BEGIN { split(ports, wanted, " ") }
+    /^[^ \t]/ { zone = $1 }
+    $1 == "ports:" || $1 == "services:" || ($1 == "rule" && / accept/) {
+      gsub(/" protocol="/, "/"); gsub(/[="]/, " ")
+      gsub(/etcd-client/, "2379/tcp"); gsub(/etcd-server/, "2380/tcp")
+      for (i = 2; i <= NF; i++) {
+        if ($i !~ /^[0-9-]+\/tcp$/) continue
+        last = split($i, range, "-")
+        for (n in wanted)
+          if (range[1] + 0 <= wanted[n] && wanted[n] <= range[last] + 0) print wanted[n], zone
+      }
+    }'
 }

@@ -25,7 +25,7 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     assert "      then record m1, m2, m3 after a health check\n\nResources:" in first
     messages, _, outputs = stack.up().rpartition("\nResources:")[0].partition("\nOutputs:")
     assert "The cluster verdict has the members m1, m2, m3\n" in messages.partition("\nDiagnostics:")[2]
-    assert "Check it: etcd-cluster status --stack verdict" in "".join(outputs.splitlines()[-10:])
+    assert "Check it: etcd-cluster status --stack verdict" in "".join(outputs.splitlines()[-11:])
     assert "Now: 3 of 3 members healthy" in "".join(outputs.splitlines()[-3:])
     yield stack
     stack.forget()

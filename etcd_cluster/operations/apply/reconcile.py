@@ -6,11 +6,13 @@ from itertools import count
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.accounts import explain_denial
+from etcd_cluster.operations.apply.causes import add_inspected_causes
 from etcd_cluster.operations.apply.client_hosts.waits import (
     started_api_servers,
     wait_for_api_servers,
     wait_for_new_machines,
 )
+from etcd_cluster.operations.apply.client_ports import PortWatch
 from etcd_cluster.operations.apply.interrupt import Interrupts
 from etcd_cluster.operations.apply.step import apply_step
 from etcd_cluster.operations.errors import (
@@ -30,14 +32,13 @@ from etcd_cluster.operations.plan.accounts.order import watch_reminders
 from etcd_cluster.operations.plan.accounts.reads import begins_unrelated, next_steps
 from etcd_cluster.operations.plan.accounts.steps import AccountStep
 from etcd_cluster.operations.plan.client_hosts.kubeadm_config import config_map_reminders
-from etcd_cluster.operations.plan.findings.findings import findings
+from etcd_cluster.operations.plan.findings.verdict import judge_cluster, verdict_text
 from etcd_cluster.operations.plan.links import needs_links, unless_links_block
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
-    health_summary,
     pause_message,
 )
 from etcd_cluster.operations.plan.repetition import why_in_vain
@@ -103,16 +104,20 @@ async def converge(
     linked = await with_links(seen, desired, hosts)
     # The command has named the rejected clients before the first restart.
     inspected = await with_inspections(linked, desired, hosts, rejected=False)
-    warnings = (*findings(inspected, desired), *not_ready, *reminders)
+    verdict = judge_cluster(inspected, desired)
+    warnings = (*verdict.findings, *not_ready, *reminders)
     for warning in warnings:
         warn(str(warning))
     pauses = [step for step in planner(seen, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
-    print_progress(_final_message(seen, desired, paused))
+    if paused:
+        print_progress(pause_message(desired, paused))
+    print_progress(verdict_text(verdict, desired))
     return replace(
         rollout_result(seen, desired, paused),
         done=[step.action for step in done],
-        state=health_summary(inspected, desired),
+        state=verdict.state,
+        problems=verdict.problems or None,
         warnings=len(warnings),
     )
 
@@ -131,17 +136,6 @@ def rollout_result(
         left_out=sorted(seen.why_unreachable),
         client_hosts=delivered_hosts(seen.client_hosts, desired),
     )
-
-
-def _final_message(seen: Observation, desired: Desired, paused: tuple[str, ...]) -> str:
-    if paused:
-        return pause_message(desired, paused)
-    size = len(desired.members)
-    if seen.unreachable:
-        return f"{desired.cluster}: {len(seen.hosts)} of {size} members match the configuration"
-    if size > 1:
-        return f"{desired.cluster}: all {size} members are healthy and match the configuration"
-    return f"{desired.cluster}: the member is healthy and matches the configuration"
 
 
 async def _with_fix_of_next_run(
@@ -190,9 +184,13 @@ async def follow_plan(
             await hosts.lock(
                 target.name for target in desired.members if target.name in hosts.names
             )
-        return await _do_steps(
-            planner, desired, hosts, interrupts, done, reads_accounts=reads_accounts
-        )
+        try:
+            return await _do_steps(
+                planner, desired, hosts, interrupts, done, reads_accounts=reads_accounts
+            )
+        except OperationError as error:
+            await add_inspected_causes(error, desired, hosts)
+            raise
 
 
 async def _do_steps(
@@ -208,6 +206,7 @@ async def _do_steps(
     accounts: ObservedAccounts | None = None  # of an earlier turn, if no step has changed them
     has_begun = False
     surprises = 0
+    ports = PortWatch(desired, hosts)
     peer_urls = {member.peer_url for member in desired.voters}
     for turn in count():
         seen = await with_client_hosts(seen or await observe(desired, hosts), desired, hosts)
@@ -225,6 +224,7 @@ async def _do_steps(
         )
         accounts = None
         seen, planned = await _plan_with_links(planner, seen, desired, hosts)
+        planned = await ports.unless_worse(planned, seen)
         steps = _steps_or_error(planned, done, seen, desired)
         if isinstance(steps, OperationError):
             surprises += 1

@@ -66,16 +66,13 @@ async def _with_served_names(
         return observed
 
     async def read(host: ObservedHost) -> Mapping[str, list[str]]:
-        try:
-            printed = await hosts.run(host.name, Script("accounts_served"), desired.limits.observe)
-        except UnreachableError:
-            printed = ""
+        printed = await hosts.run(host.name, Script("accounts_served"), desired.limits.observe)
         return values_by_word(printed)
 
     members = [host for host in seen.hosts if host.name in desired.names]
     try:
         answers = await asyncio.gather(*map(read, members))
-    except ScriptError as error:
+    except (UnreachableError, ScriptError) as error:
         return ObservedAccounts(through=error.name, complaint=str(error))
     has_gateway = any(values["gateway"] for values in answers)
     if not has_gateway and not desired.gateway_users:

@@ -5,7 +5,7 @@ import asyncio
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.observe.accounts import read_accounts
 from etcd_cluster.operations.observe.inspection import inspect_hosts
-from etcd_cluster.operations.observe.links import closed_client_ports
+from etcd_cluster.operations.observe.links import with_client_ports
 from etcd_cluster.operations.observe.rejections import rejected_clients
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -21,12 +21,13 @@ async def with_inspections(
     """
     names = [host.name for host in seen.hosts if host.name in desired.names and host.current]
     running = [name for name in names if seen[name].running and rejected]
-    inspections, closed_ports, clients = await asyncio.gather(
+    inspections, seen, (clients, unread) = await asyncio.gather(
         inspect_hosts(names, desired, hosts, whole=whole),
-        closed_client_ports(seen, desired, hosts),
+        with_client_ports(seen, desired, hosts),
         rejected_clients(running, desired, hosts),
     )
-    seen = copy_with(seen, inspections=inspections, closed_ports=closed_ports, rejected=clients)
+    seen = copy_with(seen, inspections=inspections, rejected=clients)
+    seen = seen.with_failures("rejections", unread)
     is_on = any(inspection.has_authentication for inspection in inspections.values())
     if seen.authentication or (desired.authentication is None and not is_on):
         return seen

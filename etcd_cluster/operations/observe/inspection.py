@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime
+from typing import get_args
 
 from cryptography import x509
 from cryptography.x509.oid import NameOID
@@ -15,7 +16,7 @@ from etcd_cluster.operations.observe.past import parse_past
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.inspection import Inspection
+from etcd_cluster.operations.state.inspection import Inspection, Probe
 
 
 async def inspect_hosts(
@@ -57,7 +58,13 @@ def parse_inspection(printed: str) -> Inspection:
         passing_mount="".join(values["passing_mount"]),
         passing_ports=tuple(map(int, values["passing_port"])),
         past=parse_past(values["past"], int("".join(values["restarts"]) or 0)),
+        failed_probes=_parse_failures(values["unchecked"]),
     )
+
+
+def _parse_failures(lines: list[str]) -> dict[Probe, str]:
+    reasons = dict(line.split(" ", 1) for line in lines)
+    return {probe: reasons[probe] for probe in get_args(Probe) if probe in reasons}
 
 
 def _parse_certificates(lines: list[str]) -> dict[str, datetime]:

@@ -27,44 +27,47 @@ async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Obser
         return seen
     everyone, desired = await _with_departed_voters(seen, desired, hosts)
     routes = _expected_routes(everyone, desired)
-    failed = await _failed_routes(routes, desired, hosts, handshake=True)
+    failed, untried = await _try_routes(routes, desired, hosts, handshake=True)
     if failed:  # a member may have stopped or restarted since the observation
         ends = tuple(map(desired.target, sorted(set(chain(*failed)))))
         now = await observe(copy_with(desired, members=ends), hosts)
         failed &= _expected_routes(now, desired)
-        failed = await _failed_routes(failed, desired, hosts, handshake=False)
+        failed, undecided = await _try_routes(failed, desired, hosts, handshake=False)
+        untried |= undecided
     links = tuple(
         BrokenLink(source=source, target=target, port=desired.peer_port)
         for source, target in sorted(failed)
     )
-    return copy_with(seen, broken_links=links)
+    return copy_with(seen, broken_links=links).with_failures("links", untried)
 
 
-async def closed_client_ports(
-    seen: Observation, desired: Desired, hosts: Hosts
-) -> tuple[BrokenLink, ...]:
-    """The members that answer on their own host, and not on another one.
+async def with_client_ports(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+    """The observation with the members that answer on their own host, and not on another one.
 
     One host tries each. The preflight asks for these routes, unless its check `reach` is skipped.
     """
     if "reach" in desired.preflight.skip or any(host.has_begun_restore for host in seen.hosts):
-        return ()
+        return seen
     members = Observation(hosts=tuple(running_members(seen)))
     routes = _expected_routes(members, desired)
     sources = {target: source for source, target in sorted(routes, key=_after_target)}
     first = {(source, target) for target, source in sources.items()}
-    failed = await _failed_routes(first, desired, hosts, handshake=True, plane="client")
+    failed, untried = await _try_routes(first, desired, hosts, handshake=True, plane="client")
     if failed:  # a member may have stopped since the observation
         now = await observe(desired, hosts, desired.limits.observe)
         doubtful = {target for _, target in failed}
         failed = {
             route for route in routes & _expected_routes(now, desired) if route[1] in doubtful
         }
-        failed = await _failed_routes(failed, desired, hosts, handshake=False, plane="client")
-    return tuple(
+        failed, undecided = await _try_routes(
+            failed, desired, hosts, handshake=False, plane="client"
+        )
+        untried |= undecided
+    closed = tuple(
         BrokenLink(source=source, target=target, port=desired.client_port)
         for source, target in sorted(failed)
     )
+    return copy_with(seen, closed_ports=closed).with_failures("client_ports", untried)
 
 
 def _after_target(route: Route) -> tuple[bool, str]:
@@ -77,7 +80,8 @@ async def do_all_links_work(seen: Observation, desired: Desired, hosts: Hosts) -
     """Whether every link works at the first try, which has a second with the usual limits."""
     everyone, desired = await _with_departed_voters(seen, desired, hosts)
     routes = _expected_routes(everyone, desired)
-    return not await _failed_routes(routes, desired, hosts, handshake=True)
+    failed, untried = await _try_routes(routes, desired, hosts, handshake=True)
+    return not (failed or untried)
 
 
 async def _with_departed_voters(
@@ -111,14 +115,16 @@ def _expected_routes(seen: Observation, desired: Desired) -> set[Route]:
     }
 
 
-async def _failed_routes(
+async def _try_routes(
     routes: Collection[Route],
     desired: Desired,
     hosts: Hosts,
     *,
     handshake: bool,
     plane: str = "peer",
-) -> set[Route]:
+) -> tuple[set[Route], dict[str, str]]:
+    """The routes that have failed, and the hosts that could not try theirs, with the reason."""
+    untried: dict[str, str] = {}
     port = desired.peer_port if plane == "peer" else desired.client_port
 
     async def failed_from(name: str) -> list[Route]:
@@ -135,9 +141,11 @@ async def _failed_routes(
         }
         try:
             printed = await hosts.run(name, Script("try_links", values), desired.limits.observe)
-        except (UnreachableError, ScriptError):
-            return []  # the other ends try these links too
+        except (UnreachableError, ScriptError) as error:
+            untried[name] = error.reason
+            return []
         return [route for endpoint, route in by_endpoint.items() if endpoint in printed.split()]
 
     sources = sorted({source for source, _ in routes})
-    return set(chain(*await asyncio.gather(*map(failed_from, sources))))
+    failed = await asyncio.gather(*map(failed_from, sources))
+    return set(chain(*failed)), untried

@@ -1,45 +1,51 @@
 """What a run ends with: what was done, and what is true now."""
 
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from etcd_cluster.operations.environments.edits import outer_edits
 from etcd_cluster.operations.review.changes import Changes, removal_note
 from etcd_cluster.operations.stack.recorded import RolloutOutput
 
-WIDTH = 80  # Pulumi indents the entries of an output, and numbers them
-MOST_LINES = 3  # of the keys, and of the steps
+WIDTH = 80  # Pulumi indents its messages
+LONGEST = 3 * WIDTH  # of the keys, and of the steps
 
 
 def result_lines(cluster: str, changes: Changes, run: RolloutOutput, status: str) -> list[str]:
-    """`run` has no state if the cluster was not checked. `status` is the command that checks it."""
-    lines = []
+    """Always the same four lines: Pulumi prints each beside that of the run before.
+
+    `run` has no state if the cluster was not checked. `status` is the command that checks it.
+    """
     if changes.is_first_run:
-        lines.append(f"Done: the stack has the cluster {cluster}")
+        changed = "all keys are new"
+        done = f"set up the cluster {cluster}"
     else:
-        lines += _listed("Changed", [edit.key for edit in outer_edits(changes.edits)])
-        lines += _listed("Done", run.done or ())
-    lines = lines or ["Done: no key has changed, and no member needed a step"]
-    lines += textwrap.wrap(removal_note(changes), WIDTH)
+        changed = _listed([edit.key for edit in outer_edits(changes.edits)]) or "no key"
+        done = _listed(run.done or ()) or "no member needed a step"
+    now = run.state or "not checked"
+    if run.problems:
+        now = f"NOT well: {'; '.join(run.problems)} ({now})"
+    attention = ". ".join(_attention_notes(changes, run, status)) or "the check has found nothing"
+    return [f"Changed: {changed}", f"Done: {done}", f"Now: {now}", f"Attention: {attention}"]
+
+
+def result_text(cluster: str, lines: Sequence[str]) -> str:
+    """The same as a message, which is also printed with --suppress-outputs."""
+    wrapper = textwrap.TextWrapper(WIDTH, subsequent_indent="  ", break_on_hyphens=False)
+    return "\n".join([f"the result for {cluster}:", *map(wrapper.fill, lines)])
+
+
+def _attention_notes(changes: Changes, run: RolloutOutput, status: str) -> Iterator[str]:
     if run.waiting:
-        lines.append(f"Paused: {', '.join(run.waiting)} wait for pause_after")
-    if run.state is None:
-        return [*lines, f"Now: not checked. Run: {status}"]
-    lines.append(f"Now: {run.state}")
-    if run.warnings:
-        count = "1 warning" if run.warnings == 1 else f"{run.warnings} warnings"
-        lines.append(f"Attention: {count} under Diagnostics. See also: {status}")
-    return lines
+        yield f"{', '.join(run.waiting)} wait for pause_after"
+    if note := removal_note(changes):
+        yield note.removesuffix(".")
+    if run.warnings:  # no number: other commands and providers print warnings too
+        yield "Read the warnings under Diagnostics"
+    if run.state is None or run.problems:
+        yield f"Run: {status}"
 
 
-def _listed(label: str, entries: Sequence[str]) -> list[str]:
-    if not entries:
-        return []
-    return textwrap.wrap(
-        f"{label}: {'; '.join(entries)}",
-        WIDTH,
-        subsequent_indent="  ",
-        break_on_hyphens=False,
-        max_lines=MOST_LINES,
-        placeholder=f" ... ({len(entries)} in all)",
-    )
+def _listed(entries: Sequence[str]) -> str:
+    rest = f" ... ({len(entries)} in all)"
+    return textwrap.shorten("; ".join(entries), LONGEST, placeholder=rest, break_on_hyphens=False)

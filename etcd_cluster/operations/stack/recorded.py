@@ -109,6 +109,7 @@ class RolloutOutput:
     done: Sequence[str] | None = None
     state: str | None = None
     warnings: int | None = None
+    problems: Sequence[str] | None = None  # why the cluster is not well
 
     @classmethod
     def parse(cls, stdout: str) -> Self:

@@ -13,6 +13,7 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.invocation import command_line, typed_command, with_cluster_option
 from etcd_cluster.operations.sentences import join_sentences
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
@@ -418,3 +419,12 @@ AFTER_FAILED_CHANGE = (
     ),
     way(RevertKeys(), UP, when="you want to undo the change"),
 )
+
+
+def with_other_action(fix: Fix, previous: Action, other: Action) -> Fix:
+    """The same ways, with the other action in the place of the previous one."""
+    ways = []
+    for advice in fix:
+        actions = tuple(other if action == previous else action for action in advice.actions)
+        ways.append(copy_with(advice, actions=actions))
+    return tuple(ways)

@@ -43,6 +43,7 @@ class HealthIssue(Record):
     fix: Fix = ()  # none: the member waits for others, or the plan repairs it
     journal: str = ""
     restarts: int = 0
+    has_ended: bool = Field(default=False, exclude=True)  # etcd has, by itself, and is not back
     final: bool = False  # waiting does not help
     has_other_host_key: bool = Field(default=False, exclude=True)  # so its host is unreachable
 
@@ -96,6 +97,7 @@ def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> Health
         fix=cause.fix,
         journal=host.journal,
         restarts=host.unit.restarts,
+        has_ended=not host.status and (host.unit.has_failed or host.unit.restarts > 0),
         final=final,
     )
 

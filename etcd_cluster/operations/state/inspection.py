@@ -2,10 +2,26 @@
 
 from collections.abc import Mapping
 from datetime import datetime
+from typing import Literal
 
 from pydantic import Field
 
 from etcd_cluster.operations.state.desired import Record
+
+# The checks that can fail while their host answers.
+Probe = Literal[
+    "links",
+    "client_ports",
+    "rejections",
+    "users",
+    "inspection",
+    "certificates",
+    "checksums",
+    "access",
+    "mounts",
+    "firewalld",
+    "journal",
+]
 
 
 class ProcessEnd(Record):
@@ -45,3 +61,4 @@ class Inspection(Record):
     passing_ports: tuple[int, ...] = ()  # firewalld opens them only until the next boot
     past: RecentPast = RecentPast()
     problem: str = ""  # why all of this is not known
+    failed_probes: Mapping[Probe, str] = Field(default={})  # why a part is not known

@@ -87,10 +87,8 @@ def link_findings(seen: Observation) -> Iterator[ClusterFinding]:
 
 
 def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
-    """One for each member whose client port is closed for other hosts, whose links work."""
-    closed = [
-        one for one in seen.closed_ports if one.source not in unlinked_members(seen, one.target)
-    ]
+    """A finding for each member whose client port is closed for other hosts."""
+    closed = [link for link in seen.closed_ports if not _is_fault_of_route(link, seen)]
     for name in sorted({link.target for link in closed}):
         sources = ", ".join(link.source for link in closed if link.target == name)
         port = closed[0].port
@@ -106,3 +104,10 @@ def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
         note = "With `open_firewall: true`, 'pulumi up' does that in firewalld and ufw."
         fix = (way(repair, note=note),)
         yield ClusterFinding(kind="client_port", members=(name,), words=words, fix=fix)
+
+
+def _is_fault_of_route(closed: BrokenLink, seen: Observation) -> bool:
+    """Whether these two hosts have no link either, while another host reaches the client port."""
+    failed = {link.source for link in seen.closed_ports if link.target == closed.target}
+    is_reached = bool(seen.statuses.keys() - failed - {closed.target})
+    return is_reached and closed.source in unlinked_members(seen, closed.target)

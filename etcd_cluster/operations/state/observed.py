@@ -18,7 +18,7 @@ from etcd_cluster.operations.state.backups.reports import (
 )
 from etcd_cluster.operations.state.client_hosts.hosts import ObservedClientHost
 from etcd_cluster.operations.state.desired import Record
-from etcd_cluster.operations.state.inspection import Inspection
+from etcd_cluster.operations.state.inspection import Inspection, Probe
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 
 NOT_YET_VALID = "certificate is not yet valid"  # text of openssl
@@ -303,6 +303,8 @@ class Observation(Record):
     inspections: Mapping[str, Inspection] = Field(default={}, exclude=True)
     closed_ports: tuple[BrokenLink, ...] = Field(default=(), exclude=True)  # for clients
     rejected: tuple[str, ...] = Field(default=(), exclude=True)  # clients, with the reason
+    # For each probe, the hosts on which it could not run, with the reason.
+    failed_probes: Mapping[Probe, Mapping[str, str]] = Field(default={}, exclude=True)
 
     @computed_field  # type: ignore[prop-decorator]
     @property
@@ -319,6 +321,11 @@ class Observation(Record):
         newer_by_name = {host.name: host for host in newer}
         hosts = tuple(newer_by_name.get(host.name, host) for host in self.hosts)
         return copy_with(self, hosts=hosts)
+
+    def with_failures(self, probe: Probe, reasons: Mapping[str, str]) -> "Observation":
+        """The same observation after a new run of this probe, which has failed on these hosts."""
+        failed = {**self.failed_probes, probe: reasons}
+        return copy_with(self, failed_probes={one: why for one, why in failed.items() if why})
 
     def without_inspections(self, names: Collection[str]) -> "Observation":
         """The same observation, as if these hosts were not inspected."""

@@ -136,3 +136,35 @@ def test_links_that_worked_in_the_pause_of_a_health_check_count_only_for_a_momen
     assert not asyncio.run(with_links(seen, place.wanted, place)).broken_links
     asyncio.run(place.sleep(1.5))
     assert asyncio.run(with_links(seen, place.wanted, place)).broken_links
+
+
+def close_client_port_of_m2(place, monkeypatch, is_closed):
+    run_script = place.run
+
+    async def with_closed_port(name, script, seconds=None):
+        if script.values.get("PLANE") == "client" and is_closed():
+            return f"{place.wanted.target('m2').address}/2379"
+        return await run_script(name, script, seconds)
+
+    monkeypatch.setattr(place, "run", with_closed_port)
+
+
+@pytest.mark.parametrize(
+    ("command", "script"), [("rollout", "switch_file_set"), ("reboot", "reboot"), ("defrag", "defrag")]
+)
+def test_a_run_stops_at_the_first_host_whose_client_port_closes(command, script, monkeypatch):
+    place = maintained()
+    close_client_port_of_m2(place, monkeypatch, lambda: place.ran(script))
+    with pytest.raises(RefusalError, match=r"(?s)has got worse.*Open TCP port 2379 in the firewall of m2"):
+        INTERRUPT_THE_LEADER[command](place)
+    assert place.ran(script) == ["m2"]
+
+
+def test_a_client_port_that_was_closed_before_stops_only_the_reboot_of_other_hosts(monkeypatch):
+    place = maintained()
+    close_client_port_of_m2(place, monkeypatch, lambda: True)
+    roll_out(place)
+    place.command("reboot", "m2")
+    with pytest.raises(RefusalError, match="Open TCP port 2379"):
+        place.command("reboot", "m1", "m3")
+    assert place.ran("reboot") == ["m2"]

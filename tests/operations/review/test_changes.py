@@ -260,5 +260,5 @@ def test_a_run_ends_with_what_was_done_and_never_calls_an_unchecked_cluster_well
     run = RolloutOutput(done=["restart m1"], state="3 of 3 members healthy", warnings=1)
     changed_keys, done, now, attention = result_lines("c", edited({"defrag": False}), run, "status")
     assert (changed_keys, done, now) == ("Changed: defrag", "Done: restart m1", "Now: 3 of 3 members healthy")
-    assert attention.startswith("Attention: 1 warning")
-    assert result_lines("c", Changes(), RolloutOutput(), "status")[-1].startswith("Now: not checked")
+    assert attention == "Attention: Read the warnings under Diagnostics"
+    assert result_lines("c", Changes(), RolloutOutput(), "status")[2:] == ["Now: not checked", "Attention: Run: status"]

@@ -78,6 +78,7 @@ STAND_INS = {
         runs[-1], *arguments
     ),
     "etcd_cluster.operations.commands.members.vacate:Connections": _connections,
+    "etcd_cluster.operations.commands.shared.verdict:Connections": _connections,
     "etcd_cluster.components.probe:Connections": _connections,
     "etcd_cluster.operations.commands.shared.on_hosts:Connections": _connections,
     "etcd_cluster.operations.commands.restore.command:Connections": _connections,

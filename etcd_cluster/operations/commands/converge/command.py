@@ -17,6 +17,7 @@ from etcd_cluster.operations.commands.shared.interruption import InterruptionOpt
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.rejections import warn_of_rejections
 from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.plan.findings.verdict import code_after_change
 from etcd_cluster.operations.plan.planner import plan, plan_reachable, plan_until_recorded
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
@@ -58,8 +59,10 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
         options.stack or desired.adopt or RolloutOutput.parse(previous_output()).cluster_id
     )
     result = await converge(options.with_consent(desired), hosts, warn, planner, is_new=is_new)
-    if not options.stack:  # only `pulumi up` can go on to the next phase of a rotation
-        result = await with_previous_clients(result, desired, hosts)
+    if options.stack:
+        return Answer(result.as_json(), code_after_change(result.problems or ()))
+    # Only `pulumi up` can go on to the next phase of a rotation.
+    result = await with_previous_clients(result, desired, hosts)
     return Answer(result.as_json())
 
 
@@ -104,5 +107,6 @@ COMMAND = Subcommand(
         refresh=lambda _, desired: with_departed(desired),
     ),
     changes_cluster=True,
+    is_rollout=True,
     detaches=True,
 )

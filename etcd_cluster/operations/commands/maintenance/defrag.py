@@ -30,8 +30,7 @@ async def defragment_members(
     if result.has_alarm:
         free_space = command_line("free-space", desired.stack)
         return Answer(f"{result}\n\netcd still reports the alarm NOSPACE. Run: {free_space}")
-    members = "all reachable members" if result.seen.unreachable else "all members"
-    return Answer(f"{result}\n\n{desired.cluster}: {members} are healthy")
+    return Answer(str(result))
 
 
 COMMAND = Subcommand(

@@ -6,21 +6,22 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.maintenance.options import ChosenMembersOptions
 from etcd_cluster.operations.commands.plan import show_steps
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
+from etcd_cluster.operations.observe.findings import with_inspections
+from etcd_cluster.operations.plan.findings.refusals import refuse_reboots
 from etcd_cluster.operations.plan.maintenance.planner import plan_reboot, remaining_members
 from etcd_cluster.operations.plan.maintenance.steps import Reboot
 from etcd_cluster.operations.plan.members.stop import SMALL_CLUSTER
 from etcd_cluster.operations.plan.steps import Step
-from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Again, Command, Way, way
+from etcd_cluster.operations.state.fixes import AGAIN, Again, Command, way, with_other_action
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -47,7 +48,9 @@ async def reboot_hosts(options: RebootOptions, desired: Desired, hosts: Hosts) -
         )
     names = options.members or desired.names
     done: list[Step] = []
-    planner = partial(plan_reboot, names=names, done=done)
+    seen = await observe_with_clients(desired, hosts)
+    danger = refuse_reboots(await with_inspections(seen, desired, hosts, rejected=False), names)
+    planner = partial(plan_reboot, names=names, done=done, danger=danger)
     if options.dry_run:
         return await show_steps(planner, options, desired, hosts)
     try:
@@ -58,9 +61,7 @@ async def reboot_hosts(options: RebootOptions, desired: Desired, hosts: Hosts) -
     rebooted = [step.members[0] for step in done if isinstance(step, Reboot)]
     if options.json:
         return Answer(json.dumps({"rebooted": rebooted}, indent=2))
-    return Answer(
-        f"{desired.cluster}: all members are healthy after the reboot of {', '.join(rebooted)}"
-    )
+    return Answer(f"The reboot of {', '.join(rebooted)} is done.")
 
 
 def _loses_quorum(desired: Desired) -> bool:
@@ -77,19 +78,9 @@ def _advise_remaining_hosts(
     yes = ("--yes",) if _loses_quorum(desired) else ()
     reboot_rest = Command(arguments=("reboot", *remaining, *yes), stack=desired.stack)
     rebooted = ", ".join(sorted({*names} - {*remaining}))
-    fix = tuple(_with_other_command(advice, reboot_rest) for advice in error.fix)
-    error.problem = f"{error.problem.rstrip()}\nThe reboot of {rebooted} is done."
-    error.fix = fix or (way(reboot_rest, when="the cause has ended"),)
-    error.args = (problem_with_fix(error.problem, error.fix),)
-
-
-def _with_other_command(advice: Way, command: Command) -> Way:
-    """The same way, with this command in the place of "run the command again"."""
-    actions = list(advice.actions)
-    for place, action in enumerate(actions):
-        if action == AGAIN:
-            actions[place] = command
-    return copy_with(advice, actions=tuple(actions))
+    fix = with_other_action(error.fix, AGAIN, reboot_rest)
+    fix = fix or (way(reboot_rest, when="the cause has ended"),)
+    error.reword(f"{error.problem.rstrip()}\nThe reboot of {rebooted} is done.", *fix)
 
 
 COMMAND = Subcommand(

@@ -95,6 +95,8 @@ class Subcommand(Generic[Options]):
     # Gets the options, and the text of standard input if they have no stack. See also OnHosts.
     action: Callable[[Options, str], Answer]
     stack_option: StackOption | None = StackOption()  # noqa: RUF009  a tuple
-    changes_cluster: bool = False  # so it prints the stack that it takes by default
+    # So it prints the stack that it takes by default, and ends with the verdict of `status`.
+    changes_cluster: bool = False
+    is_rollout: bool = False  # it is the end of `pulumi up`, and its result has the verdict
     passes_arguments_on: bool = False  # to another program, so its own options come first
     detaches: bool = False  # so it finishes its step if it is killed

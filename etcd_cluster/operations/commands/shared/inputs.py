@@ -4,6 +4,7 @@ from functools import partial
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions, Options
+from etcd_cluster.operations.commands.shared.ending import note_cluster
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import SUBJECT
 from etcd_cluster.operations.progress import print_progress
@@ -30,6 +31,7 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
         desired = _parse_stdin(stdin)
         _check_cluster(desired, options.cluster)
     SUBJECT.set(cluster_to_name(desired, has_neighbours=has_neighbours))
+    note_cluster(options, desired)
     return options.with_member_names(partial(_member_name, desired)), desired
 
 

@@ -16,10 +16,9 @@ from etcd_cluster.operations.commands.status.model import read_status, with_edit
 from etcd_cluster.operations.commands.status.page import write_page
 from etcd_cluster.operations.commands.status.table import status_table, wide_table
 from etcd_cluster.operations.commands.status.watch import watch_status
+from etcd_cluster.operations.plan.findings.verdict import NOT_WELL
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
-
-NOT_AS_DESIRED = 4  # the exit code
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -55,8 +54,7 @@ async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) ->
     status = with_edits(status, edits)
     if options.html:
         write_page(options.html, status)
-    has_warning = bool(status.findings or status.configuration_errors)
-    code = 0 if status.as_desired and not (options.strict and has_warning) else NOT_AS_DESIRED
+    code = 0 if status.as_desired and not (options.strict and status.has_warning) else NOT_WELL
     if options.json:
         return Answer(status.model_dump_json(indent=2, by_alias=True), code)
     return Answer(wide_table(status) if options.wide else status_table(status), code)

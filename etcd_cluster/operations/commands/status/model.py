@@ -22,13 +22,12 @@ from etcd_cluster.operations.commands.status.client_hosts import (
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.plan.findings.access import denied_users
-from etcd_cluster.operations.plan.findings.findings import findings, is_trouble
-from etcd_cluster.operations.plan.preview.preview import Preview, preview
+from etcd_cluster.operations.plan.findings.findings import is_trouble
+from etcd_cluster.operations.plan.findings.verdict import judge_cluster
+from etcd_cluster.operations.plan.preview.preview import Preview
 from etcd_cluster.operations.plan.preview.summary import (
     GONE,
-    NOTHING_TO_CHANGE,
     health_summary,
-    only_voters,
 )
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.adoption.urls import is_loopback
@@ -39,20 +38,17 @@ from etcd_cluster.operations.state.client_copies import ExpiryWarning, expiry_wa
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.finding import ClusterFinding
 from etcd_cluster.operations.state.fixes import UP, Fix, Repair, RevertKeys, Way, way
-from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_outdated
+from etcd_cluster.operations.state.health import HealthIssue, is_outdated
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.member_list import (
-    has_lost_data,
     listed_entry,
     unconfigured_entries,
-    without_members,
 )
 from etcd_cluster.operations.state.observed import BrokenLink, Entry, Observation, ObservedHost
 
 HEALTHY = "healthy"
 # Findings that the JSON had before `warnings`.
 WITH_OWN_KEY = {"backups", "changed_files", "client_host", "denied", "expiring", "rejected_client"}
-RUNS_WITHOUT_DATA = "etcd still runs, but its data are missing on the disk"
 
 
 class MemberStatus(Record):
@@ -85,17 +81,13 @@ class MemberStatus(Record):
         """Whether the member has no health issue."""
         return self.health == HEALTHY
 
-    @property
-    def is_as_desired(self) -> bool:
-        """Whether the member is healthy and matches the configuration."""
-        return self.is_healthy and self.outdated is False and not self.changed and not self.alarms
-
 
 class ClusterStatus(Record):
     """The cluster and its members."""
 
     cluster: str
     state: str  # one line
+    problems: tuple[str, ...] = ()  # why the cluster is not well
     preview: Preview = Field(serialization_alias="verdict")
     # Keys whose edits wait for `pulumi up`. All other fields compare the hosts with the last run.
     edits: tuple[str, ...] = Field(default=(), exclude_if=not_)
@@ -128,10 +120,13 @@ class ClusterStatus(Record):
 
     @property
     def as_desired(self) -> bool:
-        """Whether every member is as desired, no step is planned, and no finding is a trouble."""
-        if self.preview.steps != NOTHING_TO_CHANGE or any(map(is_trouble, self.findings)):
-            return False
-        return all(member.is_as_desired for member in self.members)
+        """Whether the cluster is well."""
+        return not self.problems
+
+    @property
+    def has_warning(self) -> bool:
+        """Whether anything needs attention, also in the configuration."""
+        return any((self.findings, self.edits, self.configuration_errors, self.edits_not_checked))
 
 
 async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
@@ -147,14 +142,16 @@ async def observe_for_status(desired: Desired, hosts: Hosts) -> Observation:
 
 def build_status(seen: Observation, desired: Desired) -> ClusterStatus:
     """The status that follows from this observation."""
-    issues = _issues_by_member(seen, desired)
-    found = findings(seen, desired)
+    verdict = judge_cluster(seen, desired)
+    issues = verdict.issues
+    found = verdict.findings
     members = [_member_status(one, seen, issues.get(one.name), found) for one in desired.members]
     members += [_unconfigured_status(entry, seen) for entry in unconfigured_entries(seen, desired)]
     return ClusterStatus(
         cluster=desired.cluster,
         state=_first_line(seen, desired),
-        preview=_with_findings(preview(seen, desired), found),
+        problems=verdict.problems,
+        preview=_with_findings(verdict.preview, found),
         members=tuple(members),
         findings=found,
         clients=desired.clients,
@@ -198,19 +195,6 @@ def _first_line(seen: Observation, desired: Desired) -> str:
     if seen.member_list and absent:
         return f"{summary}; not in the cluster: {', '.join(absent)}"
     return summary
-
-
-def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIssue]:
-    """Checks the voters apart: while a member joins, the member list is not the desired one."""
-    voters = only_voters(seen, desired)
-    others = without_members(seen, desired, frozenset(voters.names))
-    issues = [*health_issues(seen, voters), *health_issues(seen, others)]
-    by_member = {issue.member: issue for issue in issues}
-    for name in seen.reached.keys() & others.names:
-        entry = listed_entry(seen, desired, name)
-        if entry and has_lost_data(seen, seen[name], entry):
-            by_member.setdefault(name, HealthIssue(member=name, words=RUNS_WITHOUT_DATA))
-    return by_member
 
 
 def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview:

@@ -80,11 +80,13 @@ class StatusView:
     async def _show_table(self, hosts: Hosts, *, inspects: bool = False) -> None:
         seen = await observe_with_clients(self.desired, hosts)
         if inspects:
-            self._inspected = await with_inspections(seen, self.desired, hosts)
+            inspected = await with_inspections(seen, self.desired, hosts)
+            self._inspected = inspected.with_failures("links", {})  # each table tries them again
         seen = copy_with(
             seen,
             inspections=self._inspected.inspections,
             closed_ports=self._inspected.closed_ports,
+            failed_probes={**self._inspected.failed_probes, **seen.failed_probes},
             rejected=self._inspected.rejected,
             authentication=self._inspected.authentication,
         )

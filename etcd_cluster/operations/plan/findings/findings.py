@@ -14,10 +14,10 @@ from etcd_cluster.operations.plan.client_hosts.warnings import client_warnings
 from etcd_cluster.operations.plan.findings.access import access_findings
 from etcd_cluster.operations.plan.findings.certificates import due_certificates
 from etcd_cluster.operations.plan.findings.next_boot import boot_findings, changed_files
+from etcd_cluster.operations.plan.findings.unchecked import unchecked_findings
 from etcd_cluster.operations.state.client_copies import expiry_warnings
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.finding import ClusterFinding, Notice, Trouble
-from etcd_cluster.operations.state.fixes import AGAIN, way
 from etcd_cluster.operations.state.links import client_port_findings, link_findings
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.past import past_findings
@@ -32,7 +32,7 @@ def findings(seen: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
     return (
         *link_findings(seen),
         *client_port_findings(seen),
-        *_unchecked_hosts(own),
+        *unchecked_findings(own),
         *changed_files(own),
         *boot_findings(own),
         *past_findings(own),
@@ -55,15 +55,6 @@ def is_trouble(finding: ClusterFinding) -> bool:
 
 def _notices(kind: Notice, texts: Iterable[str]) -> Iterator[ClusterFinding]:
     return (ClusterFinding(kind=kind, words=text) for text in texts)
-
-
-def _unchecked_hosts(seen: Observation) -> Iterator[ClusterFinding]:
-    for name, inspection in seen.inspections.items():
-        if inspection.problem and name in seen.reached:
-            words = f"{name}: its files and its journal were not checked: {inspection.problem}"
-            yield ClusterFinding(
-                kind="not_checked", members=(name,), words=words, fix=(way(AGAIN),)
-            )
 
 
 def _backup_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:

@@ -30,7 +30,7 @@ def changed_files(seen: Observation) -> Iterator[ClusterFinding]:
 
 
 def boot_findings(seen: Observation) -> Iterator[ClusterFinding]:
-    """Those of the members that run now."""
+    """Findings for running members that would not serve after a reboot."""
     for host in running_members(seen):
         if inspection := seen.inspections.get(host.name):
             for kind, words, fix in _problems(host, inspection):

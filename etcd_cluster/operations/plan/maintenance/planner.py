@@ -83,9 +83,13 @@ def plan_free_space(
 
 
 def plan_reboot(
-    seen: Observation, desired: Desired, names: Collection[str], done: Sequence[Step]
+    seen: Observation,
+    desired: Desired,
+    names: Collection[str],
+    done: Sequence[Step],
+    danger: Refusal | None = None,
 ) -> Plan | Refusal:
-    """Reboots the hosts of these members.
+    """Reboots the hosts of these members, unless their inspection has shown a `danger`.
 
     One of them may be unhealthy, if all other members are healthy. Then it is the first.
     """
@@ -102,7 +106,7 @@ def plan_reboot(
             "After a reboot, etcd would start with a file set that has passed no health check.",
             way(UP, AGAIN),
         )
-    return _one_at_a_time(Reboot, remaining, seen, tolerated)
+    return danger or _one_at_a_time(Reboot, remaining, seen, tolerated)
 
 
 def remaining_members(kind: type[Step], names: Collection[str], done: Sequence[Step]) -> list[str]:

@@ -67,7 +67,7 @@ def reported(output: str) -> set[str]:
     """The clients that `status` names if the script prints this."""
     before = world(1)
     place = Rejecting(wanted=before.wanted, machines=before.machines, output=output)
-    return set(asyncio.run(rejected_clients(place.wanted.names, place.wanted, place)))
+    return set(asyncio.run(rejected_clients(place.wanted.names, place.wanted, place))[0])
 
 
 @dataclass

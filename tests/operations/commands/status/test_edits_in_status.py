@@ -17,6 +17,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.edits import edited_keys
 from etcd_cluster.operations.commands.status import watch
 from etcd_cluster.operations.environments.edits import APPLIED, configuration_record
+from etcd_cluster.operations.plan.findings import verdict
 from etcd_cluster.operations.stack import current_config, export
 from etcd_cluster.operations.stack.recorded import SECRET, SIGNATURE, LastRun
 from etcd_cluster.operations.state.desired import Desired
@@ -115,6 +116,19 @@ def test_table_json_and_page_have_the_edits_until_they_are_applied(edited: World
     assert json.loads(run_command(*STATUS, "--stack", "s").text)["edits"] == ["members.m4"]
     command(edited, *UP)
     assert command(edited, "status").words.endswith("plan: nothing to change")
+
+
+def test_strict_fails_while_an_edit_waits_or_the_configuration_cannot_be_read(
+    edited: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(verdict, "findings", lambda *_: ())  # so no other warning is the reason
+    assert command(edited, "status", "--strict").code == 4
+    command(edited, *UP)
+    assert command(edited, "status", "--strict").code == 0
+    with monkeypatch.context() as patch:
+        patch.setattr(current_config, "read_valid_spec", READ_VALID_SPEC)
+        patch.setattr(current_config, "run_pulumi", lambda *_, **__: CompletedProcess([], 255, "", "line 7: a tab"))
+        assert (command(edited, "status").code, command(edited, "status", "--strict").code) == (0, 4)
 
 
 def test_a_repair_is_still_shown_beside_the_edits(edited: World) -> None:

@@ -56,7 +56,7 @@ def test_the_page_has_the_table_and_the_plan() -> None:
 def test_the_page_says_if_something_is_wrong() -> None:
     members = current().members
     ill = copy_with(members[0], health="etcd does not answer clients")
-    shown = Words(status_page(current(members=(ill, *members[1:])), NOW)).words
+    shown = Words(status_page(current(members=(ill, *members[1:]), problems=("m1 is not healthy",)), NOW)).words
     assert {BAD, "UNHEALTHY", "m1: etcd does not answer clients"} <= {*shown}
 
 

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Prints facts that no health check needs, one word and its value on each line. Changes nothing;
 # needs ROOT, UNIT, HELD, ENDPOINT and PORTS. With WHOLE, it reads every byte of the release.
+# A part that cannot look prints "unchecked PROBE REASON". state/inspection.py lists the probes.
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/next_boot.sh"
@@ -13,10 +14,13 @@ print_lock() { # the kernel lists the locks. An attempt to take the lock could b
 }
 
 print_certificates() {
-  local file
-  for file in "$(realpath -m "$file_set/ssl")"/*.crt; do
-    [[ ! -L "$file" ]] || continue
-    printf 'certificate %s %s\n' "$(basename "$file" .crt)" "$(print_file "$file" | base64 -w0)"
+  local directory file name text
+  directory=$(realpath -m "$file_set/ssl")
+  for file in "$directory"/*.crt; do
+    [[ -f "$file" && ! -L "$file" ]] || continue
+    name=${file##*/}
+    text=$(print_file "$file" | base64 -w0) || echo "unchecked certificates $file cannot be read"
+    echo "certificate ${name%.crt} $text"
   done
 }
 
@@ -27,6 +31,7 @@ is_untouched() { # STORE
 
 print_changed_files() {
   local store directory file
+  sha256sum /dev/null &>/dev/null || echo "unchecked checksums 'sha256sum' fails"
   for store in bin settings ssl; do
     directory=$(readlink -f "$file_set/$store" || echo "$file_set/$store")
     if [[ ! -e "$directory/.sums" ]]; then
@@ -39,16 +44,29 @@ print_changed_files() {
     echo "changed $file_set/cfg/etcd.yml"
   # shellcheck disable=SC2153  # one of the PLACES of script.py
   cmp -s "$file_set/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
-  find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n' 2>/dev/null || true
+  [[ ! -d "$UNIT.d" ]] || find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n'
+}
+
+is_journal_discarded() { # grep only saves the start of a larger program
+  grep -qs '^Storage *= *none' {/etc,/run,/usr/lib}/systemd/journald.conf{,.d/*.conf} &&
+    [[ "$(systemd-analyze cat-config systemd/journald.conf | sed -n 's/^Storage *= *//p')" == *none ]]
+}
+
+read_journal() { # journalctl also fails when `head` has enough, but then nothing reads that line
+  journalctl -u etcd.service --no-pager -o short-unix --reverse --since=-1h ||
+    echo "unchecked journal 'journalctl' fails with exit code $?"
 }
 
 print_past() { # for observe/past.py
   local of_systemd='\[1\]: (Start|.*(Main process exited|Failed with result|Scheduled restart))'
   local of_etcd='"level":"(fatal|panic)"|: (panic|fatal error): |"msg":"slow fdatasync"'
   local of_raft=' became leader at term | elected leader |received MsgTimeoutNow'
-  journalctl -u etcd.service --no-pager -o short-unix --reverse --since=-1h 2>/dev/null |
-    head -n 10000 | grep -E "$of_systemd|$of_etcd|$of_raft" | head -n 500 | tac |
-    sed -E 's/,"stacktrace":".*/}/; s/^/past /' || true
+  if is_journal_discarded; then
+    echo "unchecked journal the journal is empty, because journald has Storage=none"
+  fi
+  { (read_journal) 2>/dev/null || true; } | head -n 10000 |
+    { grep -E "^unchecked |$of_systemd|$of_etcd|$of_raft" || (($? == 1)); } | tac | tail -n 500 |
+    sed -E 's/,"stacktrace":".*/}/; /^unchecked /!s/^/past /'
 }
 
 # Only root may ask for a hash, and etcd checks that before it refuses the revision. This needs no
@@ -65,8 +83,8 @@ print_authentication() { # the name in the server certificate is no user
 }
 
 print_lock
-file_set=$(readlink -f "$ROOT/current" || true)
-[[ -d "$file_set" ]] || exit 0
+[[ -d "$ROOT/current" ]] || exit 0
+file_set=$(readlink -f "$ROOT/current")
 
 unit=$(systemctl show -p MainPID -p NRestarts -p ActiveState etcd.service)
 if [[ "$unit" =~ MainPID=([1-9][0-9]*) ]]; then stat -c 'since %Y' "/proc/${BASH_REMATCH[1]}" || true; fi

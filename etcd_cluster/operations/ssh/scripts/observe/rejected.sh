@@ -6,15 +6,14 @@
 # have all that cannot connect now. With WHOLE, all lines since the start are read.
 newest=(--since=-10min -n 3000)
 if [[ -n "${WHOLE:-}" ]]; then newest=(-n all); fi
-process=$(systemctl show -p MainPID --value etcd.service || true)
-journalctl -u etcd.service --no-pager -o cat "${newest[@]}" "_PID=${process:-0}" 2>/dev/null |
-  grep -F '"msg":"rejected connection' | grep -vF ' on peer endpoint"' |
-  grep -E "x509: |remote error: tls: |didn't provide a certificate" |
-  awk '{
+process=$(systemctl show -p MainPID --value etcd.service)
+journalctl -u etcd.service --no-pager -o cat "${newest[@]}" "_PID=${process:-0}" |
+  awk '!/"msg":"rejected connection/ || / on peer endpoint"/ { next }
+  /x509: |remote error: tls: |didn.t provide a certificate/ {
     key = $0
     sub(/.*"remote-addr":"/, "", key)
     sub(/:[0-9]+",/, " ", key)
     sub(/: current time .*/, "", key)
     last[key] = $0
   }
-  END { for (key in last) print last[key] }' || true
+  END { for (key in last) print last[key] }'

@@ -1,0 +1,51 @@
+"""Gives the error of a run the causes that `status` names. A health check reads too little."""
+
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.inspection import inspect_hosts
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.causes import known_cause
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import with_other_action
+from etcd_cluster.operations.state.health import HealthIssue, issue_of, repair_action
+from etcd_cluster.operations.state.observed import Observation
+
+LOOKS = 5  # a second apart, at an etcd that systemd has just started again
+
+
+async def add_inspected_causes(error: OperationError, desired: Desired, hosts: Hosts) -> None:
+    """Replaces the issues of members whose files show why etcd ends."""
+    ended = {issue.member for issue in error.issues if issue.has_ended}.intersection(desired.names)
+    inspections = await inspect_hosts(sorted(ended), desired, hosts, whole=False)
+    suspects = [name for name, one in inspections.items() if one.changed or one.unreadable]
+    if not suspects:
+        return
+    seen = await _observe_ended(
+        copy_with(desired, members=tuple(map(desired.target, suspects))), hosts
+    )
+    inspected = copy_with(seen, inspections=inspections)
+    for host in seen.hosts:
+        cause = known_cause(host, inspected)
+        if cause and cause != known_cause(host, seen):
+            _replace_issue(error, issue_of(host, cause).without_journal())
+
+
+async def _observe_ended(desired: Desired, hosts: Hosts) -> Observation:
+    """Observes the members between two starts: an etcd that starts has no cause yet."""
+    for _ in range(LOOKS):
+        seen = await observe(desired, hosts)
+        if all(host.status or host.unit.has_failed for host in seen.hosts):
+            break
+        await hosts.sleep(1)
+    return seen
+
+
+def _replace_issue(error: OperationError, better: HealthIssue) -> None:
+    previous = next(issue for issue in error.issues if issue.member == better.member)
+    problem = error.problem.replace(f"\n{previous}", f"\n{better}")
+    if better.words not in problem:  # members with the same issue share a line
+        problem = f"{problem.rstrip()}\n{better}\n"
+    vague = repair_action(error.issues)
+    error.issues = tuple(better if issue is previous else issue for issue in error.issues)
+    error.reword(problem, *with_other_action(error.fix, vague, repair_action(error.issues)))

@@ -1,0 +1,50 @@
+"""Stops a run that goes from host to host when a client port closes.
+
+A health check asks each member on its own host, so it passes behind a closed port.
+"""
+
+from etcd_cluster.operations.observe.links import with_client_ports
+from etcd_cluster.operations.plan.findings.refusals import refuse_findings
+from etcd_cluster.operations.plan.findings.unchecked import unchecked_findings
+from etcd_cluster.operations.plan.maintenance.steps import Defragment, Reboot
+from etcd_cluster.operations.plan.steps import Plan, Refusal, Roll, Step
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.links import client_port_findings
+from etcd_cluster.operations.state.observed import Observation
+
+WORSE = "a host has got worse during this run, so no further member is interrupted."
+
+
+class PortWatch:
+    """Compares the client ports before each interruption with those before the first one."""
+
+    def __init__(self, desired: Desired, hosts: Hosts) -> None:
+        self._desired = desired
+        self._hosts = hosts
+        self._sound: set[str] | None = None  # the members without a finding at the first look
+
+    async def unless_worse(self, planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
+        """The plan, or the refusal if its first step would interrupt one more member."""
+        if isinstance(planned, Refusal) or not planned or not _interrupts(planned[0], seen):
+            return planned
+        if self._sound is None:
+            if any(_interrupts(step, seen) for step in planned[1:]):
+                faulty = [finding.members for finding in await self._read_findings(seen)]
+                self._sound = set(seen.statuses).difference(*faulty)
+            return planned
+        found = await self._read_findings(seen)
+        worse = [finding for finding in found if self._sound.intersection(finding.members)]
+        return refuse_findings(WORSE, worse) or planned
+
+    async def _read_findings(self, seen: Observation) -> list[ClusterFinding]:
+        members = Observation(hosts=seen.hosts, broken_links=seen.broken_links)
+        tried = await with_client_ports(members, self._desired, self._hosts)
+        return [*client_port_findings(tried), *unchecked_findings(tried)]
+
+
+def _interrupts(step: Step, seen: Observation) -> bool:
+    """Whether the step takes a member that serves from its clients for a while."""
+    pauses = step.restarted if isinstance(step, Roll) else isinstance(step, Defragment | Reboot)
+    return pauses and any(host.name in step.members for host in seen.hosts_with_quorum)

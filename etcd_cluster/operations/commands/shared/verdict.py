@@ -1,0 +1,40 @@
+"""Checks a cluster as `status` does, after a command has changed it."""
+
+import asyncio
+
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
+from etcd_cluster.operations.observe.findings import with_inspections
+from etcd_cluster.operations.plan.findings.verdict import (
+    Verdict,
+    code_after_change,
+    judge_cluster,
+    verdict_text,
+)
+from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.ssh.connections import Connections
+from etcd_cluster.operations.state.client_hosts.hosts import all_logins
+from etcd_cluster.operations.state.desired import Desired
+
+
+def print_verdict(command: str, desired: Desired, error: OperationError | None) -> int:
+    """Prints the findings that the error does not have, then the verdict. Returns its exit code."""
+    try:
+        verdict = asyncio.run(_read_verdict(desired))
+    except (OperationError, KeyboardInterrupt) as failure:
+        # CRITICAL: the result stands. "Run it again" would repeat a restore or a reboot.
+        reason = str(failure) or "the check was interrupted"
+        print_progress(f"{desired.cluster} was not checked after {command}: {reason}", last=True)
+        return 0
+    for finding in verdict.findings:
+        if finding.words not in str(error):
+            print_progress(f"warning: {finding}")
+    unfinished = f"{command} is not done. " if error else ""
+    print_progress(unfinished + verdict_text(verdict, desired), last=True)
+    return code_after_change(verdict.problems)
+
+
+async def _read_verdict(desired: Desired) -> Verdict:
+    async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
+        seen = await observe_with_clients(desired, hosts, member_seconds=desired.limits.observe)
+        return judge_cluster(await with_inspections(seen, desired, hosts), desired)

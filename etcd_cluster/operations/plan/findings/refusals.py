@@ -1,0 +1,28 @@
+"""Findings that stop a run. Pure."""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.operations.plan.findings.next_boot import boot_findings
+from etcd_cluster.operations.plan.refusals import after_repair
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.health import HealthIssue
+from etcd_cluster.operations.state.links import client_port_findings
+from etcd_cluster.operations.state.observed import Observation
+
+
+def refuse_findings(problem: str, found: Iterable[ClusterFinding]) -> Refusal | None:
+    """The refusal that ends when these findings of members are repaired; None without any."""
+    issues = [
+        HealthIssue(member=name, words=finding.words.partition(": ")[2], fix=finding.fix)
+        for finding in found
+        for name in finding.members
+    ]
+    return after_repair(problem, issues) if issues else None
+
+
+def refuse_reboots(seen: Observation, names: Collection[str]) -> Refusal | None:
+    """The refusal if one of these members would not come back, or clients lack another one."""
+    found = [one for one in boot_findings(seen) if one.members[0] in names]
+    found += [one for one in client_port_findings(seen) if set(one.members) != set(names)]
+    return refuse_findings("a reboot would take a member from its clients.", found)

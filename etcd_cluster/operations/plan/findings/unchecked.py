@@ -1,0 +1,55 @@
+"""Checks that could not run. "Not checked" is never "well". Pure."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+
+from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.fixes import ByHand, Wait, way
+from etcd_cluster.operations.state.inspection import Probe
+from etcd_cluster.operations.state.observed import Observation
+
+SUBJECTS: dict[Probe, str] = {
+    "links": "the links to other members",
+    "client_ports": "the client ports of other members",
+    "rejections": "rejected clients in 'journalctl -u etcd'",
+    "users": "the users of etcd",
+    "inspection": "the files and the journal",
+    "certificates": "the dates of certificates",
+    "checksums": "changes of files",
+    "access": "the rights of the user etcd to its files",
+    "mounts": "the mounts of the next boot",
+    "firewalld": "the lasting rules of firewalld",
+    "journal": "crashes, slow disks and elections",
+}
+WAIT = way(Wait(until="the next check"), when="the host was only busy")
+
+
+def unchecked_findings(seen: Observation) -> Iterator[ClusterFinding]:
+    """A finding for each probe that has failed. Hosts with the same reason share one."""
+    names_by_words = defaultdict(list)
+    for name, probe, reason in sorted(_failures(seen)):
+        if name not in seen.why_unreachable:  # then its health issue has the reason
+            names_by_words[f"{SUBJECTS[probe]} were not checked: {reason}"].append(name)
+    for words, names in names_by_words.items():
+        members = tuple(names)
+        repair = ByHand(task="repair_probe", words="repair that on the host", members=members)
+        yield ClusterFinding(
+            kind="not_checked",
+            members=members,
+            words=f"{', '.join(names)}: {words}",
+            fix=(way(repair), WAIT),
+        )
+
+
+def _failures(seen: Observation) -> Iterator[tuple[str, Probe, str]]:
+    for probe, reasons in seen.failed_probes.items():
+        for name, reason in reasons.items():
+            yield name, probe, reason
+    for name, inspection in seen.inspections.items():
+        if inspection.problem:
+            yield name, "inspection", inspection.problem
+        for probe, reason in inspection.failed_probes.items():
+            yield name, probe, reason
+    users = seen.authentication
+    if users and users.through and users.accounts is None and not users.is_denied:
+        yield users.through, "users", users.complaint

@@ -1,0 +1,105 @@
+"""Decides whether a cluster is well, for `status` and for the end of every change. Pure."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.plan.findings.findings import findings, is_trouble
+from etcd_cluster.operations.plan.preview.preview import Preview, preview
+from etcd_cluster.operations.plan.preview.summary import (
+    NOTHING_TO_CHANGE,
+    health_summary,
+    only_voters,
+)
+from etcd_cluster.operations.state.alarms import reported_alarms
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.health import HealthIssue, health_issues
+from etcd_cluster.operations.state.member_list import has_lost_data, listed_entry, without_members
+from etcd_cluster.operations.state.observed import Observation
+
+NOT_WELL = 4  # the exit code
+RUNS_WITHOUT_DATA = "etcd still runs, but its data are missing on the disk"
+CLOSED_PORT = "a client port is closed"
+AFTER_BOOT = "a member does not survive a reboot"
+TROUBLES = {
+    "broken_link": "a link is broken",
+    "client_port": CLOSED_PORT,
+    "changed_files": "files were changed on a host",
+    "denied": "etcd denies a certificate",
+    "open_gateway": "the gateway needs no login",
+    "client_host": "the host of a client has a problem",
+    "not_checked": "a check could not run",
+    "disabled": AFTER_BOOT,
+    "unreadable_files": AFTER_BOOT,
+    "passing_mount": AFTER_BOOT,
+    "passing_rule": AFTER_BOOT,
+}
+
+
+@dataclass(frozen=True, kw_only=True)
+class Verdict:
+    """All that follows from one inspected observation."""
+
+    state: str  # one line
+    issues: Mapping[str, HealthIssue]  # by member
+    findings: tuple[ClusterFinding, ...]
+    preview: Preview
+    problems: tuple[str, ...]  # why the cluster is not well, in a few words each
+
+
+def judge_cluster(seen: Observation, desired: Desired) -> Verdict:
+    """The verdict on a cluster whose hosts were inspected."""
+    issues = _issues_by_member(seen, desired)
+    found = findings(seen, desired)
+    planned = preview(seen, desired)
+    problems = [*_member_problems(seen, issues)]
+    problems += [TROUBLES[finding.kind] for finding in found if is_trouble(finding)]
+    if not problems and planned.steps != NOTHING_TO_CHANGE:
+        problems.append("the cluster does not match the configuration")
+    return Verdict(
+        state=health_summary(seen, desired),
+        issues=issues,
+        findings=found,
+        preview=planned,
+        problems=tuple(dict.fromkeys(problems)),
+    )
+
+
+def verdict_text(verdict: Verdict, desired: Desired) -> str:
+    """The last words of a command that changes a cluster."""
+    if not verdict.problems:
+        return f"{desired.cluster} is well: {verdict.state}"
+    return (
+        f"{desired.cluster} is NOT well: {'; '.join(verdict.problems)}. "
+        f"This shows what to do:\n  {command_line('status', desired.stack)}"
+    )
+
+
+def code_after_change(problems: Sequence[str]) -> int:
+    """The exit code of a typed command that has done its work.
+
+    Other problems can be what the person has asked for: a pause, or a member that is left out.
+    """
+    return NOT_WELL if CLOSED_PORT in problems else 0
+
+
+def _member_problems(seen: Observation, issues: Mapping[str, HealthIssue]) -> Iterator[str]:
+    if any(map(reported_alarms, seen.statuses.values())):
+        yield "etcd reports an alarm"
+    if issues:
+        verb = "is" if len(issues) == 1 else "are"
+        yield f"{', '.join(sorted(issues))} {verb} not healthy"
+
+
+def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIssue]:
+    """Checks the voters apart: while a member joins, the member list is not the desired one."""
+    voters = only_voters(seen, desired)
+    others = without_members(seen, desired, frozenset(voters.names))
+    issues = [*health_issues(seen, voters), *health_issues(seen, others)]
+    by_member = {issue.member: issue for issue in issues}
+    for name in seen.reached.keys() & others.names:
+        entry = listed_entry(seen, desired, name)
+        if entry and has_lost_data(seen, seen[name], entry):
+            by_member.setdefault(name, HealthIssue(member=name, words=RUNS_WITHOUT_DATA))
+    return by_member
