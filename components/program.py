@@ -35,8 +35,9 @@ from etcd_cluster.components.members.member import SharedInputs, member_files
 from etcd_cluster.components.members.release import files_to_upload, warn_of_known_faults
 from etcd_cluster.components.outputs import next_steps
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
+from etcd_cluster.components.pki.company import read_signatures
 from etcd_cluster.components.pki.copies import record_copies
-from etcd_cluster.components.pki.pki import Pki
+from etcd_cluster.components.pki.pki import Pki, request_first_signatures
 from etcd_cluster.components.private_files import WriteGate, cluster_folders
 from etcd_cluster.components.stack import neighbours, protection
 from etcd_cluster.components.stack.default_profile import with_default_profile
@@ -110,12 +111,15 @@ class Cluster(Component, ClusterOutputs):
         # The configuration, and whether this stack may apply it
         adoption, phases = _settle_configuration(late, memory)
         spec = late.spec
+        signatures = read_signatures(spec, memory, phases.now)
         uploads = files_to_upload(spec)
         departures = Departures(late, memory)
         checked_options = _after_checks(opts, late, memory, adoption, departures)
         super().__init__(COMPONENT, resource_name, checked_options)
         self._is_stack_cluster = memory.is_stack_cluster
         sentinel = protection.create_sentinel(resource_name, memory, self._part())
+        if signatures.is_awaited:
+            request_first_signatures(spec, self._part())
 
         # Hosts
         hosts = ClusterHosts(late, memory, departures, sentinel=sentinel, opts=self._part())
@@ -129,7 +133,13 @@ class Cluster(Component, ClusterOutputs):
         adoption.record(spec, phases.now, self._part())
         logins = accounts.client_passwords(late, self._part())
         pki = Pki(
-            spec, phases, memory, adopted=adoption.authorities, passwords=logins, opts=self._part()
+            spec,
+            phases,
+            memory,
+            signatures=signatures,
+            adopted=adoption.authorities,
+            passwords=logins,
+            opts=self._part(),
         )
         password = backup_password(late, hosts.operator.private_key_pem, adoption.backup_password)
         client_expiry = record_copies(spec, memory, pki)
@@ -176,6 +186,7 @@ class Cluster(Component, ClusterOutputs):
             gate,
             previous_ca=previous_ca,
             adopted=adopted,
+            shared=pki.shared_authorities,
         )
         directories = self._write_client_files()
         recovery_sheet.write_after_gate(late, password, gate)

@@ -89,7 +89,7 @@ class EtcdCluster:
         self.waiting = parts.running.waiting
         self.endpoints = outputs.endpoints(spec.etcd_members)
         self.members = outputs.member_outputs(spec.etcd_members)
-        self.ca_certificate = parts.pki.issuers.client.trusted
+        self.ca_certificate = parts.pki.ca_certificate
         self.clients = dict(parts.pki.clients)
         self.operator_key = parts.hosts.vm_key.private_key_openssh
         self.kubeadm_external_etcd = parts.kubeadm_external_etcd(spec)

@@ -87,17 +87,18 @@ def write_after_gate(
     *,
     previous_ca: str = "",
     adopted: pulumi.Input[Sequence[str]] = (),
+    shared: Collection[str] = (),
 ) -> dict[str, Path]:
     """Writes the files of all clients. Returns the directory of each one.
 
     Every `pulumi up` writes them, so that another checkout gets them too. `previous_ca` is the
-    `ca_certificate` of the last run. Both can have the `adopted` authorities, which are not those
-    of this stack.
+    `ca_certificate` of the last run. Both can have the `adopted` authorities and the `shared` ones
+    of a company, which are not those of this stack.
     """
 
     def replace_files(files: Mapping[str, Mapping[str, str]], others: Collection[str]) -> None:
         own_authorities = files["admin"][CA] + previous_ca
-        for other in others:
+        for other in (*others, *shared):
             own_authorities = own_authorities.replace(other.strip(), "")
         foreign = foreign_directories(folders.clients, own_authorities)
         gate.run(

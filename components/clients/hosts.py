@@ -37,7 +37,9 @@ def client_hosts_input(
         return None
     # Two values, because the preview of an adoption knows only the second one.
     own_digests = files.apply(lambda known: " ".join(known.authorities))
-    adopted_digests = adopted.apply(lambda pems: " ".join(sorted(authority_digests("".join(pems)))))
+    shared = authority_digests("".join(pki.shared_authorities))
+    former = adopted.apply(lambda pems: authority_digests("".join(pems)) - shared)
+    adopted_digests = former.apply(lambda digests: " ".join(sorted(digests)))
     return ClientHostsInput(
         clients=clients, authorities=[own_digests, adopted_digests], revokes=pki.rotation.revoked
     )

@@ -4,6 +4,7 @@ import inspect
 import traceback
 
 import pulumi
+from pulumi.runtime.sync_await import _sync_await
 
 
 def is_inside_apply() -> bool:
@@ -13,6 +14,11 @@ def is_inside_apply() -> bool:
         if is_in_sdk and "apply" in frame.f_code.co_qualname.split("."):
             return True
     return False
+
+
+def wait_for(output: pulumi.Output[None]) -> None:
+    """Returns when the Output has its value. Pulumi works on the registered resources meanwhile."""
+    _sync_await(output.future())
 
 
 def is_protected(resource: pulumi.Resource) -> bool:

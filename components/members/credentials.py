@@ -119,9 +119,9 @@ def _tools_holder(member: str, *, is_root: bool) -> CertificateHolder:
 
 
 def _with_chain(certificate: pulumi.Output[str], issuer: Issuer) -> pulumi.Output[str]:
-    if issuer.chain is None:
+    if not issuer.chain:
         return certificate
-    return pulumi.Output.all(certificate, issuer.chain).apply(bundle)
+    return pulumi.Output.all(certificate, *issuer.chain).apply(bundle)
 
 
 def fingerprint(public: Mapping[str, str]) -> str:

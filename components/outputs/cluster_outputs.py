@@ -63,8 +63,8 @@ class ClusterParts:
         return {
             "name": memory.cluster,
             "cluster_id": self.running.cluster_id,
-            "ca_certificate": self.pki.issuers.client.trusted,
-            "risks": risk_warnings(late.spec),
+            "ca_certificate": self.pki.issuers.client.trusted,  # without those of a company
+            "risks": [*risk_warnings(late.spec), *self.pki.signatures.warnings],
             "authority_renew_days": late.spec.certificates.authority.renew_days,
             **origin,
             **applied_outputs(late, memory, self.running.applied),
@@ -119,7 +119,7 @@ class ClusterOutputs:
         self.members = addresses_when_healthy(
             lambda spec: outputs.member_outputs(spec.etcd_members)
         )
-        self.ca_certificate = when_healthy(parts.pki.issuers.client.trusted)
+        self.ca_certificate = when_healthy(parts.pki.ca_certificate)
         self.clients = when_healthy({name: pair.files for name, pair in parts.pki.clients.items()})
         self.certificates = when_healthy(parts.expiries)
         self.kubeadm_external_etcd = addresses_when_healthy(parts.kubeadm_external_etcd)

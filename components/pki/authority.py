@@ -6,6 +6,7 @@ import pulumi
 import pulumi_tls as tls
 
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.pki.certificates import (
     HOURS_PER_DAY,
     KeyPair,
@@ -13,8 +14,9 @@ from etcd_cluster.components.pki.certificates import (
     key_pair,
     private_key,
 )
-from etcd_cluster.components.pki.company import Signature, expiry
+from etcd_cluster.components.pki.company_chain import UNSIGNED, CompanyChain
 from etcd_cluster.config.certificates import LeafLifetime
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import Plane
 
 ORGANIZATION = "etcd-cluster"
@@ -26,6 +28,11 @@ def authority_name(cluster: str, plane: Plane, generation: int) -> str:
     return f"{cluster} etcd {plane} g{generation}"
 
 
+def authority_suffix(plane: Plane, generation: int) -> str:
+    """What follows the name of the cluster in the resource name of an authority."""
+    return f"-{plane}-authority-g{generation}"
+
+
 class Authority(Component):
     """An authority of the cluster; its key exists in the stack's encrypted state only."""
 
@@ -33,26 +40,37 @@ class Authority(Component):
 
     def __init__(
         self,
-        name: str,
-        *,
-        common_name: str,
-        validity_days: int,
-        signed: Signature | None = None,
+        spec: ClusterSpec,
+        plane: Plane,
+        generation: int,
+        chain: CompanyChain | None,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        """`signed` returns the certificate from a company's authority. None: self-signed."""
-        super().__init__("etcd:pki:Authority", name, opts)
-        self._name = name
-        self._common_name = common_name
-        self._key = private_key(key_name(name), self.child())
-        if signed:
-            text = self.request.apply(signed)
-            self.issuer = KeyPair(
-                certificate=text, key=self._key.private_key_pem, not_after=text.apply(expiry)
-            )
+        """Without a `chain` from a company, the authority signs its own certificate."""
+        self._name = spec.name + authority_suffix(plane, generation)
+        super().__init__("etcd:pki:Authority", self._name, opts)
+        self.chain = chain
+        self._common_name = authority_name(spec.name, plane, generation)
+        self._key = private_key(key_name(self._name), self.child())
+        if chain:
+            self.issuer = self._signed_pair(chain)
         else:
-            self.issuer = key_pair(self._key, self._self_signed_certificate(validity_days))
-        self.register_outputs({"certificate": self.issuer.certificate})
+            days = spec.certificates.authority.validity_days
+            self.issuer = key_pair(self._key, self._self_signed_certificate(days))
+        issuers = {"issuers": list(chain.issuers)} if chain and chain.issuers else {}
+        self.register_outputs({"certificate": self.issuer.certificate, **issuers})
+
+    @property
+    def may_cross_sign(self) -> bool:
+        """Whether those who trust this authority accept another one below it."""
+        return self.chain is None or self.chain.own_levels > 0
+
+    def _signed_pair(self, chain: CompanyChain) -> KeyPair:
+        certificate = self.request.apply(lambda _: chain.certificate)
+        if chain == UNSIGNED:
+            certificate = certificate.apply(unknown_in_preview)
+        not_after = certificate.apply(lambda _: chain.not_after)
+        return KeyPair(certificate=certificate, key=self._key.private_key_pem, not_after=not_after)
 
     def _self_signed_certificate(self, validity_days: int) -> tls.SelfSignedCert:
         return tls.SelfSignedCert(

@@ -77,9 +77,9 @@ class Issuer:
     signs: KeyPair
     generation: int  # of the authority that signs
     has_signed: bool  # this generation has signed the certificates of the last completed phase too
-    trusted: pulumi.Output[str]
-    # Shows clients of the previous authority that it has signed this one.
-    chain: pulumi.Output[str] | None = None
+    trusted: pulumi.Output[str]  # by members
+    # Leads clients from this authority to the previous one, and to the root of a company.
+    chain: Sequence[pulumi.Input[str]] = ()
 
 
 @dataclass(frozen=True, kw_only=True)

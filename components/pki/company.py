@@ -3,22 +3,134 @@
 Members trust these two, and never the authority of the company.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from ipaddress import ip_address, ip_network
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import pulumi
 
-from etcd_cluster.config.served_names import is_address
-from etcd_cluster.operations.state.authorities import PLANES, Plane
+from etcd_cluster.components.pki.authority import authority_suffix
+from etcd_cluster.components.pki.company_chain import UNSIGNED, CompanyChain, has_bridge
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_keys import AUTHORITY, REQUEST, SELF_SIGNED
+from etcd_cluster.config.late import LateValue
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.members import LOOPBACK
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation
 
-if TYPE_CHECKING:
-    from cryptography import x509
+KEY = "certificates.authority.company_folder"
+PAGE = manual_page("certificates")
 
-Signature = Callable[[str], str]  # from a request to its certificate
-SIGN_AGAIN = "Sign the request beside it again"
+Chains = Mapping[tuple[Plane, int], CompanyChain | None]  # by generation. None: self-signed
+
+
+@dataclass(frozen=True, kw_only=True)
+class Signatures:
+    """What a company has signed of the authorities of this run."""
+
+    chains: Chains
+    warnings: tuple[str, ...] = ()
+
+    @property
+    def is_awaited(self) -> bool:
+        """Whether the stack cannot get its cluster before the company has signed."""
+        return UNSIGNED in self.chains.values()
+
+
+def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatures:
+    """Reads the folder, and prints the warnings; RunError if this run cannot use its files."""
+    chains = {
+        (plane, generation): _chain(spec, memory, plane, generation, now)
+        for plane in PLANES
+        for generation in now.generations
+    }
+    trusted = [chains["client", generation] for generation in now.trust("client").trusted]
+    if len(trusted) > 1 and not has_bridge(*trusted):
+        raise pulumi.RunError(_no_bridge_error(now.generation))
+    warnings = tuple(_warnings(spec, chains, now))
+    for warning in warnings:
+        pulumi.log.warn(warning)
+    return Signatures(chains=chains, warnings=warnings)
+
+
+def has_signed(spec: ClusterSpec, memory: Memory, now: Rotation) -> bool:
+    """Whether the company has signed both authorities of the newest generation."""
+    chains = {_chain(spec, memory, plane, now.generation, now) for plane in PLANES}
+    return chains.isdisjoint({None, UNSIGNED})
+
+
+def _chain(
+    spec: ClusterSpec, memory: Memory, plane: Plane, generation: int, now: Rotation
+) -> CompanyChain | None:
+    """The chain of one authority; None if it signs its own certificate."""
+    folder = spec.certificates.authority.company_folder
+    suffix = authority_suffix(plane, generation)
+    recorded, recorded_text = _recorded_chain(memory, suffix)
+    is_in_use = _is_in_use(memory, generation)
+    if is_in_use and not recorded and _self_signed_text(memory, suffix):
+        return None
+    request = memory.recorded(REQUEST, f"{suffix}-request").outputs.get("certRequestPem")
+    path = authority_file(folder or "", plane, generation, "crt")
+    answer = _read_answer(path) if folder and request else None
+    if answer is not None:
+        from etcd_cluster.components.pki import company_answer  # noqa: PLC0415  slow to import
+
+        names = _member_names(spec, plane) if generation >= now.trust(plane).signs else []
+        needs_root = plane == "client" and (recorded is None or bool(recorded.issuers))
+        try:
+            chain = company_answer.checked_chain(
+                answer, str(request), names, datetime.now(UTC), needs_root=needs_root
+            )
+        except company_answer.AnswerError as error:
+            write_request(str(folder), plane, generation, str(request))
+            raise pulumi.RunError(f"{path} {error}. Nothing was changed") from None
+    elif not (is_in_use and recorded):
+        return UNSIGNED if folder else None
+    elif generation == now.generation:
+        if folder:
+            write_request(folder, plane, generation, request or "")
+        raise pulumi.RunError(_lost_files_error(generation))
+    elif datetime.fromisoformat(recorded.not_after) < datetime.now(UTC):
+        return None  # the way out without the company: the same key signs itself
+    else:
+        chain = recorded
+    if recorded and chain.certificate == recorded.certificate:
+        # CRITICAL: earlier releases gave members the whole file. Another text restarts them.
+        return replace(chain, certificate=recorded_text)
+    return chain
+
+
+def _recorded_chain(memory: Memory, suffix: str) -> tuple[CompanyChain | None, str]:
+    """The chain of the last run, also of a failed one, and the text that members trust."""
+    outputs = memory.recorded(AUTHORITY, suffix).outputs
+    text = outputs.get("certificate", "")
+    if text in {"", _self_signed_text(memory, suffix)}:
+        return None, text
+    from etcd_cluster.components.pki import company_answer  # noqa: PLC0415  slow to import
+
+    return company_answer.recorded_chain([text, *outputs.get("issuers", ())]), text
+
+
+def _self_signed_text(memory: Memory, suffix: str) -> str:
+    return str(memory.recorded(SELF_SIGNED, f"{suffix}-certificate").outputs.get("certPem", ""))
+
+
+def _is_in_use(memory: Memory, generation: int) -> bool:
+    """Whether running members trust this generation."""
+    if memory.last.cluster_id or memory.last.healthy_since:
+        return generation <= Rotation.model_validate(memory.last.authorities).generation
+    return memory.is_bootstrapped
+
+
+def _member_names(spec: ClusterSpec, plane: Plane) -> list[str]:
+    """The names and addresses in the certificates of members, as far as they are known."""
+    addresses = [member.address for member in spec.members.values()]
+    names = {*spec.members, *(str(one) for one in addresses if not isinstance(one, LateValue))}
+    if plane == "client":
+        names.update(["localhost", LOOPBACK], *map(spec.further_names, spec.members))
+    return sorted(names)
 
 
 def authority_file(folder: str, plane: Plane, generation: int, ending: str) -> Path:
@@ -26,43 +138,13 @@ def authority_file(folder: str, plane: Plane, generation: int, ending: str) -> P
     return Path(folder, f"{plane}-g{generation}.{ending}")
 
 
-def signature(
-    folder: str | None, plane: Plane, generation: int, names: Sequence[str] = ()
-) -> Signature | None:
-    """The company's certificate for a request; None if the authority has to sign its own.
-
-    The certificate must allow these `names` of members.
-    """
-    if not folder:
-        return None
-    path = authority_file(folder, plane, generation, "crt")
+def _read_answer(path: Path) -> bytes | None:
     try:
-        certificate = path.read_text(errors="replace").strip() + "\n"
+        return path.read_bytes()
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as error:
         raise _folder_error(path, "read", error) from None
-
-    def checked_certificate(request: str) -> str:
-        if not request:  # with --target, Pulumi can leave out the request
-            return certificate
-        if fault := certificate_fault(certificate, request) or names_fault(certificate, names):
-            # The authority may be another one than before.
-            write_request(folder, plane, generation, request)
-            raise pulumi.RunError(f"{path} {fault}")
-        return certificate
-
-    return checked_certificate
-
-
-def no_signature(_: str) -> str:
-    """The certificate before it is signed."""
-    return ""
-
-
-def has_signed(folder: str | None, generation: int) -> bool:
-    """Whether the folder has both certificates."""
-    return None not in [signature(folder, plane, generation) for plane in PLANES]
 
 
 def write_request(folder: str, plane: Plane, generation: int, request: str) -> None:
@@ -79,138 +161,66 @@ def write_request(folder: str, plane: Plane, generation: int, request: str) -> N
 
 def _folder_error(path: Path, action: str, error: OSError) -> pulumi.RunError:
     return pulumi.RunError(
-        f"certificates.authority.company_folder: {path} cannot be {action}: {error.strerror}. "
+        f"{KEY}: {path} cannot be {action}: {error.strerror}. "
         "Repair the folder, or name another one"
     )
 
 
-def signing_instructions(folder: str, generation: int) -> str:
-    """The warning until the certificates are signed."""
-    requests = _both_files(folder, generation, "csr")
-    certificates = _both_files(folder, generation, "crt")
+def signing_instructions(spec: ClusterSpec, *, is_new: bool) -> str:
+    """What to do until the certificates are signed. `is_new`: the stack has no cluster yet."""
+    folder = spec.certificates.authority.company_folder or ""
+    generation = spec.certificates.authority.generation
+    effect = "changes no host, and ends with an error" if is_new else "does not begin the rotation"
     return (
-        f"the certificate authorities of generation {generation} need certificates from your "
-        f"company. 'pulumi up' writes their requests, {requests}. "
-        "Let your company's authority sign each one as an intermediate authority with the same "
-        f"subject, write the certificates to {certificates}, then run 'pulumi up' again. "
-        "Members stay unchanged"
+        f"the certificate authorities of {spec.name} need certificates from your company. "
+        f"Until then, 'pulumi up' writes their requests, {effect}.\n"
+        f"  1. Hand {_both_files(folder, generation, 'csr')} to those who run your company's CA.\n"
+        "  2. They sign each one as an intermediate authority (CA:TRUE), with the same subject.\n"
+        "  3. Write each certificate, with its chain up to the root, to "
+        f"{_both_files(folder, generation, 'crt')}.\n"
+        f"  4. Run 'pulumi up' again ({PAGE})"
     )
 
 
-def lost_files_error(generation: int) -> str:
-    """The error if the certificates are gone: self-signed ones would replace them."""
+def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]:
+    configured = spec.certificates.authority
+    if not configured.company_folder:
+        return
+    chain = chains["client", now.generation]
+    if chain is None and configured.generation == now.generation:
+        first = "" if now.phase == "done" else "finish the current change of authorities, then "
+        yield (
+            f"{KEY} has no effect, because the authorities of {spec.name} have signed themselves. "
+            f"To let your company sign new ones, {first}set certificates.authority.generation to "
+            f"{now.generation + 1} and run 'pulumi up'. Otherwise, remove company_folder"
+        )
+    elif chain and chain != UNSIGNED and not chain.issuers:
+        path = authority_file(configured.company_folder, "client", now.generation, "crt")
+        yield (
+            f"{path} has no chain, so Patroni and other clients in Python before 3.13 refuse the "
+            "members. Add the certificates of your company's CAs to it, up to the root. "
+            "Then run 'pulumi up', which restarts no member, and give clients the new ca.crt"
+        )
+
+
+def _no_bridge_error(generation: int) -> str:
+    return (
+        f"clients with files of generation {generation - 1} cannot verify generation {generation}: "
+        f"a path length (pathlen) in client-g{generation - 1}.crt forbids a cross-certificate, and "
+        f"the two have no common root. Use {KEY}, and have generation {generation} signed under "
+        "the same root. Or set certificates.authority.revoke_former to now: clients are then "
+        "refused until they have their new files. Nothing was changed"
+    )
+
+
+def _lost_files_error(generation: int) -> str:
     files = _both_files("", generation, "crt")
     return (
-        f"needs to be the folder with {files}, "
+        f"{KEY}: needs to be the folder with {files}, "
         f"because your company has signed the authorities of generation {generation}. "
-        "Restore these files. Nothing was changed"
+        "Restore these files, or have their requests signed again. Nothing was changed"
     )
 
 
 def _both_files(folder: str, generation: int, ending: str) -> str:
     return " and ".join(str(authority_file(folder, plane, generation, ending)) for plane in PLANES)
-
-
-def certificate_fault(signed: str, requested: str) -> str:
-    """What is wrong with the certificate; empty if it is right."""
-    from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
-
-    try:
-        certificates = x509.load_pem_x509_certificates(signed.encode())
-    except ValueError:
-        return "is not a certificate in PEM format. Write the signed certificate into this file"
-    if len(certificates) > 1:
-        return (
-            f"has {len(certificates)} certificates, and members would trust all of them. "
-            "Leave only the certificate for the request beside it"
-        )
-    [certificate] = certificates
-    request = x509.load_pem_x509_csr(requested.encode())
-    if certificate.public_key() != request.public_key():
-        return f"has another key than the request beside it. {SIGN_AGAIN}"
-    if certificate.subject.public_bytes() != request.subject.public_bytes():
-        return (
-            f"has the subject '{certificate.subject.rfc4514_string()}' "
-            f"instead of '{request.subject.rfc4514_string()}'. "
-            f"{SIGN_AGAIN}, without a change of the subject"
-        )
-    if fault := _extension_fault(certificate):
-        return fault
-    if certificate.not_valid_after_utc < datetime.now(UTC):
-        return f"has expired. {SIGN_AGAIN}"
-    return ""
-
-
-def _extension_fault(certificate: "x509.Certificate") -> str:
-    """Why the certificate cannot sign what the cluster needs; empty if it can."""
-    from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
-    from cryptography.x509.oid import ExtendedKeyUsageOID  # noqa: PLC0415
-
-    extensions = {type(extension.value): extension.value for extension in certificate.extensions}
-    constraints = extensions.get(x509.BasicConstraints)
-    key_usage = extensions.get(x509.KeyUsage)
-    purposes = extensions.get(x509.ExtendedKeyUsage)
-    needed_purposes = {ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH}
-    if not isinstance(constraints, x509.BasicConstraints) or not constraints.ca:
-        return (
-            f"cannot sign other certificates. {SIGN_AGAIN}, as an intermediate authority (CA:TRUE)"
-        )
-    if isinstance(key_usage, x509.KeyUsage) and not key_usage.key_cert_sign:
-        return (
-            f"has a key usage without the signing of certificates. {SIGN_AGAIN}, with keyCertSign"
-        )
-    if isinstance(purposes, x509.ExtendedKeyUsage) and not needed_purposes.issubset(purposes):
-        return (
-            "cannot sign certificates for both servers and clients. "
-            f"{SIGN_AGAIN}, without an extended key usage"
-        )
-    if constraints.path_length == 0:
-        return (
-            "cannot sign the next authority, because it has the path length 0. "
-            f"{SIGN_AGAIN}, without a path length"
-        )
-    return ""
-
-
-def names_fault(signed: str, names: Sequence[str]) -> str:
-    """Empty if the name constraints allow all names. One other name spoils a whole certificate."""
-    from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
-
-    extensions = x509.load_pem_x509_certificate(signed.encode()).extensions
-    try:
-        constraints = extensions.get_extension_for_class(x509.NameConstraints).value
-    except x509.ExtensionNotFound:
-        return ""
-
-    def matches(name: str, subtrees: Sequence[x509.GeneralName] | None) -> list[bool]:
-        kind = x509.IPAddress if is_address(name) else x509.DNSName
-        return [_is_below(name, str(one.value)) for one in subtrees or () if isinstance(one, kind)]
-
-    def is_allowed(name: str) -> bool:
-        is_permitted = any(matches(name, constraints.permitted_subtrees) or [True])
-        return is_permitted and not any(matches(name, constraints.excluded_subtrees))
-
-    if refused := [name for name in names if not is_allowed(name)]:
-        return (
-            f"has name constraints that do not allow {', '.join(refused)}, "
-            "so clients would refuse the members. Remove these names from the configuration. "
-            f"Or: {SIGN_AGAIN}, with constraints that allow them"
-        )
-    return ""
-
-
-def _is_below(name: str, subtree: str) -> bool:
-    if is_address(name):
-        return ip_address(name) in ip_network(subtree)
-    domain = subtree.lower()
-    return domain in {"", name} or name.endswith(f".{domain.removeprefix('.')}")
-
-
-def expiry(signed: str) -> str:
-    """When the certificate expires, as the tls provider writes it; empty before it is signed."""
-    if not signed:
-        return ""
-    from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
-
-    certificate = x509.load_pem_x509_certificate(signed.encode())
-    return certificate.not_valid_after_utc.isoformat().replace("+00:00", "Z")

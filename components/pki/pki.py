@@ -1,6 +1,6 @@
 """The authorities and the client certificates of a cluster."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
@@ -11,8 +11,9 @@ import pulumi
 
 from etcd_cluster.components import texts as outputs
 from etcd_cluster.components.component import Component
+from etcd_cluster.components.engine.sdk import wait_for
 from etcd_cluster.components.pki import both, company, kept_keys
-from etcd_cluster.components.pki.authority import Authority, authority_name
+from etcd_cluster.components.pki.authority import Authority
 from etcd_cluster.components.pki.certificates import (
     CLIENT_ONLY,
     CertificateHolder,
@@ -22,8 +23,10 @@ from etcd_cluster.components.pki.certificates import (
     Leaf,
     bundle,
 )
+from etcd_cluster.components.pki.company_chain import UNSIGNED, served_chain
 from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_keys import PKI
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
@@ -38,6 +41,9 @@ class Pki(Component):
 
     rotation: Rotation  # the phase of this run
     issuers: Issuers
+    ca_certificate: pulumi.Output[str]  # what clients trust
+    # Those of a company in the files of clients. Other clusters can have the same ones.
+    shared_authorities: list[str]
     clients: dict[str, KeyPair]
     passwords: Mapping[str, pulumi.Output[str]]  # of the clients of the gateway
     # What people copy from this machine. `client_for_both` adds to the files of its client.
@@ -51,12 +57,14 @@ class Pki(Component):
         phases: RotationPhases,
         memory: Memory,
         *,
+        signatures: company.Signatures,
         adopted: Callable[[Plane], pulumi.Output[list[str]]],
         passwords: Mapping[str, pulumi.Output[str]],
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        super().__init__("etcd:pki:Pki", f"{spec.name}-pki", opts)
+        super().__init__(PKI, f"{spec.name}-pki", opts)
         self.rotation = phases.now
+        self.signatures = signatures
         self._spec = spec
         self._adopted = adopted  # the authorities that an adopted cluster had before
         self.passwords = passwords
@@ -65,18 +73,22 @@ class Pki(Component):
         kept = kept_keys.warn_of_kept_keys(memory, self.rotation)
         self._authorities = {plane: self._create_generations(plane) for plane in PLANES}
         self.issuers = Issuers(peer=self._issuer("peer"), client=self._issuer("client"))
+        self.shared_authorities = self._company_certificates()
+        trusted = pulumi.Output.all(self.issuers.client.trusted, *self.shared_authorities)
+        self.ca_certificate = trusted.apply(bundle)
         self.clients = {name: self._create_client(name) for name in spec.certificates.client_names}
         self.copied_files = self.client_files
         self.not_after = self._expiries()
-        self._request_company_certificates()
+        configured = spec.certificates.authority
+        if configured.company_folder and configured.generation > self.rotation.generation:
+            _write_requests(spec, self)
         self._register_progress(kept)
 
     @property
     def client_files(self) -> dict[str, dict[str, pulumi.Output[str]]]:
         """The files of each client: the text by the name of the file."""
-        trusted = self.issuers.client.trusted
         files = {
-            name: {CA: trusted, CERTIFICATE: pair.certificate, KEY: pair.key}
+            name: {CA: self.ca_certificate, CERTIFICATE: pair.certificate, KEY: pair.key}
             for name, pair in self.clients.items()
         }
         for name, password in self.passwords.items():
@@ -96,14 +108,16 @@ class Pki(Component):
         The other authority signs this one, and the client sends that certificate after its own. So
         no member of either cluster changes.
         """
+        other._require_cross_signing()
         signer = self._authorities["client"][self.issuers.client.generation]
         lifetime = other._spec.certificates.leaf
         purpose = both.purpose(client, other._spec.name)
         cross = signer.cross_certificate(other.issuers.client.signs, lifetime, purpose)
-        trusted = pulumi.Output.all(self.issuers.client.trusted, other.issuers.client.trusted)
+        trusted = pulumi.Output.all(self.ca_certificate, other.ca_certificate)
+        self.shared_authorities += other.shared_authorities
         pair = self.clients[client]
         copied = self.copied_files[client]
-        for file, more in {CA: other.issuers.client.trusted, CERTIFICATE: cross}.items():
+        for file, more in {CA: other.ca_certificate, CERTIFICATE: cross}.items():
             copied[file] = pulumi.Output.all(copied[file], more).apply(bundle)
         self._watch_rotations(client, other)
         return {
@@ -111,6 +125,17 @@ class Pki(Component):
             "certificate": pulumi.Output.all(pair.certificate, cross).apply(bundle),
             "key": pair.key,
         }
+
+    def _require_cross_signing(self) -> None:
+        """RunError if members refuse the authority of another cluster, now or in a later phase."""
+        for generation, authority in self._authorities["client"].items():
+            if generation >= self.issuers.client.generation and not authority.may_cross_sign:
+                raise pulumi.RunError(
+                    f"client_for_both: client-g{generation}.crt of {self._spec.name} has "
+                    "pathlen:0, so it cannot sign the authority of another cluster. "
+                    "Have its request signed again with pathlen:1. "
+                    "Or give the client the files of each cluster, if it can use two sets"
+                )
 
     def _watch_rotations(self, client: str, other: "Pki") -> None:
         """Prints what a rotation in one of the two clusters leaves to do."""
@@ -131,29 +156,22 @@ class Pki(Component):
             )
 
     def _create_generations(self, plane: Plane) -> dict[int, Authority]:
-        generations = self.rotation.generations
-        return {generation: self._create_authority(plane, generation) for generation in generations}
+        chains = self.signatures.chains
+        return {
+            number: Authority(self._spec, plane, number, chains[plane, number], self.child())
+            for number in self.rotation.generations
+        }
 
-    def _create_authority(
-        self, plane: Plane, generation: int, signed: company.Signature | None = None
-    ) -> Authority:
-        configured = self._spec.certificates.authority
-        names = self._names_to_sign(plane, generation)
-        return Authority(
-            f"{self._spec.name}-{plane}-authority-g{generation}",
-            common_name=authority_name(self._spec.name, plane, generation),
-            validity_days=configured.validity_days,
-            signed=signed or company.signature(configured.company_folder, plane, generation, names),
-            opts=self.child(),
-        )
+    def _company_certificates(self) -> list[str]:
+        """The CAs above the client authorities: OpenSSL accepts a chain only up to a root.
 
-    def _names_to_sign(self, plane: Plane, generation: int) -> list[str]:
-        """The further names of members, if this authority signs them now or in a later phase."""
-        if plane != "client" or generation < self.rotation.trust(plane).signs:
-            return []
-        return sorted(
-            {name for one in self._spec.members for name in self._spec.further_names(one)}
-        )
+        CRITICAL: members must not trust them. etcd takes the name in any verified certificate as
+        the user, so each certificate of the company with the name root would be an administrator.
+        """
+        trusted = self.rotation.trust("client").trusted
+        chains = [self.signatures.chains["client", generation] for generation in trusted]
+        issuers = [issuer for chain in chains if chain for issuer in chain.issuers]
+        return list(dict.fromkeys(issuers))
 
     def _issuer(self, plane: Plane) -> Issuer:
         trust = self.rotation.trust(plane)
@@ -175,19 +193,19 @@ class Pki(Component):
             trusted=pulumi.Output.all(adopted, trusted).apply(
                 lambda lists: bundle(lists[0] + lists[1])
             ),
-            chain=self._client_chain() if plane == "client" else None,
+            chain=self._client_chain() if plane == "client" else (),
         )
 
-    def _client_chain(self) -> pulumi.Output[str] | None:
-        """Exists while the new authority signs, and the previous one is still trusted."""
+    def _client_chain(self) -> Sequence[pulumi.Input[str]]:
+        """What members send after their certificate, also for clients of the previous authority."""
         trust = self.rotation.trust("client")
-        new = self.rotation.generation
-        previous = new - 1
-        if trust.signs != new or previous not in trust.trusted:
-            return None
         authorities = self._authorities["client"]
-        lifetime = self._spec.certificates.leaf
-        return authorities[new].cross_certificate(authorities[previous].issuer, lifetime)
+        signer = authorities[trust.signs]
+        previous = authorities[trust.trusted[0]]
+        if previous is signer or not previous.may_cross_sign:
+            return served_chain(signer.chain)
+        cross = signer.cross_certificate(previous.issuer, self._spec.certificates.leaf)
+        return served_chain(signer.chain, previous.chain, cross)
 
     def _create_client(self, name: str) -> KeyPair:
         holder = CertificateHolder(common_name=name, uses=CLIENT_ONLY)
@@ -213,17 +231,6 @@ class Pki(Component):
             expiries["phase"] = pulumi.Output.from_input(str(self.rotation))
         return expiries
 
-    def _request_company_certificates(self) -> None:
-        """Before a rotation begins, a company's authority signs the next generation."""
-        folder = self._spec.certificates.authority.company_folder
-        generation = self._spec.certificates.authority.generation
-        if not folder or generation <= self.rotation.generation:
-            return
-        for plane in PLANES:
-            authority = self._create_authority(plane, generation, company.no_signature)
-            write_request = partial(company.write_request, folder, plane, generation)
-            _: pulumi.Output[None] = authority.request.apply(write_request)
-
     def _register_progress(self, kept: dict[str, list[str]]) -> None:
         """Records the phase before any member changes: the next run reads what has begun."""
         progress: dict[str, Any] = {}
@@ -232,6 +239,31 @@ class Pki(Component):
         if kept:
             progress[kept_keys.OUTPUT] = kept
         self.register_outputs(progress)
+
+
+def request_first_signatures(spec: ClusterSpec, opts: pulumi.ResourceOptions) -> None:
+    """Writes the requests of a new cluster, and ends `pulumi up` with a RunError.
+
+    After an error, Pulumi deletes nothing, and creates nothing that needs the cluster. A preview
+    goes on, so it finds the faults of the hosts before the company has signed.
+    """
+    instructions = company.signing_instructions(spec, is_new=True)
+    if pulumi.runtime.is_dry_run():
+        pulumi.log.warn(instructions)
+        return
+    wait_for(_write_requests(spec, Component(PKI, f"{spec.name}-pki", opts)))
+    raise pulumi.RunError(instructions)
+
+
+def _write_requests(spec: ClusterSpec, pki: Component) -> pulumi.Output[None]:
+    """Creates the keys of the configured generation, and writes their requests for the company."""
+    folder = spec.certificates.authority.company_folder or ""
+    generation = spec.certificates.authority.generation
+    written: list[pulumi.Output[None]] = []
+    for plane in PLANES:
+        request = Authority(spec, plane, generation, UNSIGNED, pki.child()).request
+        written.append(request.apply(partial(company.write_request, folder, plane, generation)))
+    return pulumi.Output.all(*written).apply(lambda _: None)
 
 
 def _warn_when_due(

@@ -43,7 +43,8 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
     folder = authority.company_folder
     if not (memory.last.cluster_id or memory.last.healthy_since):
         _refuse_loss_of_authorities(authority.generation, memory)
-        return Rotation(generation=authority.generation)  # a new cluster
+        first = Rotation(generation=authority.generation)  # of a new cluster
+        return copy_with(first, by_company=company.has_signed(spec, memory, first))
     before = _last_phase(spec, memory)
     now = next_phase(
         before,
@@ -53,10 +54,9 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
     )
     if isinstance(now, str):
         raise pulumi.RunError(f"{KEY}: {authority.generation} {now}")
-    _require_company_files(folder, before, now)
-    now = copy_with(now, by_company=company.has_signed(folder, now.generation))
+    now = copy_with(now, by_company=company.has_signed(spec, memory, now))
     if now.phase == "trust" and folder and not now.by_company:
-        pulumi.log.warn(company.signing_instructions(folder, now.generation))
+        pulumi.log.warn(company.signing_instructions(spec, is_new=False))
         return before
     _print_phase(spec, before, now, has_guests=both.has_guests(memory))
     return now
@@ -78,17 +78,6 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
             "because no run has recorded their generation yet. Nothing was changed. "
             f"Set it to {min(recorded)} and run 'pulumi up'. After that, you can raise it"
         )
-
-
-def _require_company_files(folder: str | None, before: Rotation, now: Rotation) -> None:
-    """RunError if this run needs certificates that a company has signed, and they are gone."""
-    if not before.by_company or before.generation not in now.generations:
-        return
-    if not folder and now.generation != before.generation:
-        return  # the cluster's own authorities replace them
-    if not company.has_signed(folder, before.generation):
-        problem = company.lost_files_error(before.generation)
-        raise pulumi.RunError(f"certificates.authority.company_folder: {problem}")
 
 
 def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_guests: bool) -> None:

@@ -10,6 +10,7 @@ import pytest
 from cryptography import x509
 from cryptography.x509.oid import NameOID
 
+from tests.company_ca import root_ca
 from tests.engine.conftest import Machines, made
 from tests.engine.members import processes, voters
 from tests.engine.stack import PROJECT, Stack, kill_up_at
@@ -37,28 +38,6 @@ def trusted(machines: Machines) -> set[tuple[str, ...]]:
 
 def without_certificate_faults(*clients: Client) -> bool:
     return not [fault for client in clients for fault in client.faults if "certificate" in fault or "tls" in fault]
-
-
-def sign(folder: Path, request: Path) -> None:
-    """Signs the request with the authority of a company, which is in `folder`."""
-    key, root = folder / "root.key", folder / "root.crt"
-    if not root.exists():
-        options = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=company"
-        run("openssl", "req", "-x509", *options.split(), "-keyout", str(key), "-out", str(root))
-    (folder / "ca.ext").write_text("basicConstraints=critical,CA:TRUE\n")
-    signing = ["-CA", str(root), "-CAkey", str(key), "-CAcreateserial", "-extfile", str(folder / "ca.ext")]
-    run(
-        "openssl",
-        "x509",
-        "-req",
-        "-days",
-        "3650",
-        "-in",
-        str(request),
-        *signing,
-        "-out",
-        str(request.with_suffix(".crt")),
-    )
 
 
 def run(*command: str) -> int:
@@ -150,8 +129,9 @@ def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_pat
     stack.configure({"certificates": {"authority": authority}, "limits": {"quiet": "10s"}})
     assert "need certificates from your company" in stack.up()
     assert trusted(machines) == {("g2", "g2")}
+    root = root_ca(tmp_path)
     for request in company.glob("*.csr"):
-        sign(tmp_path, request)
+        request.with_suffix(".crt").write_text(root.sign(request.read_text()) + root.chain)
     stack.configure({"settings": {"log_level": "error"}})
     give_files(machines, "m1", files)
     start_client(machines, "m1")
@@ -192,7 +172,7 @@ def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_pat
             new = current.finish()
             assert without_certificate_faults(new.everyone, *new.pinned.values()), new
     assert trusted(machines) == {("g3", "g3")}
-    assert authorities((files / "ca.crt").read_text()) == "g3"
+    assert authorities((files / "ca.crt").read_text()) == "g3+company"
     assert machines.run("m1", "grep log-level /opt/etcd/cfg/etcd.yml") == 'log-level: "error"\n'
     assert voters(machines) == [*NAMES]
     stack.pulumi("preview", "--expect-no-changes")

@@ -46,6 +46,20 @@ def test_every_client_has_its_files_and_only_their_owner_can_read_them(
     assert {path.stat().st_mode & 0o077 for path in written.values()} == {0}
 
 
+def test_keys_of_another_cluster_under_the_same_root_are_not_overwritten(tmp_path: Path, monkeypatch) -> None:
+    async def write(cluster: str) -> None:
+        trusted = pulumi.Output.from_input(authority(cluster) + authority("root"))
+        clients = {"admin": files(cluster, cluster) | {"ca.crt": trusted}}
+        gate = rollout_gate(has_cluster=True, is_refused=False)
+        client_files.write_after_gate(Folders("prod"), clients, gate, shared=[authority("root")])
+        await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
+
+    monkeypatch.chdir(tmp_path)
+    asyncio.run(write("lost"))
+    asyncio.run(write("new"))
+    assert [key.read_text() for key in tmp_path.glob(".recovery/**/client.key")] == ["key of lost"]
+
+
 def test_the_files_in_the_output_for_kubeadm_exist(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     directories = asyncio.run(kept("apiserver"))

@@ -39,6 +39,9 @@ def create_stack(request: InitRequest) -> Answer:
     asks_passphrase = backend.needs_passphrase(folder.backend_url)
     proposal = propose()
     config, releases = with_copied_releases(proposal.config)
+    if request.company_folder:
+        authority = {"authority": {"company_folder": request.company_folder}}
+        config = config | {"certificates": config["certificates"] | authority}
     proposal = replace(proposal, config=config)
     folder = replace(folder, project_files={**folder.project_files, **releases})
     passphrase = backend.ask_for_passphrase() if asks_passphrase else None

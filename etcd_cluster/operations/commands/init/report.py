@@ -142,6 +142,9 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
         yield "backups", f"none; {manual_page('backup')} shows how to add them"
     if config.get("open_firewall"):
         yield "firewall", "'pulumi up' keeps the rules for etcd in firewalld and ufw"
+    if folder := config.get("certificates", {}).get("authority", {}).get("company_folder"):
+        requests = f"the first 'pulumi up' only writes two requests into {folder}"
+        yield "CA", f"{requests}; run it again when your company has signed them"
     for key in result.proposal.keys:
         if key.identity_file:
             yield "SSH key", f"{key.name}, which every later run reads"

@@ -1,5 +1,6 @@
 """What the user asks of `init`."""
 
+import os
 import re
 from argparse import ArgumentParser, ArgumentTypeError
 from dataclasses import dataclass
@@ -30,6 +31,7 @@ class InitRequest(CommandOptions):
     restic: str | None
     network: Subnet | None
     open_firewall: bool
+    company_folder: str | None
     add: bool
     yes: bool
     members: int | None
@@ -80,6 +82,8 @@ class InitRequest(CommandOptions):
         parser.add_argument("--network", type=parse_network, metavar="SUBNET", help=network)
         firewall = "let 'pulumi up' keep the rules for etcd in firewalld and ufw"
         parser.add_argument("--open-firewall", action="store_true", help=firewall)
+        company = "let your company's CA sign: 'pulumi up' writes two requests into this folder"
+        parser.add_argument("--company-folder", type=parse_folder, metavar="FOLDER", help=company)
         more = "write nothing, and print the lines that add these hosts, or VMs, to a stack"
         parser.add_argument("--add", action="store_true", help=more)
         yes = "ask nothing: trust the keys of hosts that known_hosts does not have"
@@ -96,6 +100,8 @@ class InitRequest(CommandOptions):
             return "--add prints only members: leave out --release, --backup and --restic"
         if self.add and self.open_firewall:
             return "--add prints only members: set `open_firewall: true` in the stack instead"
+        if self.add and self.company_folder:
+            return "--add prints only members: leave out --company-folder"
         if self.restic and not self.backup:
             return "--restic needs --backup"
         return self._conflict_of_kinds
@@ -135,6 +141,14 @@ def _add_vm_arguments(parser: ArgumentParser) -> None:
     group.add_argument("--gateway", type=parse_one_address, metavar="ADDRESS", help=gateway)
     dns = "the name servers of the VMs (default: from libvirt)"
     group.add_argument("--nameservers", type=parse_addresses, default=(), metavar="A,B", help=dns)
+
+
+def parse_folder(text: str) -> str:
+    """The folder that a person has typed, which need not exist; ArgumentTypeError for a file."""
+    folder = text.strip()
+    if not folder or os.path.isfile(folder):
+        raise ArgumentTypeError(f"'{text}' is not a folder; name a new one, such as company-ca")
+    return folder
 
 
 def parse_one_address(text: str) -> Address:

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from cryptography import x509
 
+from etcd_cluster.components.pki.company_chain import LASTING
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import converge
 from etcd_cluster.operations.commands.converge.previous_clients import with_previous_clients
@@ -278,10 +279,12 @@ def test_an_interrupt_ends_the_search_and_the_member_gets_the_previous_authority
     assert as_before(place)
 
 
-def test_the_copy_of_the_credentials_has_only_the_new_authority_and_no_chain(tmp_path: Path) -> None:
+def test_the_copy_of_the_credentials_has_only_the_new_authority_and_its_chain(tmp_path: Path) -> None:
     place = Place(tmp_path)
     old, new, leaf = (stranger().certificate for _ in range(3))
-    files = {"peer-ca.crt": old + new, "client-ca.crt": old + new, "server.crt": leaf + new, "server.key": "key\n"}
+    lasting = LASTING + new + LASTING + stranger().certificate
+    sent = leaf + old + lasting
+    files = {"peer-ca.crt": old + new, "client-ca.crt": old + new, "server.crt": sent, "server.key": "key\n"}
     for name, text in files.items():
         place.upload(f"credentials/c/{name}", text)
     place.settings("s")
@@ -292,12 +295,12 @@ def test_the_copy_of_the_credentials_has_only_the_new_authority_and_no_chain(tmp
         assert place.run("drop_previous", PREVIOUS="c", **made).stderr == ""
     copy = place.root / "current/ssl"
     assert (copy / "peer-ca.crt").read_text() == (copy / "client-ca.crt").read_text() == new
-    assert (copy / "server.crt").read_text() == leaf
+    assert (copy / "server.crt").read_text() == leaf + lasting
     assert (copy / "server.key").read_text() == "key\n"
     assert len(x509.load_pem_x509_certificates((place.root / "credentials/c/peer-ca.crt").read_bytes())) == 2
     assert (place.root / "cfg/etcd.yml").read_text().startswith('log-level: "warn"\n')
     assert (place.root / "revisions/one/cfg/etcd.yml").read_text().startswith('log-level: "error"\n')
 
     assert place.run("serve_chain", PREVIOUS="c", **made).stderr == ""
-    assert (copy / "server.crt").read_text() == leaf + new
+    assert (copy / "server.crt").read_text() == sent
     assert (copy / "client-ca.crt").read_text() == new

@@ -19,7 +19,8 @@ for file in "${bundles[@]}"; do # the new authority is the last one
   copy_credential "$from/$file" "$made/$file" \
     awk '/^-----BEGIN/ { one = "" } { one = one $0 "\n" } END { printf "%s", one }'
 done
-copy_credential "$own/server.crt" "$made/server.crt" sed -n '1,/^-----END CERTIFICATE/p'
+copy_credential "$own/server.crt" "$made/server.crt" \
+  sed -n '1,/^-----END CERTIFICATE/p; /^# chain of the company$/,/^-----END CERTIFICATE/p'
 copy_credential "$own/server.key" "$made/server.key"
 hand_over_credentials "$from" "$made"
 activate_revision "$REVISION" "$RELEASE" "$SETTINGS" "$CREDENTIALS" "$RESTART"

@@ -1,0 +1,61 @@
+"""The certificates from an authority of the cluster up to the root of a company. Pure."""
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TypeVar
+
+Text = TypeVar("Text")
+
+# In the phase `check`, drop_previous.sh keeps the certificates after this line.
+LASTING = "# chain of the company\n"
+
+
+@dataclass(frozen=True, kw_only=True)
+class CompanyChain:
+    """An authority that a company has signed. All certificates are in PEM format."""
+
+    certificate: str  # members trust only this one
+    issuers: tuple[str, ...] = ()  # the root last. Releases before 0.6.0 have accepted none
+    root: bytes = b""  # its subject and key, which stay when the company renews it
+    not_after: str = ""  # the first end in the chain, as the tls provider writes it
+    # How many levels of authorities the path lengths allow below this one: for those who trust it
+    # directly, and for those who go on to the root.
+    own_levels: float = math.inf
+    levels: float = math.inf
+
+    @property
+    def below_root(self) -> tuple[str, ...]:
+        """The certificates that a client needs besides the root; none if the root is not known."""
+        return (self.certificate, *self.issuers)[:-1]
+
+
+UNSIGNED = CompanyChain(certificate="")
+
+
+def has_bridge(previous: CompanyChain | None, new: CompanyChain | None) -> bool:
+    """Whether clients with the previous ca.crt can verify members of the new authority.
+
+    That needs a cross-certificate, or one root for both. None is a self-signed authority.
+    """
+    if previous is None or previous.levels > 0:
+        return True
+    return new is not None and bool(new.root) and new.root == previous.root
+
+
+def served_chain(
+    signer: CompanyChain | None, previous: CompanyChain | None = None, cross: Text | None = None
+) -> Sequence[str | Text]:
+    """The certificates that members send to clients after their own.
+
+    With `cross`, the previous authority has signed the signer. Go tries every path, but OpenSSL
+    follows only the first one. So that one must be valid for clients with the previous ca.crt.
+    """
+    lasting = [LASTING + certificate for certificate in signer.below_root] if signer else []
+    if cross is None:
+        return lasting
+    if previous is None:
+        return [cross, *lasting]
+    if previous.levels > 0:
+        return [cross, *previous.below_root, *lasting]
+    return [*lasting, cross]
